@@ -61,6 +61,7 @@ struct Told {
     bool deletes = false;
     bool is_exact = true;
     std::optional<Bytes> value;  // nothing: the log does not say it
+    bool operator==(const Record&) const = default;
   };
   std::vector<Record> missing;  // in gaps
   std::vector<Record> changed;  // elsewhere: what should be there
@@ -109,6 +110,7 @@ class KeyMender {
   bool IsYoung() const;
   Result<std::optional<Told>> FollowYoung();
   Status FollowAroundGaps();
+  Status FollowOnlyWay(Stretch stretch);
   Status FollowNewest();
   Status FindStarts(std::span<Stretch> stretches, std::size_t most, std::uint64_t most_bytes);
   Result<KeySpace> SpaceBefore(const Stretch& stretch, std::size_t start);
@@ -329,14 +331,38 @@ Status KeyMender::FollowAroundGaps() {
   if (stretches.empty()) return {};
   RETURN_IF_ERROR(Load(stretches));
   RETURN_IF_ERROR(FindStarts(stretches, kMostStarts, Gap::kOpen));
-  for (const Stretch& stretch : stretches) {
+  for (Stretch& stretch : stretches) RETURN_IF_ERROR(FollowOnlyWay(std::move(stretch)));
+  return {};
+}
+
+// Where clients repeat themselves, several places in the log fit what is around a gap, and each
+// fills it with something else. Then ever more revisions before it have to fit, until one place is
+// left; or the log does not tell.
+Status KeyMender::FollowOnlyWay(Stretch stretch) {
+  const std::uint64_t lowest = std::max<std::uint64_t>(compacted_, 1) + 1;
+  for (std::uint64_t more = kAround; more < kMostCompared; more *= 2) {
+    std::vector<Told> ways;
+    std::size_t older = 0;  // where the second one starts
     for (const std::size_t start : stretch.starts) {
       ASSIGN_OR_RETURN(KeySpace space, SpaceBefore(stretch, start));
       ASSIGN_OR_RETURN(auto told, Follow(stretch, start, std::move(space)));
       if (!told || !told->changed.empty()) continue;
-      Take(*std::move(told), stretch.first, stretch.last);
-      break;
+      if (ways.empty() || ways.front().missing != told->missing) ways.push_back(*std::move(told));
+      older = start;
+      if (ways.size() > 1) break;
     }
+    if (ways.size() == 1) Take(std::move(ways.front()), stretch.first, stretch.last);
+    if (ways.size() < 2 || stretch.held.records.size() > kMostCompared) break;
+    // No place may drop out only because the log begins there; some requests wrote nothing.
+    std::uint64_t before = 0;
+    while (older > 0 && before < 2 * more) {
+      ASSIGN_OR_RETURN(const auto request, Read(--older));
+      if (request && request->MayWrite()) ++before;
+    }
+    if (before < 2 || stretch.first <= lowest) break;
+    stretch = {stretch.first - std::min(before / 2, stretch.first - lowest), stretch.last, {}, {}};
+    RETURN_IF_ERROR(Load({&stretch, 1}));
+    RETURN_IF_ERROR(FindStarts({&stretch, 1}, kMostStarts, Gap::kOpen));
   }
   return {};
 }

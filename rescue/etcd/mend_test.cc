@@ -7,8 +7,12 @@
 #include "rescue/bolt/page.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/findings.h"
+#include "rescue/etcd/history_testing.h"
 #include "rescue/etcd/plan.h"
+#include "rescue/raftlog/continuation.h"
+#include "rescue/raftlog/proto.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/memory_file_system.h"
 
 namespace rescue::etcd {
 namespace {
@@ -173,6 +177,62 @@ TEST_CASE("ARecordThatDamageChangedIsNotNothingToDo") {
   const auto plan = MakePlan(**alone, findings, options);
   REQUIRE_FALSE(plan);
   CHECK(plan.error().code == "loss-not-accepted");
+}
+
+// A put for each letter, of which the log has those from `logged` on, and the backend's last leaf
+// had the last seven.
+MendedKeys WithoutLastLeaf(std::string_view keys, std::size_t logged) {
+  testing::History history;
+  raftlog::FreshLog log;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const std::string key(1, keys[i]);
+    history.Put(key, "same");
+    if (i < logged) continue;
+    std::string put;
+    raftlog::ProtoWriter(put).add_bytes(1, key);
+    raftlog::ProtoWriter(put).add_bytes(2, "same");
+    std::string request;
+    raftlog::ProtoWriter(request).add_bytes(4, put);
+    raftlog::Entry& entry = log.entries.emplace_back();
+    entry.term = 1;
+    entry.index = i + 1;
+    entry.data = ToBytes(AsBytes(request));
+  }
+  log.mark.emplace().index = logged;
+  log.mark->term = 1;
+  log.last_state = raftlog::HardState{1, 0, keys.size()};
+  rescue::testing::MemoryFileSystem files;
+  files.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
+                raftlog::EncodeFreshLog(log).value());
+  files.AddFile(std::string(kBackendPath), testing::MakeBackend(history).bytes());
+  REQUIRE(files.WriteAt(kBackendPath, (1 + keys.size() / 7) * kPage, Bytes(kPage)));
+  Findings findings;
+  findings.backend_path = kBackendPath;
+  findings.backend = ReadBackend(files, kBackendPath).value();
+  findings.backend->consistent_index = keys.size();
+  findings.check = bolt::Check(*files.Open(kBackendPath).value()).value();
+  findings.log = raftlog::ReadLog(files, kLogDirectory).value();
+  findings.applied_requests = log.entries.size();
+  return MendKeys(files, findings).value();
+}
+
+TEST_CASE("EqualWritesDoNotHideWhatLayBetweenThem") {
+  const MendedKeys mended = WithoutLastLeaf(
+      "abcdefgijkhhhh"
+      "hXhhhhh",
+      1);
+  REQUIRE(mended.records.size() == 7);
+  CHECK(mended.is_whole());
+  const bolt::KeyChange& second = mended.records[1];
+  CHECK(AsText(DecodeKeyRecord(second.key, *second.value).value().key) == "X");
+}
+
+TEST_CASE("WhereAllWritesAreEqualTheLogCannotTellHowManyAreLost") {
+  for (std::size_t logged = 1; logged < 14; ++logged) {
+    INFO(logged);
+    const MendedKeys mended = WithoutLastLeaf(std::string(21, 'h'), logged);
+    CHECK(mended.lost >= 7);
+  }
 }
 
 // The disk that it was copied to was full.
