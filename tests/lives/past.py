@@ -224,7 +224,9 @@ class Past:
 
     def member_id(self, node):
         """As decimal text, which the JSON gateway wants."""
-        return next(str(int(member["id"], 16)) for member in self.client.members()[1] if node.peer in member["peerURLs"])
+        found = [member["id"] for member in self.client.members()[1] if node.peer in member["peerURLs"]]
+        check(found, "etcd lists no member at the address of " + node.name)
+        return str(int(found[0], 16))
 
     def add(self, name, learner=False):
         node = Node(self, name, "existing")
@@ -305,8 +307,8 @@ class Past:
             self.write(2)
 
     def replace_member(self, same_name=None):
-        """A lost one, by a new one."""
-        node, same_name = self.one_of(len(self.voters) > 1 and not self.full and self.voters), self.one_of((True, False), same_name)
+        """A lost one, by a new one. Of two, the other could not remove it."""
+        node, same_name = self.one_of(len(self.voters) > 2 and not self.full and self.voters), self.one_of((True, False), same_name)
         lost = self.member_id(node)
         self.nodes.remove(node)
         node.kill()
