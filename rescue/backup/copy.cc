@@ -20,17 +20,16 @@ Result<Copied> CopyPieces(const NextPiece& next, FileSystem& files, const std::s
                           const std::function<void(std::uint64_t)>& progress) {
   SnapshotDigest digest;
   EncryptionFinder encryption;
-  std::array<Bytes, 2> buffers;
+  std::array buffers = {ReadBuffer(kPiece), ReadBuffer(kPiece)};
   std::future<void> hashing;  // of the piece before; last, because it uses the others
   std::uint64_t done = 0;
   std::uint64_t started = 0;
   while (true) {
     std::ranges::swap(buffers[0], buffers[1]);
-    buffers[0].resize(kPiece);
-    ASSIGN_OR_RETURN(const std::size_t got, next(done, buffers[0]));
+    ASSIGN_OR_RETURN(const std::size_t got, next(done, buffers[0].bytes()));
     if (hashing.valid()) hashing.get();
     if (got == 0) return Copied{digest.Finish(), encryption.provider()};
-    const ByteView piece = ByteView(buffers[0]).first(got);
+    const ByteView piece = buffers[0].bytes().first(got);
     hashing = std::async([&digest, piece] { digest.Update(piece); });
     encryption.Look(piece);
     done += got;

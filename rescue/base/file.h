@@ -64,8 +64,26 @@ class ReadableFile {
   }
   // For calls that only the kernel has; -1 for a file that it does not know.
   virtual int descriptor() const { return -1; }
+  // How many threads may call ReadAt at the same time, and are done sooner for it.
+  virtual unsigned CountReaders() const { return 1; }
   // Fills `into` from `offset`; the count is short only at the end of the file.
   virtual Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const = 0;
+};
+
+// Memory to read a large file into, piece by piece. A large Bytes begins 16 bytes into a page, and
+// some processors (AMD Zen 3) copy there from the page cache at a fifth of their speed: 1 GiB in
+// 0.5 s instead of 0.1.
+class ReadBuffer {
+ public:
+  explicit ReadBuffer(std::size_t size) : lines_(size / sizeof(Line) + 1), size_(size) {}
+  std::span<std::byte> bytes() { return std::as_writable_bytes(std::span(lines_)).first(size_); }
+
+ private:
+  struct alignas(64) Line {
+    std::array<std::byte, 64> bytes;
+  };
+  std::vector<Line> lines_;
+  std::size_t size_;
 };
 
 class FileView {

@@ -10,11 +10,13 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 
 #include <climits>
 #include <cstdio>
+#include <thread>
 
 namespace rescue {
 namespace {
@@ -73,6 +75,7 @@ class RealFile final : public ReadableFile {
   std::uint64_t size() const override { return size_; }
   std::uint64_t allocated() const override { return allocated_; }
   std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override;
+  unsigned CountReaders() const override;
 
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     const ssize_t got = ReadFromAt(fd_.get(), into, offset);
@@ -86,6 +89,23 @@ class RealFile final : public ReadableFile {
   std::uint64_t allocated_;
   std::string name_;
 };
+
+// Copying out of the page cache is work for processors; a disk is quickest with one reader, front to
+// back. A few places tell which of the two it is.
+unsigned RealFile::CountReaders() const {
+  constexpr std::uint64_t kWorthThreads = 32 * kMiB;
+  constexpr std::uint64_t kPlaces = 8;
+  constexpr unsigned kMostReaders = 4;
+  if (size_ < kWorthThreads) return 1;
+  for (std::uint64_t i = 0; i < kPlaces; ++i) {
+    std::byte byte{};
+    const iovec into{&byte, 1};
+    // Not at the end: etcd lets its files grow ahead of what it writes.
+    const auto at = static_cast<off_t>(size_ / (kPlaces + 2) * (i + 1));
+    if (::preadv2(fd_.get(), &into, 1, at, RWF_NOWAIT) != 1) return 1;
+  }
+  return std::clamp(std::thread::hardware_concurrency(), 1U, kMostReaders);
+}
 
 // The first piece of the kernel's map of a file that reaches into a range; of length 0 when there
 // is none. Nothing when the file system keeps no such map. Preallocated blocks, and those that wait

@@ -1,5 +1,7 @@
 #include "rescue/bolt/check_parts.h"
 
+#include <future>
+
 #include "rescue/bolt/page.h"
 
 namespace rescue::bolt {
@@ -56,10 +58,9 @@ constexpr std::size_t kDiskSector = 512;
 
 // Between two places of a page.
 bool HoldsZeroSector(ByteView page, std::size_t from, std::size_t to) {
-  constexpr std::array<std::byte, kDiskSector> kZeros{};
   for (std::size_t at = (from + kDiskSector - 1) / kDiskSector * kDiskSector;
        at + kDiskSector <= to; at += kDiskSector) {
-    if (std::memcmp(page.data() + at, kZeros.data(), kDiskSector) == 0) return true;
+    if (IsZero(page.subspan(at, kDiskSector))) return true;
   }
   return false;
 }
@@ -78,34 +79,45 @@ constexpr std::uint64_t kPiece = std::uint64_t{1} << 18;
 // which takes each of them once at most.
 constexpr std::uint64_t kRescan = 2;
 
+// Of one part of the file. It reads beyond that where a page continues, but fills only its own
+// places in the table.
 class Surveyor {
  public:
   Surveyor(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
-           PageTable& table)
+           PageTable& table, unsigned part, unsigned parts)
       : file_(file),
         meta_(meta),
         options_(options),
         table_(table),
+        part_(part),
+        parts_(parts),
         page_size_(meta.page_size),
         window_(std::max(kWindow, page_size_)),
         piece_(std::max(kPiece, page_size_)),
         end_(meta.high_water_mark * page_size_),
-        buffer_(static_cast<std::size_t>(std::min(window_ + piece_, end_))) {}
+        memory_(static_cast<std::size_t>(std::min(window_ + piece_, end_))) {}
 
   Status Run() {
-    std::uint64_t page = 2;  // after the meta pages
+    std::uint64_t page = FirstPageOf(part_);
     start_ = filled_to_ = page * page_size_;
-    for (; page < meta_.high_water_mark; ++page) {
+    for (const std::uint64_t end = FirstPageOf(part_ + 1); page < end; ++page) {
       const std::uint64_t at = page * page_size_;
       if (at + page_size_ > filled_to_) RETURN_IF_ERROR(Slide(at, page_size_));
-      if (table_[page].kind == PageKind::kUnreadable) continue;
-      RETURN_IF_ERROR(Summarize(page, at));
+      if (unreadable_.erase(page) > 0) {
+        table_[page].kind = PageKind::kUnreadable;
+      } else {
+        RETURN_IF_ERROR(Summarize(page, at));
+      }
     }
-    Report(end_);
     return {};
   }
 
  private:
+  // After the meta pages.
+  std::uint64_t FirstPageOf(unsigned part) const {
+    return std::max<std::uint64_t>(2, meta_.high_water_mark * part / parts_);
+  }
+
   // Forgets what lies before `at` and reads on until `needed` bytes from there are in memory, at
   // most one window.
   Status Slide(std::uint64_t at, std::uint64_t needed) {
@@ -125,7 +137,9 @@ class Surveyor {
     filled_to_ += wanted;
     if (filled_to_ - reported_ < kWindow) return {};
     reported_ = filled_to_;
-    Report(filled_to_);
+    // The caller's own thread speaks for all: the others are about as far.
+    if (part_ == 0 && options_.progress)
+      options_.progress(std::min(filled_to_ * parts_, end_), end_);
     return {};
   }
 
@@ -136,7 +150,7 @@ class Surveyor {
       const auto got = file_.ReadAt(filled_to_ + at, piece);
       if (got && *got != piece.size()) return Shorter();
       if (got) continue;
-      table_[(filled_to_ + at) / page_size_].kind = PageKind::kUnreadable;
+      unreadable_.insert((filled_to_ + at) / page_size_);
       std::fill(piece.begin(), piece.end(), std::byte{0});
     }
     return {};
@@ -146,10 +160,6 @@ class Surveyor {
     return Fail(ErrorKind::kDataDamaged, "bolt-page",
                 fmt::format("check bbolt file: it became shorter than {} bytes meanwhile", end_),
                 "make sure that nothing else uses the file");
-  }
-
-  void Report(std::uint64_t done) const {
-    if (options_.progress) options_.progress(done, end_);
   }
 
   ByteView Buffered(std::uint64_t at, std::uint64_t size) const {
@@ -179,7 +189,6 @@ class Surveyor {
   }
 
   bool MayScanHere(const PageInfo& info, std::uint64_t at) {
-    if (info.is_branch() && !table_.HasRoomFor(info.count)) return false;
     if (info.overflow == 0) return true;
     if (info.extent() > window_) return false;
     const std::uint64_t cost = info.element_table_end();
@@ -189,10 +198,7 @@ class Surveyor {
   }
 
   bool ContinuesUnreadable(std::uint64_t page, const PageInfo& info) const {
-    for (std::uint64_t next = page + 1; next <= page + info.overflow; ++next) {
-      if (table_[next].kind == PageKind::kUnreadable) return true;
-    }
-    return false;
+    return !unreadable_.empty() && *unreadable_.begin() <= page + info.overflow;
   }
 
   void Scan(const PageInfo& info, ByteView bytes, PageSummary& summary) {
@@ -210,7 +216,9 @@ class Surveyor {
       summary.last = PackedKey(scan.last);
       return;
     }
-    summary.kind = PageKind::kBranch;
+    const std::scoped_lock lock(table_.children_lock);
+    summary.kind = table_.HasRoomFor(info.count) ? PageKind::kBranch : PageKind::kDeferred;
+    if (summary.kind == PageKind::kDeferred) return;
     summary.SetWord(table_.children());
     for (std::uint32_t i = 0; i < info.count; ++i) {
       const Element element = DecodeElement(elements, i, /*is_leaf=*/false);
@@ -225,9 +233,9 @@ class Surveyor {
       const ByteView key(bytes.data() + element.key_at, element.key_size);
       const ByteView value(bytes.data() + element.value_at(), element.value_size);
       if (!options_.records->is_readable(key, value)) return false;
-      if (value.size() >= kDiskSector && !table_.holds_zero_sector) {
-        table_.holds_zero_sector =
-            HoldsZeroSector(bytes, element.value_at(), element.value_at() + value.size());
+      if (!table_.holds_zero_sector &&
+          HoldsZeroSector(bytes, element.value_at(), element.value_at() + value.size())) {
+        table_.holds_zero_sector = true;
       }
     }
     return true;
@@ -237,22 +245,36 @@ class Surveyor {
   const Meta& meta_;
   const CheckOptions& options_;
   PageTable& table_;
+  const unsigned part_;
+  const unsigned parts_;
   const std::uint64_t page_size_;
   const std::uint64_t window_;
   const std::uint64_t piece_;
   const std::uint64_t end_;
-  Bytes buffer_;  // a window and a piece (or the whole file): a page of one window always fits
+  ReadBuffer memory_;  // a window and a piece (or the whole file): a page of one window always fits
+  const std::span<std::byte> buffer_ = memory_.bytes();
   std::uint64_t start_ = 0;      // file offset of the buffer's first byte
   std::uint64_t filled_to_ = 0;  // file offset after its last valid byte
   std::uint64_t reported_ = 0;   // file offset of the last report
   std::uint64_t rescanned_ = 0;
+  std::set<std::uint64_t> unreadable_;  // pages in the buffer that are still ahead
 };
 
 }  // namespace
 
 Status Survey(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
               PageTable& table) {
-  return Surveyor(file, meta, options, table).Run();
+  const unsigned parts = file.CountReaders();
+  const auto survey = [&](unsigned part) {
+    return Surveyor(file, meta, options, table, part, parts).Run();
+  };
+  std::vector<std::future<Status>> others;  // each is waited for when it goes
+  for (unsigned part = 1; part < parts; ++part) others.push_back(std::async(survey, part));
+  RETURN_IF_ERROR(survey(0));
+  for (auto& other : others) RETURN_IF_ERROR(other.get());
+  const std::uint64_t bytes = meta.high_water_mark * meta.page_size;
+  if (options.progress) options.progress(bytes, bytes);
+  return {};
 }
 
 namespace {

@@ -7,7 +7,9 @@
 // entries is capped; a branch that found no room is read again when the tree is verified.
 #pragma once
 
+#include <atomic>
 #include <deque>
+#include <mutex>
 
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
@@ -122,7 +124,8 @@ class PageTable {
     return children_.size() + children <= pages() + kSpareChildren;
   }
   std::uint64_t children() const { return children_.size(); }
-  bool holds_zero_sector = false;  // CheckReport::holds_zero_sector
+  std::mutex children_lock;                     // for the threads of the first half
+  std::atomic<bool> holds_zero_sector = false;  // CheckReport::holds_zero_sector
   void AddChild(std::uint64_t page, PackedKey key) { children_.emplace_back(page, key); }
   const BranchEntry& child(std::uint64_t index) const { return children_[index]; }
 
@@ -132,6 +135,7 @@ class PageTable {
 };
 
 // First half of the full check: one pass over the file in physical order, a summary for every page.
+// Where the file allows several readers, each takes a part of it.
 
 // Fills `table`, which has one place for every page below the high water mark. What a page claims
 // is recorded, not judged: free pages keep old content, so only the tree can say which pages

@@ -442,7 +442,9 @@ TEST_CASE("Pages are checked the same wherever the window ends") {
 // A file of which some bytes cannot be read.
 class BadSector final : public ReadableFile {
  public:
-  BadSector(const ReadableFile& file, std::uint64_t at) : file_(file), at_(at) {}
+  BadSector(const ReadableFile& file, std::uint64_t at, unsigned readers = 1)
+      : file_(file), at_(at), readers_(readers) {}
+  unsigned CountReaders() const override { return readers_; }
   std::uint64_t size() const override { return file_.size(); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     if (offset <= at_ && at_ - offset < into.size()) {
@@ -454,6 +456,7 @@ class BadSector final : public ReadableFile {
  private:
   const ReadableFile& file_;
   std::uint64_t at_;
+  unsigned readers_;
 };
 
 TEST_CASE("An unreadable sector costs the page it lies in, and nothing when that is free") {
@@ -472,6 +475,29 @@ TEST_CASE("An unreadable sector costs the page it lies in, and nothing when that
   CHECK(fine->clean());
   const BadSector in_meta(*file, 20);
   CHECK_FALSE(Check(in_meta));
+}
+
+TEST_CASE("Several readers find what one finds, wherever their parts end") {
+  TestFile built(1024);
+  std::vector<Item> items = NumberedItems(40);
+  for (std::size_t i = 0; i < items.size(); ++i) items[i].value.resize(i * 137 % 3000, 'v');
+  built.Unused();
+  built.Finish(built.Leaf({TestFile::BucketAt("t", built.Tree(items, 3))}));
+  const auto file = MemoryFile(built.bytes());
+  const auto found = [&](std::uint64_t bad_page, unsigned readers) {
+    const CheckReport report = Check(BadSector(*file, bad_page * 1024, readers)).value();
+    std::vector<std::uint64_t> numbers = {report.reachable, report.unreadable_free.size()};
+    for (const auto& bucket : report.buckets) numbers.push_back(bucket.keys);
+    for (const auto& problem : report.problems) numbers.push_back(problem.page);
+    return numbers;
+  };
+  // The last one is behind the file's end.
+  for (std::uint64_t page = 2; page <= built.pages(); ++page) {
+    for (const unsigned readers : {2U, 3U, 4U}) {
+      CAPTURE(page, readers);
+      CHECK(found(page, readers) == found(page, 1));
+    }
+  }
 }
 
 TEST_CASE("Branches that find no room in the table are read again") {

@@ -62,7 +62,6 @@ class OverlayFile final : public ReadableFile {
     const auto count =
         static_cast<std::size_t>(std::min<std::uint64_t>(into.size(), size_ - offset));
     into = into.first(count);
-    std::fill(into.begin(), into.end(), std::byte{0});
     auto it = content_->pieces.upper_bound(offset);
     if (it != content_->pieces.begin()) --it;
     // Not the base below new bytes: it may be unreadable there.
@@ -81,11 +80,14 @@ class OverlayFile final : public ReadableFile {
   }
 
  private:
+  // Zeros where it has nothing.
   Status ReadBase(std::uint64_t offset, std::span<std::byte> into) const {
-    if (!base_ || into.empty() || offset >= content_->base_limit) return {};
-    const std::uint64_t visible = content_->base_limit - offset;
-    into = into.first(static_cast<std::size_t>(std::min<std::uint64_t>(into.size(), visible)));
-    ASSIGN_OR_RETURN([[maybe_unused]] const std::size_t got, base_->ReadAt(offset, into));
+    std::size_t got = 0;
+    if (base_ && !into.empty() && offset < content_->base_limit) {
+      const auto visible = std::min<std::uint64_t>(into.size(), content_->base_limit - offset);
+      ASSIGN_OR_RETURN(got, base_->ReadAt(offset, into.first(static_cast<std::size_t>(visible))));
+    }
+    std::ranges::fill(into.subspan(got), std::byte{0});
     return {};
   }
 

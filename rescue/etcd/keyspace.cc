@@ -275,18 +275,19 @@ Result<SnapshotDigests> ReadDigests(
     const ReadableFile& file, const std::function<void(ByteView piece, std::uint64_t done)>& look) {
   const std::uint64_t covered = file.size() - kSha256Size;
   Sha256Hasher hasher;
-  Bytes piece(kMiB);
+  ReadBuffer buffer(kMiB);
+  const auto piece = buffer.bytes();
   for (std::uint64_t at = 0; at < covered;) {
     const auto want = static_cast<std::size_t>(std::min<std::uint64_t>(kMiB, covered - at));
-    ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(at, std::span(piece).first(want)));
+    ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(at, piece.first(want)));
     if (got == 0) {
       return Fail(ErrorKind::kDataDamaged, "bolt-truncated",
                   "read the snapshot: it became shorter while it was read",
                   "wait until whoever writes it is done");
     }
-    hasher.Update(ByteView(piece).first(got));
+    hasher.Update(piece.first(got));
     at += got;
-    if (look) look(ByteView(piece).first(got), at);
+    if (look) look(piece.first(got), at);
   }
   SnapshotDigests digests{.computed = hasher.Finish()};
   ASSIGN_OR_RETURN(const Bytes stored, ReadExactly(file, covered, kSha256Size));

@@ -184,10 +184,10 @@ Result<Frame> FrameReader::Read(std::uint64_t offset, std::uint64_t max_record_b
 
 Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from) {
   std::uint64_t end = file.size();
-  Bytes chunk;
+  ReadBuffer buffer(kWindowBytes);
   while (end > from) {
     const std::uint64_t count = std::min(kWindowBytes, end - from);
-    chunk.resize(static_cast<std::size_t>(count));
+    const auto chunk = buffer.bytes().first(static_cast<std::size_t>(count));
     ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(end - count, chunk));
     if (got != chunk.size()) {
       return Fail(ErrorKind::kOther, "io",
