@@ -17,13 +17,41 @@ struct Real {
   std::string name;
 };
 
-Result<Real> OnMachine(std::string_view path) {
-  std::error_code error;
-  const fs::path real = fs::canonical(fmt::format("/{}", path), error);
-  if (error) return FailErrno("open", Printable(path), error.value());
-  ASSIGN_OR_RETURN(auto folder, RealFileSystem::OpenRoot(real.parent_path().string()));
-  return Real{std::move(folder), real.filename().string()};
-}
+// Hundreds of paths are looked for, most of them below a few folders that are not there: each name
+// on the way is looked up once.
+class OnMachine {
+ public:
+  Result<Real> operator()(std::string_view path) {
+    const Resolved real = Resolve(path);
+    if (!real) return FailErrno("open", Printable(path), real.error());
+    ASSIGN_OR_RETURN(auto folder, RealFileSystem::OpenRoot(real->parent_path().string()));
+    return Real{std::move(folder), real->filename().string()};
+  }
+
+ private:
+  using Resolved = std::expected<fs::path, int>;  // without links, or an errno
+
+  Resolved Resolve(std::string_view path) {
+    std::string real;
+    for (const auto part : std::views::split(path, '/')) {
+      const std::string next = fmt::format("{}/{}", real, std::string_view(part));
+      auto known = resolved_.find(next);
+      if (known == resolved_.end()) {
+        std::error_code error;
+        const bool is_plain = !fs::is_symlink(next, error) && IsCleanPath(next.substr(1));
+        std::string found = error || is_plain ? next : fs::canonical(next, error).string();
+        // What could not be read may be tried again.
+        if (error && error.value() != ENOENT) return std::unexpected(error.value());
+        known = resolved_.emplace(next, error ? "" : std::move(found)).first;
+      }
+      if (known->second.empty()) return std::unexpected(ENOENT);
+      real = known->second;
+    }
+    return real.empty() ? "/" : real;
+  }
+
+  std::map<std::string, std::string> resolved_;  // "": it is not there
+};
 
 Result<Real> OnVolume(const RealFileSystem& volume, std::string_view path) {
   constexpr int kMostLinks = 40;  // as the kernel
@@ -181,7 +209,7 @@ std::string PathHere(pid_t process, std::string path) {
 
 }  // namespace
 
-std::unique_ptr<FileView> MachineFiles() { return std::make_unique<LinkedFiles>(OnMachine); }
+std::unique_ptr<FileView> MachineFiles() { return std::make_unique<LinkedFiles>(OnMachine()); }
 
 std::unique_ptr<FileView> VolumeFiles(const RealFileSystem& volume) {
   return std::make_unique<LinkedFiles>(

@@ -17,7 +17,7 @@ ERRORS = {
     "fchown": ["EPERM"], "utimensat": ["EIO"], "fsetxattr": ["ENOSPC"], "flock": ["EAGAIN"],
     "fcntl": ["EAGAIN"], "fstatfs": READS, "mmap": ["ENOMEM"], "getrandom": ["EAGAIN"],
 }
-# Of calls that only look, asked the same each time, so many get a turn: whether /host is a link is asked a hundred times.
+# Of calls that only look, asked the same each time, so many get a turn.
 ALIKE = 2
 # The loader's calls come before the first of these; what fails there has not begun.
 FIRST_OF_OURS = "openat2"
