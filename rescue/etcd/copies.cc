@@ -1,5 +1,6 @@
 #include "rescue/etcd/copies.h"
 
+#include <bit>
 #include <unordered_set>
 
 #include "rescue/bolt/page.h"
@@ -17,18 +18,26 @@ constexpr std::size_t kMostAtOnce = 20'000;
 
 using VisitRecord = std::function<void(const KeyRecord& record)>;
 
+// Most records are of no key that is looked for, and a glance at their start tells: KeyValue{key = 1,
+// ...}. Longer keys, and those that are not all there, take a closer look.
+bool MayBeWanted(ByteView record, const auto& wants) {
+  if (record.size() < 2 || record[1] >= std::byte{0x80}) return true;
+  const auto key = Slice(record, 2, std::to_integer<std::size_t>(record[1]));
+  return !key || wants(AsText(*key));
+}
+
 class PageReader {
  public:
   PageReader(const ReadableFile& file, const bolt::Meta& meta) : file_(file), meta_(meta) {}
 
   Status ForEach(const WantsKey& wants, const VisitRecord& take) const {
-    Bytes block(std::max<std::size_t>(kBlock, meta_.page_size));
+    ReadBuffer block(std::max<std::size_t>(kBlock, meta_.page_size));
     for (std::uint64_t page = 2; page < meta_.high_water_mark;) {
-      ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(page * meta_.page_size, block));
+      ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(page * meta_.page_size, block.bytes()));
       const std::uint64_t count = got / meta_.page_size;
       if (count == 0) break;
       for (std::uint64_t i = 0; i < count; ++i) {
-        const ByteView bytes = ByteView(block).subspan(i * meta_.page_size, meta_.page_size);
+        const ByteView bytes = block.bytes().subspan(i * meta_.page_size, meta_.page_size);
         if (HeaderOf(bytes).id == page + i && MayMatter(bytes, wants)) {
           ReadPage(page + i, wants, take);
         }
@@ -43,19 +52,13 @@ class PageReader {
     return bolt::DecodeHeader(*ByteReader(page).Read<bolt::PageHeader>(), meta_.page_size);
   }
 
-  // Most pages hold nothing that is looked for: a glance at the keys tells.
   bool MayMatter(ByteView page, const WantsKey& wants) const {
     const bolt::PageInfo info = HeaderOf(page);
     if (!info.is_leaf() || info.element_table_end() > page.size()) return false;
     for (std::uint32_t i = 0; i < info.count; ++i) {
       const auto element = bolt::DecodeElement(page.subspan(sizeof(bolt::PageHeader)), i, true);
       if (element.key_size != kTombstoneSize && element.key_size != kRevisionSize) return false;
-      // KeyValue{key = 1, ...}; longer keys, and those of a long page, take a closer look.
-      const auto head = Slice(page, element.value_at(), 2);
-      if (!head || (*head)[1] >= std::byte{0x80}) return true;
-      const auto size = std::to_integer<std::size_t>((*head)[1]);
-      const auto key = Slice(page, element.value_at() + 2, size);
-      if (!key || wants(AsText(*key))) return true;
+      if (MayBeWanted(page.subspan(std::min(element.value_at(), page.size())), wants)) return true;
     }
     return false;
   }
@@ -105,11 +108,11 @@ class PageReader {
 };
 
 // The records of the key space from a revision on, up to another one. In pieces: each is read before
-// etcd's next transaction ends. `make` says what is to be kept of a record, or nothing; `take` gets
-// that.
+// etcd's next transaction ends. Only what `matters` is decoded; `make` says what is to be kept of
+// it, or nothing; `take` gets that.
 template <typename Make, typename Take>
 Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uint64_t first,
-                           std::uint64_t last, bool only_deletions, const Make& make,
+                           std::uint64_t last, const auto& matters, const Make& make,
                            const Take& take) {
   const auto start = EncodeRevision({first, 0});
   Bytes from(start.begin(), start.begin() + kRevisionSize);
@@ -126,7 +129,7 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
           [&](ByteView key, ByteView value, bool) {
             const auto revision = DecodeRevision(key);
             if (revision && revision->main > last) return false;
-            if (!only_deletions || key.size() == kTombstoneSize) {
+            if (matters(key, value)) {
               const auto record = DecodeKeyRecord(key, value);
               auto kept = record ? make(*record) : std::nullopt;
               if (kept) piece.push_back(*std::move(kept));
@@ -159,11 +162,14 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
 
 constexpr std::hash<std::string_view> kHash;
 
-// To be asked for each of millions of records.
-std::unordered_set<std::uint64_t> HashesOf(const auto& keys) {
-  std::unordered_set<std::uint64_t> hashes;
-  for (const auto& [key, value] : keys) hashes.insert(kHash(key));
-  return hashes;
+// To be asked for each of millions of records: true for these keys, and for one other in 256 at most.
+auto SieveOf(const auto& keys) {
+  const std::size_t mask = std::bit_ceil(256 * keys.size()) - 1;
+  std::vector<bool> bits(mask + 1);
+  for (const auto& [key, value] : keys) bits[kHash(key) & mask] = true;
+  return [mask, bits = std::move(bits)](std::string_view key) -> bool {
+    return bits[kHash(key) & mask];
+  };
 }
 
 }  // namespace
@@ -189,7 +195,6 @@ Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view p
 
 Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
-  const auto hashes = HashesOf(copies);
   const auto offer = [&](const KeyRecord& record) {
     const auto copy = copies.find(AsText(record.key));
     if (copy == copies.end() || record.tombstone) return true;
@@ -199,8 +204,7 @@ Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
   // A few small records have no page of their own. What is damaged is said elsewhere.
   const auto bucket = opened.FindBucket(AsBytes(kKeyBucket));
   if (bucket && *bucket && (*bucket)->is_inline()) (void)ForEachKeyRecord(opened, offer);
-  return PageReader(database, opened.meta())
-      .ForEach([&](std::string_view key) { return hashes.contains(kHash(key)); }, offer);
+  return PageReader(database, opened.meta()).ForEach(SieveOf(copies), offer);
 }
 
 Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
@@ -213,7 +217,8 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
   using Deletion = std::pair<std::string, std::uint64_t>;
   if (bounds.compacted < log.first) {
     RETURN_IF_ERROR(ForEachRecordBeside(
-        data, path, bounds.compacted, log.first, /*only_deletions=*/true,
+        data, path, bounds.compacted, log.first,
+        [](ByteView key, ByteView) { return key.size() == kTombstoneSize; },
         [&](const KeyRecord& record) {
           const std::string_view key = AsText(record.key);
           return wants(key) ? std::optional(Deletion(key, record.revision.main)) : std::nullopt;
@@ -224,17 +229,18 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
         }));
   }
   if (deleted.empty()) return {};
-  const auto hashes = HashesOf(deleted);
+  const auto may_be_deleted = SieveOf(deleted);
   struct Value {
     std::string key;
     std::uint64_t revision;
     Bytes value;
   };
   RETURN_IF_ERROR(ForEachRecordBeside(
-      data, path, 0, log.last, /*only_deletions=*/false,
+      data, path, 0, log.last,
+      [&](ByteView, ByteView record) { return MayBeWanted(record, may_be_deleted); },
       [&](const KeyRecord& record) {
         const std::string_view key = AsText(record.key);
-        return !record.tombstone && hashes.contains(kHash(key))
+        return !record.tombstone && deleted.contains(key)
                    ? std::optional(
                          Value{std::string(key), record.revision.main, ToBytes(record.value)})
                    : std::nullopt;
@@ -265,7 +271,7 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
   std::unordered_set<std::uint64_t> living;  // hashes
   using Change = std::pair<std::uint64_t, bool>;
   RETURN_IF_ERROR(ForEachRecordBeside(
-      data, path, 0, ~std::uint64_t{0}, /*only_deletions=*/false,
+      data, path, 0, ~std::uint64_t{0}, [](ByteView, ByteView) { return true; },
       [](const KeyRecord& record) {
         return std::optional(Change(kHash(AsText(record.key)), !record.tombstone));
       },

@@ -1,9 +1,11 @@
 #include "rescue/etcd/deletions.h"
 
+#include <deque>
 #include <unordered_set>
 
 #include "rescue/etcd/renewal.h"
 #include "rescue/etcd/replay.h"
+#include "rescue/raftlog/proto.h"
 
 namespace rescue::etcd {
 namespace {
@@ -42,14 +44,18 @@ class DeletionFinder {
 
   Result<Deletions> Run() {
     RETURN_IF_ERROR(LookThrough());
-    std::optional<std::uint32_t> last;
+    const auto is_deleted = [this](std::uint32_t key) { return deleted_.contains(key); };
+    auto keys = mentioned_.begin();
     for (const Mention& mention : mentions_) {
-      const bool matters = !ranges_.empty() || !revoked_.empty() || mention.key == 0 ||
-                           deleted_.contains(mention.key);
-      if (!matters || last == mention.entry) continue;
-      last = mention.entry;
-      ASSIGN_OR_RETURN(const auto request, Read(mention.entry));
-      if (request) Follow(mention, *request);
+      const auto first = std::exchange(keys, keys + mention.keys);
+      const bool matters = !ranges_.empty() || !revoked_.empty() || mention.keys == 0 ||
+                           std::any_of(first, keys, is_deleted);
+      if (!matters) continue;
+      ASSIGN_OR_RETURN(auto request, Read(mention.entry));
+      if (!request) continue;
+      LeaveOutOthers(request->operation.success);
+      LeaveOutOthers(request->operation.failure);
+      Follow(mention, *request);
     }
     Deletions found;
     found.writes = writes_;
@@ -65,10 +71,10 @@ class DeletionFinder {
   }
 
  private:
-  // A request that names a wanted key. There are millions.
+  // A request that names wanted keys. There are millions.
   struct Mention {
     std::uint64_t named = 0;  // the highest revision that anybody has named up to there
-    std::uint32_t key = 0;    // its hash; 0: a lease or an alarm
+    std::uint32_t keys = 0;   // so many in mentioned_; none: a lease or an alarm
     std::uint32_t entry = 0;
   };
 
@@ -100,6 +106,7 @@ class DeletionFinder {
       mentions_.push_back({named_, 0, entry});
       revoked_.insert(request.lease);
     }
+    std::uint32_t keys = 0;
     ForEachWrite(request, [&](const Operation& write) {
       if (write.kind == Operation::Kind::kPut) {
         const std::int64_t time = RenewedAt(write.key, write.value);
@@ -110,17 +117,31 @@ class DeletionFinder {
       } else if (!wants_(write.key)) {
         return;
       }
-      mentions_.push_back({named_, HashOf(write.key), entry});
-      if (write.kind == Operation::Kind::kDeletion) deleted_.insert(HashOf(write.key));
+      ++keys;
+      mentioned_.push_back(HashOf(write.key));
+      if (write.kind == Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
       if (write.lease != 0) leases_.insert(write.lease);
     });
+    if (keys > 0) mentions_.push_back({named_, keys, entry});
   }
 
   bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
-    return wants_(key) && (deleted_.contains(HashOf(key)) || revoked_.contains(lease) ||
-                           std::ranges::any_of(ranges_, [&](const auto& range) {
-                             return IsInRange(range.first, range.second, key);
-                           }));
+    const auto holds = [&](const auto& range) { return IsInRange(range.first, range.second, key); };
+    return (deleted_.contains(HashOf(key)) || revoked_.contains(lease) ||
+            std::ranges::any_of(ranges_, holds)) &&
+           wants_(key);
+  }
+
+  // Plain puts of keys that are not followed: one of them decides as much about the request as
+  // 10,000 do.
+  void LeaveOutOthers(std::vector<Operation>& branch) const {
+    const auto is_other = [this](const Operation& it) {
+      return it.kind == Operation::Kind::kPut && it.lease == 0 && !it.keeps_value &&
+             !it.keeps_lease && !IsFollowed(it.key);
+    };
+    const auto first = std::ranges::find_if(branch, is_other);
+    if (first == branch.end()) return;
+    branch.erase(std::remove_if(first + 1, branch.end(), is_other), branch.end());
   }
 
   void Follow(const Mention& mention, const KeyRequest& request) {
@@ -143,19 +164,29 @@ class DeletionFinder {
         Put(course, mention, request, record);
       }
     }
-    if (!did.is_open) return;
-    // Which keys it deleted is known of those that the log has.
+    if (did.is_open) DeleteKnown(mention, request);
+  }
+
+  // Which keys a range or a lease has deleted is known of those that the log has.
+  void DeleteKnown(const Mention& mention, const KeyRequest& request) {
     Effect gone;
-    for (auto& [key, course] : courses_) {
-      bool is_named = request.kind == RequestKind::kLeaseRevoke && course.lease == request.lease;
-      ForEachWrite(request, [&, &name = key](const Operation& write) {
-        is_named = is_named || (write.kind == Operation::Kind::kDeletion &&
-                                IsInRange(write.key, write.range_end, name));
-      });
-      if (!is_named || !course.is_there) continue;
+    const auto remove = [&](const std::string& key, Course& course) {
+      if (!course.is_there) return;
       Delete(course, mention, request);
       gone.records.emplace_back().key = key;
+    };
+    if (request.kind == RequestKind::kLeaseRevoke) {
+      for (auto& [key, course] : courses_) {
+        if (course.lease == request.lease) remove(key, course);
+      }
     }
+    ForEachWrite(request, [&](const Operation& write) {
+      if (write.kind != Operation::Kind::kDeletion) return;
+      for (auto it = courses_.lower_bound(write.key);
+           it != courses_.end() && IsInRange(write.key, write.range_end, it->first); ++it) {
+        remove(it->first, it->second);
+      }
+    });
     space_.Take({}, gone);
   }
 
@@ -196,9 +227,15 @@ class DeletionFinder {
 
   void Put(Course& course, const Mention& mention, const KeyRequest& request,
            const WrittenRecord& record) {
-    PastValue value{0, mention.entry};
-    // One that only gets another lease.
-    if (!record.value && !course.values.empty()) value.entry = course.values.back().entry;
+    PastValue value;
+    if (record.value) {
+      value.entry = mention.entry;
+      value.offset = static_cast<std::uint32_t>(raftlog::OffsetIn(entry_.data, *record.value));
+      value.digest = record.state.value;
+    } else if (!course.values.empty()) {  // it only gets another lease
+      value = course.values.back();
+      value.revision = 0;
+    }
     if (!course.is_there) course.values.clear();
     course.values.push_back(value);
     course.is_there = true;
@@ -231,6 +268,7 @@ class DeletionFinder {
   std::uint64_t writes_ = 0;
   std::uint64_t named_ = 0;
   std::vector<Mention> mentions_;
+  std::deque<std::uint32_t> mentioned_;                        // hashes of their keys
   std::unordered_set<std::uint32_t> deleted_;                  // hashes of keys
   std::vector<std::pair<std::string, std::string>> ranges_;    // that were deleted at once
   std::unordered_set<std::uint64_t> leases_;                   // of wanted keys
@@ -241,28 +279,28 @@ class DeletionFinder {
   std::map<std::string, Course, std::less<>> courses_;
 };
 
-const Operation* FindPut(const Operation& operation, std::string_view key) {
-  if (operation.kind == Operation::Kind::kPut && operation.key == key) return &operation;
-  for (const auto* branch : {&operation.success, &operation.failure}) {
-    for (const Operation& inner : *branch) {
-      if (const Operation* const put = FindPut(inner, key)) return put;
-    }
-  }
-  return nullptr;
-}
-
 }  // namespace
 
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log, const Wants& wants) {
   return DeletionFinder(data, log, wants).Run();
 }
 
-Result<Bytes> ReadPastValue(raftlog::EntryReader& reader, const raftlog::Log& log,
-                            std::string_view key, const PastValue& value) {
-  ASSIGN_OR_RETURN(const auto entry, reader.Read(log.entries.at(value.entry)));
-  ASSIGN_OR_RETURN(const auto request, DecodeKeyRequest(entry.data));
-  const Operation* const put = FindPut(request.operation, key);
-  if (put != nullptr) return ToBytes(put->value);
+Result<PastValueReader> PastValueReader::Open(const FileView& data, const raftlog::Log& log) {
+  PastValueReader reader;
+  reader.entries_ = log.entries;
+  for (const raftlog::Segment& segment : log.segments) {
+    ASSIGN_OR_RETURN(reader.segments_.emplace_back(), data.Open(segment.path));
+  }
+  return reader;
+}
+
+Result<Bytes> PastValueReader::Read(const PastValue& value) const {
+  if (value.entry < entries_.size()) {
+    const raftlog::EntryRef& ref = entries_[value.entry];
+    auto bytes = ReadExactly(*segments_[ref.segment], std::uint64_t{ref.data_offset} + value.offset,
+                             LengthIn(value.digest));
+    if (!bytes || DigestOf(*bytes) == value.digest) return bytes;
+  }
   return Fail(ErrorKind::kOther, "log-changed", "read the log: it was changed meanwhile");
 }
 

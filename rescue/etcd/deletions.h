@@ -15,6 +15,8 @@ struct PastValue {
   static constexpr std::uint32_t kElsewhere = ~std::uint32_t{0};
   std::uint64_t revision = 0;        // 0: nothing in the log names it
   std::uint32_t entry = kElsewhere;  // in Log::entries: the one that has the value
+  std::uint32_t offset = 0;          // in that entry's data
+  std::uint64_t digest = 0;          // as DigestOf gives it
 };
 
 struct DeletedKey {
@@ -37,8 +39,19 @@ struct Deletions {
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
                                 const std::function<bool(std::string_view key)>& wants);
 
-// Of a value that the log has. Error "log-changed" when it no longer does.
-Result<Bytes> ReadPastValue(raftlog::EntryReader& reader, const raftlog::Log& log,
-                            std::string_view key, const PastValue& value);
+// Reads values that the log has, each by itself: its entry may hold 10,000 others.
+class PastValueReader {
+ public:
+  // Keeps all segments open: an etcd that runs removes the oldest one at any time. `log` must
+  // outlive it.
+  static Result<PastValueReader> Open(const FileView& data, const raftlog::Log& log);
+
+  // Error "log-changed" when something else is there by now.
+  Result<Bytes> Read(const PastValue& value) const;
+
+ private:
+  std::span<const raftlog::EntryRef> entries_;
+  std::vector<std::unique_ptr<ReadableFile>> segments_;
+};
 
 }  // namespace rescue::etcd

@@ -29,8 +29,11 @@ Text OnlyIf(std::uint64_t seen, const Text& key, const Text& then) {
   return FieldOf(6,
                  FieldOf(1, FieldOf(2, 2) + FieldOf(3, key) + FieldOf(6, seen)) + FieldOf(2, then));
 }
+Text PutInBranch(const Text& key, const Text& value) {
+  return FieldOf(2, FieldOf(1, key) + FieldOf(2, value));
+}
 Text WriteIf(std::uint64_t seen, const Text& key, const Text& value) {
-  return OnlyIf(seen, key, FieldOf(2, FieldOf(1, key) + FieldOf(2, value)));
+  return OnlyIf(seen, key, PutInBranch(key, value));
 }
 Text DeleteIf(std::uint64_t seen, const Text& key) {
   return OnlyIf(seen, key, FieldOf(3, FieldOf(1, key)));
@@ -61,19 +64,19 @@ struct Logged {
   }
   // "key: its values with their revisions; what is there now".
   Text Said() {
-    raftlog::EntryReader reader(files, log);
+    const auto reader = PastValueReader::Open(files, log).value();
     Text said;
-    const auto add = [&](const Text& key, const PastValue& value) {
+    const auto add = [&](const PastValue& value) {
       const bool is_here = value.entry != PastValue::kElsewhere;
-      said += " " + (is_here ? Text(AsText(ReadPastValue(reader, log, key, value).value())) : "?");
+      said += " " + (is_here ? Text(AsText(reader.Read(value).value())) : "?");
       if (value.revision != 0) said += "@" + std::to_string(value.revision);
     };
     for (const DeletedKey& key : keys) {
       said += key.key + ":";
-      for (const PastValue& value : key.values) add(key.key, value);
+      for (const PastValue& value : key.values) add(value);
       if (key.now) {
         said += " now";
-        add(key.key, *key.now);
+        add(*key.now);
       }
       said += "\n";
     }
@@ -123,6 +126,33 @@ TEST_CASE("ARangeAndALeaseDeleteKeysThatNobodyNames") {
             .Said() == "b: 1\nc: 1\n");
   CHECK(Logged({PutAlways("a", "1", 7), PutAlways("b", "1"), FieldOf(9, FieldOf(1, 7))}).Said() ==
         "a: 1\n");
+}
+
+TEST_CASE("AValueIsThatOfTheBranchThatWasTaken") {
+  const Text is_absent = FieldOf(1, FieldOf(2, 2) + FieldOf(3, "a"));
+  const Text either = FieldOf(6, is_absent + FieldOf(2, PutInBranch("a", "never written")) +
+                                     FieldOf(3, PutInBranch("a", "2")));
+  CHECK(Logged({PutAlways("a", "1"), either, DeleteRange("a", "")}).Said() == "a: 1 2\n");
+}
+
+TEST_CASE("ValuesAreFoundAmongThoseOfKeysThatStay") {
+  Text puts;
+  for (int i = 0; i < 100; ++i) {
+    puts += FieldOf(2, PutInBranch(fmt::format("k{}", i), i == 50 ? "" : fmt::format("v{}", i)));
+  }
+  CHECK(Logged({FieldOf(6, puts), DeleteRange("k99", ""), DeleteRange("k0", ""),
+                DeleteRange("k50", "")})
+            .Said() == "k99: v99\nk0: v0\nk50: \n");
+}
+
+TEST_CASE("AValueThatWasWrittenOverIsNotGiven") {
+  Logged logged({PutAlways("a", "1"), DeleteRange("a", "")});
+  const PastValue value = logged.keys.at(0).values.at(0);
+  REQUIRE(logged.files.WriteAt(logged.log.segments[0].path,
+                               logged.log.entries[0].data_offset + value.offset, AsBytes("2")));
+  const auto read = PastValueReader::Open(logged.files, logged.log)->Read(value);
+  REQUIRE_FALSE(read);
+  CHECK(read.error().code == "log-changed");
 }
 
 // InternalRaftRequest{alarm = 10: {action: 1 sets it, 2 clears it; memberID; alarm = 1: NOSPACE}}.

@@ -18,7 +18,7 @@ constexpr std::uint64_t kMostRenewal = kMiB;
 // LeaseSpec{renewTime = 4}, MicroTime{seconds = 1}. What is encrypted tells nothing.
 std::int64_t RenewedAt(std::string_view key, ByteView value) {
   constexpr std::string_view kStored("k8s\0", 4);
-  if (!key.contains("/leases/") || !AsText(value).starts_with(kStored)) return 0;
+  if (!AsText(value).starts_with(kStored) || !key.contains("/leases/")) return 0;
   constexpr std::string_view kName = "Kubernetes lease";
   ByteView part = value.subspan(kStored.size());
   for (const std::uint32_t field : {2U, 2U, 4U}) {

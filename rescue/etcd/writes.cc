@@ -22,6 +22,17 @@ bool Spend(std::size_t& left) {
   return true;
 }
 
+// Of a message that cannot be read, those before the damage.
+std::size_t CountFields(ByteView message, std::uint32_t number) {
+  std::size_t count = 0;
+  (void)ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+    if (field.tag() == number) ++count;
+    field.skip();
+    return true;
+  });
+  return count;
+}
+
 bool TakePut(ByteView message, Operation& put) {
   put.kind = Operation::Kind::kPut;
   return ReadMessage(message, kWriteRequest, Field{1, put.key}, Field{2, put.value},
@@ -82,6 +93,8 @@ bool TakeOperation(ByteView message, int depth, std::size_t& left, Operation& op
 bool TakeTransaction(ByteView message, int depth, std::size_t& left, Operation& transaction) {
   if (depth > kDeepestNesting) return false;
   transaction.kind = Operation::Kind::kTransaction;
+  // Counting thousands of them is quicker than moving them as they become more.
+  if (depth == 0) transaction.success.reserve(std::min(left, CountFields(message, 2)));
   const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
     const std::uint32_t tag = field.tag();
     ByteView inner;

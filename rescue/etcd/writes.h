@@ -71,5 +71,6 @@ void ForEachWrite(const KeyRequest& request, const std::function<void(const Oper
 
 // Length and checksum: enough to tell values apart without keeping them.
 std::uint64_t DigestOf(ByteView value);
+inline std::uint64_t LengthIn(std::uint64_t digest) { return digest >> 32; }
 
 }  // namespace rescue::etcd

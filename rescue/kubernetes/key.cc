@@ -28,33 +28,51 @@ std::string Singular(std::string_view resource) {
 }
 
 // Up to the next slash, which goes with it.
-std::string Take(std::string_view& rest) {
-  std::string word(rest.substr(0, rest.find('/')));
+std::string_view Take(std::string_view& rest) {
+  const std::string_view word = rest.substr(0, rest.find('/'));
   rest.remove_prefix(std::min(word.size() + 1, rest.size()));
   return word;
 }
 
-}  // namespace
+struct KeyParts {
+  std::string_view group;
+  std::string_view resource;
+  std::string_view space;
+  std::string_view name;
+};
 
-std::optional<ObjectKey> ParseKey(std::string_view key) {
+std::optional<KeyParts> SplitKey(std::string_view key) {
   const auto prefix =
       std::ranges::find_if(kPrefixes, [&](std::string_view it) { return key.starts_with(it); });
   if (prefix == std::end(kPrefixes)) return std::nullopt;
   std::string_view rest = key.substr(prefix->size());
-  ObjectKey found;
+  KeyParts found;
   for (const auto& [former, resource] : kFormerNames) {
-    if (!rest.starts_with(std::string(former) + "/")) continue;
+    if (!rest.starts_with(former) || !rest.substr(former.size()).starts_with('/')) continue;
     rest.remove_prefix(former.size() + 1);
     found.resource = resource;
     break;
   }
   if (found.resource.empty()) found.resource = Take(rest);
   if (std::ranges::contains(kNotKept, found.resource)) return std::nullopt;
-  if (found.resource.contains('.')) found.resource = Take(rest) + "." + found.resource;
-  found.kind = Singular(found.resource);
+  if (found.resource.contains('.')) found.group = std::exchange(found.resource, Take(rest));
   if (rest.contains('/')) found.space = Take(rest);
   found.name = rest;
   return found.name.empty() ? std::nullopt : std::optional(found);
+}
+
+}  // namespace
+
+bool IsObjectKey(std::string_view key) { return SplitKey(key).has_value(); }
+
+std::optional<ObjectKey> ParseKey(std::string_view key) {
+  const auto parts = SplitKey(key);
+  if (!parts) return std::nullopt;
+  return ObjectKey{.resource = fmt::format("{}{}{}", parts->resource,
+                                           parts->group.empty() ? "" : ".", parts->group),
+                   .kind = Singular(parts->resource),
+                   .space = std::string(parts->space),
+                   .name = std::string(parts->name)};
 }
 
 }  // namespace rescue::kubernetes

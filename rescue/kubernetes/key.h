@@ -19,5 +19,7 @@ struct ObjectKey {
 
 // Nothing for other keys, and for what is renewed all the time by itself (events, leases).
 std::optional<ObjectKey> ParseKey(std::string_view key);
+// Whether that gives something, for millions of keys.
+bool IsObjectKey(std::string_view key);
 
 }  // namespace rescue::kubernetes

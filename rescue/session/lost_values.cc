@@ -83,6 +83,7 @@ Result<std::unique_ptr<LostValues>> LostValues::Find(const Target& target, etcd:
       ASSIGN_OR_RETURN(const auto bounds, etcd::ReadBoundsBeside(*target.data, etcd::kBackendPath));
       ASSIGN_OR_RETURN(auto log, raftlog::ReadLog(*target.data, "member/wal"));
       std::unique_ptr<LostValues> found(new LostValues(target, std::move(log), wants));
+      ASSIGN_OR_RETURN(found->reader_, etcd::PastValueReader::Open(*target.data, found->log_));
       ASSIGN_OR_RETURN(auto deletions, etcd::FindDeletions(*target.data, found->log_, wants));
       found->keys_ = std::move(deletions.keys);
       for (const etcd::DeletedKey& key : found->keys_) found->by_name_[key.key] = &key;

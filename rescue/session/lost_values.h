@@ -14,7 +14,7 @@ class LostValues {
   // Reads the log; the target must outlive it.
   static Result<std::unique_ptr<LostValues>> Find(const Target& target, etcd::WantsKey wants);
 
-  // In the order in which they were deleted: values are read quickest so.
+  // In the order in which they were deleted.
   const std::vector<etcd::DeletedKey>& keys() const { return keys_; }
   // Null for one whose deletion the log does not have.
   const etcd::DeletedKey* DeletionOf(std::string_view key) const {
@@ -22,22 +22,17 @@ class LostValues {
     return found == by_name_.end() ? nullptr : found->second;
   }
   // Of a value that the log has.
-  Result<Bytes> Read(std::string_view key, const etcd::PastValue& value) {
-    return etcd::ReadPastValue(reader_, log_, key, value);
-  }
+  Result<Bytes> Read(const etcd::PastValue& value) const { return reader_.Read(value); }
   // Everywhere else. Adds keys whose deletion the log no longer has.
   Status Search(const BackupOptions& backup, etcd::KeyCopies& copies) const;
 
  private:
   LostValues(const Target& target, raftlog::Log log, etcd::WantsKey wants)
-      : target_(target),
-        log_(std::move(log)),
-        reader_(*target.data, log_),
-        wants_(std::move(wants)) {}
+      : target_(target), log_(std::move(log)), wants_(std::move(wants)) {}
 
   const Target& target_;
   const raftlog::Log log_;
-  raftlog::EntryReader reader_;
+  etcd::PastValueReader reader_;
   etcd::WantsKey wants_;
   etcd::LogReach reach_;
   std::vector<etcd::DeletedKey> keys_;

@@ -93,7 +93,7 @@ Lost& MissingFinder::Add(const etcd::DeletedKey& key) {
 Result<json> MissingFinder::Load(const Lost& lost) {
   Bytes stored;
   if (lost.value) {
-    ASSIGN_OR_RETURN(stored, values_->Read(lost.key->key, *lost.value));
+    ASSIGN_OR_RETURN(stored, values_->Read(*lost.value));
   } else {
     stored = copies_[lost.key->key].value;
   }
@@ -309,9 +309,7 @@ void MissingFinder::FindMadeAgain() {
 
 Result<FoundMissing> MissingFinder::Run(bool documents) {
   ASSIGN_OR_RETURN(keys_, ReadStorageKeys(target_, request_.encryption));
-  ASSIGN_OR_RETURN(values_, LostValues::Find(target_, [](std::string_view key) {
-                     return kubernetes::ParseKey(key).has_value();
-                   }));
+  ASSIGN_OR_RETURN(values_, LostValues::Find(target_, kubernetes::IsObjectKey));
   for (const etcd::DeletedKey& key : values_->keys()) {
     ChooseValue(Add(key));
   }
@@ -384,7 +382,7 @@ Result<report::Missing> FindMissingKeys(
     const bool is_there =
         !key.values.empty() && key.values.back().entry != etcd::PastValue::kElsewhere;
     if (is_there) {
-      ASSIGN_OR_RETURN(const Bytes value, values->Read(key.key, key.values.back()));
+      ASSIGN_OR_RETURN(const Bytes value, values->Read(key.values.back()));
       RETURN_IF_ERROR(add(key, ObjectState::kLast, value));
     } else {
       copies[key.key].wanted = key.values.empty() ? 0 : key.values.back().revision;
