@@ -40,13 +40,10 @@ Status ReadDigest(const ReadableFile& file, const JudgeOptions& options, Snapsho
 }
 
 void JudgeDigest(SnapshotFile& found) {
-  if (found.stored_digest == found.digest) {
-    found.verdict = Verdict::kTrailerMatches;
-  } else if (found.stored_digest == Sha256Digest{}) {
-    found.verdict = Verdict::kTrailerZero;
+  found.verdict = VerdictOf(found.stored_digest, found.digest);
+  if (found.verdict == Verdict::kTrailerZero) {
     found.reason = "the SHA-256 at its end is 32 zero bytes";
-  } else {
-    found.verdict = Verdict::kTrailerDiffers;
+  } else if (found.verdict == Verdict::kTrailerDiffers) {
     found.reason = fmt::format("its SHA-256 is {}, the one at its end is {}", ToHex(*found.digest),
                                ToHex(*found.stored_digest));
   }
@@ -82,11 +79,7 @@ Result<bool> JudgePages(const ReadableFile& file, SnapshotFile& found) {
     const Error& error = database.error();
     if (!error.code.starts_with("bolt-")) return Fail(error);
     found.reason = error.message;
-    if (error.code == "bolt-truncated") {
-      found.verdict = Verdict::kTruncated;
-    } else if (error.code == "bolt-meta-bounds") {
-      found.verdict = Verdict::kDamaged;
-    }
+    found.verdict = VerdictOf(error);
     return false;
   }
   found.page_size = database->meta().page_size;
@@ -132,6 +125,19 @@ Status ReadRevisions(const ReadableFile& file, SnapshotFile& found) {
 std::string_view Name(Verdict verdict) {
   return WordFor(verdict, {"trailer-matches", "no-trailer", "trailer-zero", "trailer-differs",
                            "truncated", "not-a-backend", "damaged"});
+}
+
+Verdict VerdictOf(const Error& unread) {
+  if (unread.code == "bolt-truncated") return Verdict::kTruncated;
+  const bool has_meta = unread.code != "bolt-too-short" && unread.code != "bolt-no-meta";
+  return has_meta ? Verdict::kDamaged : Verdict::kNotABackend;
+}
+
+Verdict VerdictOf(const std::optional<Sha256Digest>& stored,
+                  const std::optional<Sha256Digest>& digest) {
+  if (!stored) return Verdict::kNoTrailer;
+  if (stored == digest) return Verdict::kTrailerMatches;
+  return stored == Sha256Digest{} ? Verdict::kTrailerZero : Verdict::kTrailerDiffers;
 }
 
 void SnapshotDigest::Update(ByteView bytes) {

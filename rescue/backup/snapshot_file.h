@@ -25,6 +25,11 @@ enum class Verdict {
 };
 // "trailer-matches", "no-trailer", ...: stable words.
 std::string_view Name(Verdict verdict);
+// Of a file whose pages could not be read for this reason.
+Verdict VerdictOf(const Error& unread);
+// Of one whose pages could: by the digest at its end, and the one that it should be.
+Verdict VerdictOf(const std::optional<Sha256Digest>& stored,
+                  const std::optional<Sha256Digest>& digest);
 
 // Of a file's bytes while they stream by: the SHA-256 of all but the last 32, and those.
 class SnapshotDigest {

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "rescue/backup/snapshot_file.h"
 #include "rescue/base/json.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/cli/output.h"
@@ -44,7 +45,8 @@ Status ShowStatus(bool check, const ReadableFile& file, Found& found) {
   const Status read = etcd::ReadSnapshotStatus(file, wanted, status);
   // Nothing else is known of a file that cannot be opened as a backend.
   if (read || read.error().code == "backend-damaged") Take(status, found);
-  const auto verdict = session::VerdictOf(status, read);
+  const auto verdict = read ? backup::VerdictOf(status.stored_digest, status.digest)
+                            : backup::VerdictOf(read.error());
   found.document["verdict"] = backup::Name(verdict);
   found.lines.push_back(fmt::format("{:<12} {}", "verdict", backup::Name(verdict)));
   RETURN_IF_ERROR(read);
@@ -53,7 +55,7 @@ Status ShowStatus(bool check, const ReadableFile& file, Found& found) {
                 "verify the snapshot: its SHA-256 is 32 zero bytes",
                 "fetch the file again, or use another snapshot");
   }
-  if (status.trailer != etcd::SnapshotTrailer::kDiffers) return {};
+  if (verdict != backup::Verdict::kTrailerDiffers) return {};
   return Fail(ErrorKind::kDataDamaged, "snapshot-hash-mismatch",
               "verify the snapshot: its SHA-256 is not the one at its end",
               "fetch the file again, or use another snapshot");

@@ -40,17 +40,4 @@ Status LookAtFile(const std::string& path,
   });
 }
 
-backup::Verdict VerdictOf(const etcd::SnapshotStatus& status, const Status& read) {
-  using backup::Verdict;
-  if (!read) {
-    const std::string& code = read.error().code;
-    if (code == "bolt-truncated") return Verdict::kTruncated;
-    return code == "bolt-too-short" || code == "bolt-no-meta" ? Verdict::kNotABackend
-                                                              : Verdict::kDamaged;
-  }
-  if (!status.stored_digest) return Verdict::kNoTrailer;
-  if (status.stored_digest == status.digest) return Verdict::kTrailerMatches;
-  return status.stored_digest == Sha256Digest{} ? Verdict::kTrailerZero : Verdict::kTrailerDiffers;
-}
-
 }  // namespace rescue::session
