@@ -126,6 +126,9 @@ struct InspectOptions {
   // Give what could be read, when something could not, and say so in Findings::read_error: to be
   // shown, not to decide by.
   bool partial = false;
+  // In the place of the check: an earlier one that found all pages sound. Only etcd may have written
+  // since. Records are compared with the log as after any check.
+  const bolt::CheckReport* checked = nullptr;
 };
 
 // `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails

@@ -58,6 +58,12 @@ void PreferReceivedBackend(const FileView& data, const std::vector<std::uint64_t
 void CheckBackend(const FileView& data, const FileView& unwatched, const InspectOptions& options,
                   Findings& findings) {
   if (!findings.backend || !options.check_backend) return;
+  if (options.checked != nullptr) {
+    findings.check = *options.checked;
+    // Etcd may have taken free pages.
+    if (findings.check->meta != findings.backend->meta) findings.check->free_runs.clear();
+    return;
+  }
   const auto file = data.Open(findings.backend_path);
   const auto first_pass = unwatched.Open(findings.backend_path);
   bolt::CheckOptions check_options;

@@ -194,11 +194,8 @@ Status FromItself::PlanAgain(const Context& context, const Target& target) {
   // part of the plan.
   const auto& check = context.outcome.findings->check;
   const bool is_known = check && check->clean() && check->unreadable_count == 0;
-  ASSIGN_OR_RETURN(auto findings, InspectData(context, target, !context.request.quick && !is_known,
-                                              Stage::kApply));
-  if (is_known) findings.check = check;
-  // An etcd that ran until now may have taken free pages since.
-  if (is_known && context.outcome.ended_at != 0) findings.check->free_runs.clear();
+  ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
+                                                    Stage::kApply, is_known ? &*check : nullptr));
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))

@@ -61,8 +61,9 @@ bool RestoresBackup(const Request& request) {
 }
 
 Result<etcd::Findings> InspectData(const Context& context, const Target& target, bool check_backend,
-                                   Stage stage) {
+                                   Stage stage, const bolt::CheckReport* checked) {
   etcd::InspectOptions options;
+  options.checked = checked;
   options.partial = context.request.command == Command::kInspect;
   options.check_backend = check_backend;
   options.progress = [&](std::uint64_t done, std::uint64_t total) {

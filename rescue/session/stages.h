@@ -24,7 +24,7 @@ Status CheckNotCancelled(const Context& context);
 Status BeginWriting(const Context& context);
 
 Result<etcd::Findings> InspectData(const Context& context, const Target& target, bool check_backend,
-                                   Stage stage);
+                                   Stage stage, const bolt::CheckReport* checked = nullptr);
 // The journals that are there now.
 Status NoteJournals(const Context& context, const Target& target);
 
