@@ -177,7 +177,7 @@ void GuardProcess() {
   const UniqueFd one_too_many(fd);
   for (const int signal : {SIGPIPE, SIGXFSZ}) (void)std::signal(signal, SIG_IGN);
   // With another program behind us, a pager, the terminal is not ours alone.
-  if (::isatty(STDOUT_FILENO) == 1) secret::SilenceTerminal("/dev/stdin");
+  if (::isatty(STDOUT_FILENO) == 1) secret::SilenceTerminal("/proc/self/fd/0");
 }
 
 void GuardSecrets() {

@@ -60,27 +60,23 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
   return way.empty() ? repeated : repeated + " " + way;
 }
 
-// apply and undo without --yes: show what would happen, as far as that can be done without writing.
+// apply and undo without --yes, where nobody can be asked: show what would happen.
 session::Command Unconfirmed(session::Command command) {
   return command == session::Command::kApply ? session::Command::kPlan : session::Command::kInspect;
 }
 
+constexpr std::string_view kDeclined = "declined";
+
 // What a plan would change, or an undo take back, is on the terminal; this asks for it.
-bool IsConfirmed(const session::Request& request, const session::Outcome& outcome) {
+Status AskForWord(const session::Request& request, const session::Outcome& outcome) {
   const std::vector<std::string> words =
       outcome.plan ? report::ConfirmingWords(*outcome.plan) : std::vector<std::string>{"undo"};
   const std::string& place = request.disk ? request.disk->name : request.data_directory;
-  return secret::IsTyped(fmt::format("\r\nType {} to write to {}, anything else to leave: ",
-                                     words.front(), place.empty() ? "this disk" : place),
-                         words);
-}
-
-// The plan that was confirmed, and no other.
-void Confirm(session::Request& request, session::Command command, const session::Outcome& shown) {
-  request.command = command;
-  if (!shown.plan) return;
-  request.change.confirmed_plan = shown.plan->fingerprint;
-  request.change.options = shown.options;
+  const std::string question =
+      fmt::format("\r\nType {} to write to {}, anything else to leave: ", words.front(),
+                  place.empty() ? "this disk" : place);
+  if (secret::IsTyped(question, words)) return {};
+  return Fail(ErrorKind::kRefused, kDeclined, "Nothing was written");
 }
 
 // What may follow from the refusals that were overridden.
@@ -146,7 +142,9 @@ void NameInFull(session::Request& request) {
 // For `apply FILE`.
 Status KeepPlan(session::Request request, const session::Outcome& outcome,
                 const std::string& file) {
-  Confirm(request, session::Command::kApply, outcome);
+  request.command = session::Command::kApply;
+  request.change.confirmed_plan = outcome.plan->fingerprint;
+  request.change.options = outcome.options;
   if (request.disk) request.disk->consent_uuid = outcome.disk->found.inside.uuid;
   const std::string text = JsonText(unattended::WriteJob(std::move(request))) + "\n";
   return WriteWhole(file, AsBytes(text), /*replace=*/true);
@@ -217,94 +215,107 @@ std::vector<std::string> WhatNext(session::Command command, const RescueWords& w
   return commands;
 }
 
-int Run(session::Command command, const RescueWords& words) {
-  Console talk(words.places.json ? -1 : STDERR_FILENO);
-  StageLines lines(talk, /*brief=*/!words.places.verbose, !words.places.progress.empty());
-  session::Outcome outcome;
-  disk::UnlockCache unlocked;
-  const bool writes = command == session::Command::kApply || command == session::Command::kUndo;
-  const bool confirmed = !writes || words.yes;
-  Status status;
-  auto request = RequestFor(confirmed ? command : Unconfirmed(command), words);
-  bool proven = false;          // the plan that is to be shown
-  std::optional<OwnNames> own;  // of a new machine, where nothing else says who it is
-  const auto say = [&](Console& out) {
-    if (words.places.json) {
-      out.Line(JsonText(report::ToJson(request ? request->command : command, outcome, status)));
-      return;
+// One of the five, from what was typed to its exit code.
+class Conversation {
+ public:
+  Conversation(session::Command command, const RescueWords& words)
+      : command_(command), words_(words) {}
+
+  int Run() {
+    const Status status = Work();
+    if (!status && status.error().code == kDeclined) {
+      // With what went wrong when the disk was closed, if anything did.
+      (void)Finish({}, /*has_written=*/false,
+                   [&](Console& out) { out.Line(status.error().message + "."); });
+      return static_cast<int>(status.error().kind);
     }
-    if (proven) {
-      auto answer = report::Answer(command, outcome, words.next);
-      if (own) {
-        answer.insert(answer.begin() + 1,
-                      {"member", fmt::format("{}, at {}: this machine's name and address",
-                                             own->name, own->peer_url)});
-      }
-      if (!words.out.empty()) {
-        answer.push_back({"next",
-                          fmt::format("etcd-rescue apply {}{}", ShellWord(words.out),
-                                      FormatOptions("--secret", words.places.secrets)),
-                          true});
-      }
-      out.Lines(report::ToText(answer, out.emphasis()));
-      if (outcome.plan) SayWorstCases(*request, out);
-    }
-    if (words.places.verbose) out.Lines(report::ToText(outcome));
-  };
-  if (request) {
-    request->before_undo = command == session::Command::kUndo && !confirmed;
-    if (request->disk) request->disk->unlocked = &unlocked;
-    // Who is asked before it is written; programs get what they got since the first release.
-    const bool is_person = !words.places.json && !words.yes;
-    request->change.recommend = request->change.backup.from.empty()
-                                    ? command == session::Command::kPlan && !words.has_strategy
-                                    : is_person;
-    request->change.advise = words.places.json && !confirmed && request->change.backup.from.empty();
-    status = session::Run(*request, lines, outcome);
-    etcd::PlanOptions& options = request->change.options;
-    if (is_person && LacksNames(status, words)) own = NamesOfThisMachine();
-    if (own) {
-      options.name = own->name;
-      options.peer_urls = {own->peer_url};
-      outcome = {};
-      status = session::Run(*request, lines, outcome);
-      outcome.added = Options(*own) + (outcome.added.empty() ? "" : " ") + outcome.added;
-    }
-    if (status && !words.out.empty()) status = KeepPlan(*request, outcome, words.out);
-    proven = status.has_value();
-  } else {
-    status = Fail(std::move(request.error()));
-  }
-  if (status && command == session::Command::kUndo && !confirmed) {
-    status = report::CheckUndo(outcome);
-    proven = status.has_value();
-  }
-  const bool nothing = outcome.nothing_to_do();
-  const auto finish = [&](bool has_written) {
-    const int code = Finish(status, has_written, say);
-    if (!status && !words.places.json)
-      talk.Lines(WhatNext(command, words, outcome, status.error()));
+    const int code = Finish(status, may_write_, [&](Console& out) { Say(status, out); });
+    if (!status && !json_) talk_.Lines(WhatNext(command_, words_, outcome_, status.error()));
     return code;
-  };
-  if (!status || confirmed || nothing) return finish(writes && confirmed);
-  if (words.places.json || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1) {
-    status = Fail(ErrorKind::kRefused, "not-confirmed",
-                  words.places.json ? "nothing was written"
-                                    : "nothing was written: there is no terminal to ask on",
-                  "add --yes to write without being asked");
-    return finish(/*has_written=*/false);
   }
-  Console out(STDOUT_FILENO);
-  say(out);
-  if (!IsConfirmed(*request, outcome)) {
-    (void)Finish({}, /*has_written=*/false, [](Console& end) { end.Line("Nothing was written."); });
-    return static_cast<int>(ErrorKind::kRefused);
+
+ private:
+  Status Work();
+  Status RunPipeline();
+  void Say(const Status& status, Console& out) const;
+
+  const session::Command command_;
+  const RescueWords& words_;
+  const bool json_ = words_.places.json;
+  // Who is asked before it is written; programs get what they got since the first release.
+  const bool is_person_ = !json_ && !words_.yes;
+  const bool asks_ = is_person_ && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
+  const bool may_write_ = WritesData(command_) && (words_.yes || asks_);
+  const bool only_shows_ = WritesData(command_) && !may_write_;
+
+  Console talk_{json_ ? -1 : STDERR_FILENO};
+  disk::UnlockCache unlocked_;
+  std::optional<session::Request> request_;
+  session::Outcome outcome_;
+  std::optional<OwnNames> own_;  // of a new machine, where nothing else says who it is
+};
+
+Status Conversation::Work() {
+  ASSIGN_OR_RETURN(request_, RequestFor(only_shows_ ? Unconfirmed(command_) : command_, words_));
+  request_->before_undo = command_ == session::Command::kUndo && only_shows_;
+  if (request_->disk) request_->disk->unlocked = &unlocked_;
+  session::ChangeRequest& change = request_->change;
+  change.recommend = change.backup.from.empty()
+                         ? command_ == session::Command::kPlan && !words_.has_strategy
+                         : is_person_;
+  change.advise = json_ && only_shows_ && change.backup.from.empty();
+  if (may_write_ && asks_) {
+    request_->confirm = [this] {
+      Console out(STDOUT_FILENO);
+      Say({}, out);
+      return AskForWord(*request_, outcome_);
+    };
   }
-  Confirm(*request, command, outcome);
-  outcome = {};
-  status = session::Run(*request, lines, outcome);
-  proven = status.has_value();
-  return finish(/*has_written=*/true);
+  RETURN_IF_ERROR(RunPipeline());
+  if (!words_.out.empty()) RETURN_IF_ERROR(KeepPlan(*request_, outcome_, words_.out));
+  if (request_->before_undo) RETURN_IF_ERROR(report::CheckUndo(outcome_));
+  if (!only_shows_ || outcome_.nothing_to_do()) return {};
+  return Fail(ErrorKind::kRefused, "not-confirmed",
+              json_ ? "nothing was written" : "nothing was written: there is no terminal to ask on",
+              "add --yes to write without being asked");
+}
+
+// Where it ends for want of a name, once more with that of this machine.
+Status Conversation::RunPipeline() {
+  StageLines lines(talk_, /*brief=*/!words_.places.verbose, !words_.places.progress.empty());
+  Status status = session::Run(*request_, lines, outcome_);
+  if (is_person_ && LacksNames(status, words_)) own_ = NamesOfThisMachine();
+  if (!own_) return status;
+  request_->change.options.name = own_->name;
+  request_->change.options.peer_urls = {own_->peer_url};
+  outcome_ = {};
+  status = session::Run(*request_, lines, outcome_);
+  outcome_.added = Options(*own_) + (outcome_.added.empty() ? "" : " ") + outcome_.added;
+  return status;
+}
+
+void Conversation::Say(const Status& status, Console& out) const {
+  if (json_) {
+    out.Line(JsonText(report::ToJson(request_ ? request_->command : command_, outcome_, status)));
+    return;
+  }
+  if (status || status.error().code == "not-confirmed") {
+    auto answer = report::Answer(command_, outcome_, words_.next);
+    if (own_) {
+      answer.insert(answer.begin() + 1,
+                    {"member", fmt::format("{}, at {}: this machine's name and address", own_->name,
+                                           own_->peer_url)});
+    }
+    if (!words_.out.empty()) {
+      answer.push_back({"next",
+                        fmt::format("etcd-rescue apply {}{}", ShellWord(words_.out),
+                                    FormatOptions("--secret", words_.places.secrets)),
+                        true});
+    }
+    out.Lines(report::ToText(answer, out.emphasis()));
+    if (outcome_.plan) SayWorstCases(*request_, out);
+  }
+  if (words_.places.verbose) out.Lines(report::ToText(outcome_));
 }
 
 // The options that a command has beside the place.
@@ -359,7 +370,7 @@ struct RescueCommand {
     complete.otherwise = [&](const char* verb, const std::string& way) {
       return Repeat(typed, line, verb, way);
     };
-    return cli::Run(command, complete);
+    return Conversation(command, complete).Run();
   }
 };
 

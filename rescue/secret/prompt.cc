@@ -371,7 +371,7 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
 }
 
 bool IsTyped(std::string_view question, const std::vector<std::string>& words) {
-  const auto terminals = SilenceThese({"/dev/stdin"});
+  const auto terminals = SilenceThese({"/proc/self/fd/0"});
   if (terminals.empty()) return false;
   const int terminal = terminals.front();
   const Question asking(/*brackets=*/false);

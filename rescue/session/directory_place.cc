@@ -59,9 +59,7 @@ bool SeemsWhole(const Outcome& outcome) {
 class MadeDirectory {
  public:
   MadeDirectory() = default;
-  ~MadeDirectory() {
-    if (!path_.empty()) (void)::rmdir(path_.c_str());
-  }
+  ~MadeDirectory() { Remove(); }
   MadeDirectory(const MadeDirectory&) = delete;
   MadeDirectory& operator=(const MadeDirectory&) = delete;
 
@@ -74,6 +72,9 @@ class MadeDirectory {
     return {};
   }
   void Keep() { path_.clear(); }
+  void Remove() {
+    if (!path_.empty()) (void)::rmdir(std::exchange(path_, {}).c_str());
+  }
 
  private:
   std::string path_;  // empty: it was there, or it stays
@@ -85,6 +86,11 @@ class Directory final : public Place {
 
   Status OpenToLook() override;
   Status Read(const std::function<Status(const Context& context)>& read) override;
+  void LetGo() override {
+    is_open_ = false;
+    lock_ = {};
+    made_.Remove();
+  }
   Result<bool> OpenToWrite() override;
   Status Close(Status done) override;
 
@@ -94,6 +100,7 @@ class Directory final : public Place {
   Status RefuseToEnd(const StuckEtcd& etcd) const;
   Status RefuseTooLate() const;
 
+  bool is_open_ = false;
   MadeDirectory made_;
   std::optional<StuckEtcd> etcd_;
   DataLock lock_;
@@ -108,6 +115,7 @@ Status Directory::OpenToLook() {
   if (NeedsPlan(request.command)) {
     RETURN_IF_ERROR(RefuseEndedCertificates(target_, request.change.options));
   }
+  is_open_ = true;
   return Lock();
 }
 
@@ -183,7 +191,8 @@ Status Directory::RefuseToEnd(const StuckEtcd& etcd) const {
 }
 
 Result<bool> Directory::OpenToWrite() {
-  if (!target_.data) RETURN_IF_ERROR(OpenToLook());
+  const bool was_open = is_open_;
+  if (!was_open) RETURN_IF_ERROR(OpenToLook());
   // The last moment to see an etcd that was started meanwhile.
   const bool locked = !etcd_;
   const bool same = locked && RefuseStarted(target_);
@@ -203,7 +212,7 @@ Result<bool> Directory::OpenToWrite() {
     if (lock.error().code != "in-use" || tries == kTries) return Fail(std::move(lock).error());
     RETURN_IF_ERROR(Lock());  // the next etcd was quicker
   }
-  return !same;
+  return !was_open || !same;
 }
 
 Status Directory::Close(Status done) {

@@ -1,9 +1,9 @@
 // The survivor's new state from a backup, and from what its log has after it.
 //
 // Unlike the other plans this one holds no content: the backup is read when the plan is carried
-// out. So the rehearsal is another one. `plan` reads and proves the whole backup. `apply` proves it
-// while it is copied, beside the old member; what was built is inspected and booted in the
-// simulator before anything of the old member moves.
+// out. So the rehearsal is another one. `plan` reads and proves the whole backup, and so does an
+// `apply` that asks first. Every `apply` proves it while it is copied, beside the old member; what
+// was built is inspected and booted in the simulator before anything of the old member moves.
 #include <sys/file.h>
 
 #include <filesystem>
@@ -73,11 +73,16 @@ class FromElsewhere final : public Change {
   Result<std::string> Inspect(const Context& context, const Target& target) override;
   Result<std::string> Plan(const Context& context, const Target& target) override;
   bool IsRehearsed(const Request& request) const override {
-    return request.command != Command::kApply;
+    return request.command != Command::kApply || request.confirm;
   }
   Result<std::string> Rehearse(const Context& context, const Target& target) override;
   Status PlanAgain(const Context& context, const Target& target) override {
     const std::string expected = context.outcome.plan->fingerprint;
+    // To a disk nobody has written meanwhile.
+    if (target.volume == nullptr) {
+      context.outcome.findings.reset();
+      RETURN_IF_ERROR(Inspect(context, target));
+    }
     RETURN_IF_ERROR(Plan(context, target));
     return context.outcome.plan->fingerprint == expected ? Status() : IsStale("rehearsed");
   }

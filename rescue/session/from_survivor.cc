@@ -139,6 +139,7 @@ class FromItself final : public Change {
                                const etcd::Findings& findings, etcd::Plan plan);
 
   etcd::PlanOptions options_;
+  std::string moved_;  // what FollowAddress has said
   std::optional<etcd::RehearsedPlan> rehearsed_;
 };
 
@@ -147,7 +148,7 @@ Result<std::string> FromItself::Plan(const Context& context, const Target& targe
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
   options_ = CompleteOptions(context, target, findings);
-  ASSIGN_OR_RETURN(const std::string moved, FollowAddress(target, findings, options_));
+  ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
   auto& advice = context.outcome.advice;
   etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
   if ((context.request.change.advise || context.request.change.recommend) && !finish) {
@@ -166,14 +167,13 @@ Result<std::string> FromItself::Plan(const Context& context, const Target& targe
     return Fail(WithAdvice(context, std::move(made).error()));
   }
   etcd::Plan& plan = context.outcome.plan.emplace(*std::move(made));
-  if (!moved.empty()) plan.warnings.push_back(moved);
+  if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(RefuseLinked(target, plan.edits));
   // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
   const std::string meaning = MeaningOf(plan);
-  if (!context.outcome.running.empty() && context.request.command != Command::kApply) {
-    plan.fingerprint = meaning;
-  }
+  const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
+  if (!context.outcome.running.empty() && is_shown) plan.fingerprint = meaning;
   said.token = plan.token;
   RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan, meaning));
   return PlanText(plan);
@@ -200,8 +200,9 @@ Status FromItself::PlanAgain(const Context& context, const Target& target) {
   RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
                                      : etcd::MakePlan(*target.data, findings, options_));
+  if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
-  // An etcd that was ended for this has written on; to a disk nobody writes.
+  // An etcd that ran meanwhile has written on; to a disk nobody writes.
   const bool same = plan.fingerprint == expected.fingerprint ||
                     (target.volume == nullptr && MeaningOf(plan) == MeaningOf(expected));
   if (!same) return IsStale("rehearsed");

@@ -10,6 +10,7 @@
 #include <exception>
 
 #include "rescue/node/machine.h"
+#include "rescue/report/answer.h"
 #include "rescue/report/report.h"
 #include "rescue/session/backups.h"
 #include "rescue/session/change.h"
@@ -129,8 +130,30 @@ std::uint64_t ClusterOf(const Outcome& outcome) {
 
 // ---- the way ----
 
-// Inspect, plan, rehearse: all that can fail fails here, before anything is written. `alive` keeps
-// what came of asking the other members, who are asked once.
+// Of what stands around the data, and so is in no plan that is made of them. `alive` is what came
+// of asking the other members.
+void AddWarnings(const Context& context, const Target& target, const std::optional<Status>& alive) {
+  std::vector<std::string>& warnings = context.outcome.plan->warnings;
+  if (alive && !*alive) warnings.push_back(alive->error().message);
+  if (auto move = UnfinishedMove(target, context.outcome); !move.empty()) {
+    warnings.insert(warnings.begin(), std::move(move));
+  }
+  if (!target.node) return;
+  // It might have said something else.
+  std::ranges::copy(target.node->layout.unread, std::back_inserter(warnings));
+  std::ranges::copy(CertificateWarnings(target), std::back_inserter(warnings));
+}
+
+// Unless `alive` has their answer already.
+Status AskMembers(const Context& context, const Target& target, std::optional<Status>& alive) {
+  if (!alive && context.outcome.findings) {
+    alive = RefuseAlive(target, *context.outcome.findings, context.request.change.options);
+  }
+  // A backup makes another cluster, which the others do not hear of.
+  return alive && !RestoresBackup(context.request) ? *alive : Status();
+}
+
+// Inspect, plan, rehearse: all that can fail fails here, before anything is written.
 Status Prepare(const Context& context, const Place& place, Change& change,
                std::optional<Status>& alive) {
   const Command command = context.request.command;
@@ -139,23 +162,9 @@ Status Prepare(const Context& context, const Place& place, Change& change,
   if (command == Command::kInspect) return {};
   RETURN_IF_ERROR(CheckNotCancelled(context));
   RETURN_IF_ERROR(RefuseUnused(target, context.request.change.options));
-  if (!alive && context.outcome.findings) {
-    alive = RefuseAlive(target, *context.outcome.findings, context.request.change.options);
-  }
-  // A backup makes another cluster, which the others do not hear of.
-  const bool is_warned = alive && !*alive && RestoresBackup(context.request);
-  if (alive && !is_warned) RETURN_IF_ERROR(*alive);
+  RETURN_IF_ERROR(AskMembers(context, target, alive));
   RETURN_IF_ERROR(context.Do(Stage::kPlan, [&] { return change.Plan(context, target); }));
-  std::vector<std::string>& warnings = context.outcome.plan->warnings;
-  if (is_warned) warnings.push_back(alive->error().message);
-  if (auto move = UnfinishedMove(target, context.outcome); !move.empty()) {
-    warnings.insert(warnings.begin(), std::move(move));
-  }
-  if (target.node) {
-    // It might have said something else.
-    std::ranges::copy(target.node->layout.unread, std::back_inserter(warnings));
-    std::ranges::copy(CertificateWarnings(target), std::back_inserter(warnings));
-  }
+  AddWarnings(context, target, alive);
   if (!change.IsRehearsed(context.request)) return {};
   return context.Do(Stage::kRehearse, [&]() -> Result<std::string> {
     ASSIGN_OR_RETURN(std::string text, change.Rehearse(context, target));
@@ -222,10 +231,14 @@ class Others {
   std::vector<std::unique_ptr<Change>> changes_;
 };
 
-Status Apply(const Context& context, Place& place, Change& change, bool anew) {
+Status Apply(const Context& context, Place& place, Change& change, bool anew,
+             const std::optional<Status>& alive = {}) {
   if (context.outcome.plan->nothing_to_do()) return {};
   RETURN_IF_ERROR(context.Do(Stage::kApply, [&]() -> Result<std::string> {
-    if (anew) RETURN_IF_ERROR(change.PlanAgain(context, place.target()));
+    if (anew) {
+      RETURN_IF_ERROR(change.PlanAgain(context, place.target()));
+      AddWarnings(context, place.target(), alive);
+    }
     return change.Apply(context, place.target());
   }));
   // What no edit touches was checked before, what was built where that was done; and what was written
@@ -249,7 +262,19 @@ Status Apply(const Context& context, Place& place, Change& change, bool anew) {
   return {};
 }
 
+Status ConfirmUndo(const Context& context, Place& place) {
+  RETURN_IF_ERROR(place.OpenToLook());
+  RETURN_IF_ERROR(NoteJournals(context, place.target()));
+  RETURN_IF_ERROR(Others(context, place).ForEach([&](const Context& other, Change&) {
+    return NoteJournals(other, place.target());
+  }));
+  RETURN_IF_ERROR(report::CheckUndo(context.outcome));
+  place.LetGo();
+  return context.request.confirm();
+}
+
 Status TakeBack(const Context& context, Place& place) {
+  if (context.request.confirm) RETURN_IF_ERROR(ConfirmUndo(context, place));
   RETURN_IF_ERROR(place.OpenToWrite());
   place.Describe(context);
   const auto undo = [&](const Context& one) {
@@ -283,10 +308,17 @@ Status PlanAndApply(const Context& context, Place& place, Change& change) {
     return {};
   }
   if (outcome.nothing_to_do()) return {};
+  if (context.request.confirm) {
+    place.LetGo();
+    RETURN_IF_ERROR(context.request.confirm());
+    // Others may have come back meanwhile.
+    alive.reset();
+    RETURN_IF_ERROR(AskMembers(context, place.target(), alive));
+  }
   ASSIGN_OR_RETURN(const bool anew, place.OpenToWrite());
   RETURN_IF_ERROR(others.ForEach(
       [&](const Context& other, Change& another) { return Apply(other, place, another, anew); }));
-  return Apply(context, place, change, anew);
+  return Apply(context, place, change, anew, alive);
 }
 
 Status Rescue(const Context& context, Place& place, Change& change) {

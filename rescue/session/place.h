@@ -22,6 +22,8 @@ class Place {
   virtual Status Read(const std::function<Status(const Context& context)>& read) {
     return read(context_);
   }
+  // Somebody is going to think, for any time: no etcd may have to wait for that.
+  virtual void LetGo() {}
   // Asks whether to go on, and keeps every etcd away. True: it was opened anew, and what was
   // planned has to be planned again.
   virtual Result<bool> OpenToWrite() = 0;

@@ -97,6 +97,10 @@ struct Request {
   // it must not write. Gives one line for the stage.
   std::function<Result<std::string>(const Target&)> look;
 
+  // Of kApply and kUndo: shows somebody what would be done, and waits for their word; an error ends
+  // the run. Meanwhile a disk stays open on its view, and a data directory is left to its etcd. Not
+  // asked when empty.
+  std::function<Status()> confirm;
   // Asked between stages, as long as nothing is written; true ends the run with kRefused
   // "cancelled". Called by the thread that runs the pipeline. Not asked when empty.
   std::function<bool()> cancelled;

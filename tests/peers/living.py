@@ -69,6 +69,24 @@ def two_hang(bench, version):
     return "told from members that serve"
 
 
+def back_meanwhile(bench, version):
+    """The two others come back while somebody reads the plan."""
+    cluster = people.Cluster(bench, version, people.PLAIN_NODE)
+    survivor, others = cluster.leader, cluster.others(cluster.leader)
+    for node in cluster.nodes:
+        node.stop()
+    survivor.shell.send("etcd-rescue apply %s\n" % cluster.data)
+    asked = survivor.shell.wait("anything else to leave: ")
+    for node in others:
+        node.start([*node.flags, *node.first])
+    for node in others:
+        node.etcd.wait_ready(60)
+    survivor.shell.send(survivor.name + "\n")
+    said, status = survivor.read_to_prompt(asked)
+    check(status == 7 and "the cluster is alive" in said, "exit status %d: %s" % (status, said))
+    return "refused after the word was typed"
+
+
 def asks_nobody(bench):
     """Data that was copied here has addresses, too."""
     data = sorted(glob.glob(os.path.join(HERE, "../fixtures/survivors/*.tar.xz")))
@@ -88,4 +106,5 @@ def asks_nobody(bench):
 
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang))] + [{"asks-nobody": asks_nobody}]
+            for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang), ("alive-meanwhile", back_meanwhile))] + [
+                {"asks-nobody": asks_nobody}]

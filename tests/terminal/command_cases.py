@@ -126,6 +126,7 @@ def who_has_to_wait_is_told(bench):
         with Pty([bench.program, "apply", data], environment=environment("xterm")) as line:
             line.wait("anything else to leave: ")
             check(b"to be able to undo, stop it first" in line.record, "%r" % line.record)
+            check(server.process.poll() is None, "etcd is down while somebody thinks")
             line.send(name + "\n")
             line.wait("Written and verified. Waiting up to a minute for etcd to start; Ctrl-C is safe.")
             line.send("\x03")

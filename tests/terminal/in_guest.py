@@ -62,6 +62,13 @@ def disk_undone(bench):
     return said.out.strip().splitlines()[-1]
 
 
+def disk_on_the_command_line(bench):
+    """The disk is open on its view while somebody is asked, and closed whatever they do."""
+    steps = play(bench, "command-line", bench.disk("disk.img", integrity=False))
+    said = steps["play"].expect(0, "Nothing was written.", "written and verified", "Taken back")
+    return said.out.strip().splitlines()[-1]
+
+
 def two_survivors(bench):
     """Two disks of one cluster: they are compared, the one that is ahead is recommended and rescued, and the other one
     stays the same to the byte."""
@@ -131,6 +138,7 @@ ALL = {
     "disk-wrong-secret-thrice": disk_left_before_apply,
     "disk-in-line-mode": disk_in_line_mode,
     "disk-undo": disk_undone,
+    "disk-on-the-command-line": disk_on_the_command_line,
     "disk-two-survivors": two_survivors,
     "disk-two-etcds": two_etcds,
     "disk-passphrases": passphrases,
