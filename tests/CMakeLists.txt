@@ -1,4 +1,4 @@
-# support/: what several rooms' unit tests share. Temporary folders, fixtures, file systems that forget or fail.
+# support/: what several libraries' unit tests share. Temporary folders, fixtures, file systems that forget or fail.
 file(GLOB sources CONFIGURE_DEPENDS support/*.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(test_support STATIC EXCLUDE_FROM_ALL ${sources})

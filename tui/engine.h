@@ -6,11 +6,11 @@
 #pragma once
 
 #include "rescue/base/base.h"
-#include "rescue/session/compare.h"
 #include "rescue/session/open_file.h"
 #include "rescue/session/other_disk.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/secret_from.h"
+#include "rescue/session/survivors.h"
 #include "rescue/session/worker.h"
 
 namespace rescue::tui {

@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/session/compare.h"
 #include "rescue/session/open_file.h"
+#include "rescue/session/survivors.h"
 #include "tui/steps_testing.h"
 
 namespace rescue::tui::testing {

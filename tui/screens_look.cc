@@ -1,6 +1,6 @@
 // Compare, Diagnosis, Other ways.
 
-#include "rescue/report/findings.h"
+#include "rescue/report/findings_text.h"
 #include "rescue/report/report.h"
 #include "rescue/session/options.h"
 #include "tui/screens.h"

@@ -10,7 +10,7 @@
 namespace rescue::tui {
 namespace {
 
-constexpr const char* kFaceWord = "etcd-rescue.ui";
+constexpr const char* kInterfaceWord = "etcd-rescue.ui";
 
 }  // namespace
 
@@ -21,9 +21,9 @@ void CompleteFromMachine(WizardOptions& options) {
     if (::access(secret.c_str(), R_OK) == 0) options.setup.credential = secret;
   }
   if (options.interface == WizardOptions::Interface::kAuto) {
-    const std::string face = session::AskedAtBoot(kFaceWord);
-    if (face == "line") options.interface = WizardOptions::Interface::kLines;
-    if (face == "screen") options.interface = WizardOptions::Interface::kScreen;
+    const std::string ui = session::AskedAtBoot(kInterfaceWord);
+    if (ui == "line") options.interface = WizardOptions::Interface::kLines;
+    if (ui == "screen") options.interface = WizardOptions::Interface::kScreen;
   }
   Setup& setup = options.setup;
   if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {

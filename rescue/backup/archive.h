@@ -2,7 +2,7 @@
 // file, k0s and Charmed Kubernetes a .tar.gz). Told by its first bytes, whatever its name says.
 #pragma once
 
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 
 namespace rescue::backup {
 

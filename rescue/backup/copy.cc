@@ -2,7 +2,7 @@
 
 #include <future>
 
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 
 namespace rescue::backup {
 namespace {

@@ -2,8 +2,8 @@
 // core copies while another hashes, the disk writes, and none waits for the others.
 #pragma once
 
-#include "rescue/backup/object.h"
 #include "rescue/backup/snapshot_file.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 

@@ -7,8 +7,8 @@
 // parsed as it streams by: memory is bounded by the largest event, whatever the object's size.
 #pragma once
 
-#include "rescue/backup/object.h"
 #include "rescue/backup/store.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 
 namespace rescue::backup {

@@ -1,9 +1,9 @@
-// The plan of a restore from a backup; the building is in restore.cc.
+// The plan of a restore from a backup; the building is in restore_builder.cc.
 
 #include <nlohmann/json.hpp>
 
 #include "rescue/backup/past.h"
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/identity.h"
 #include "rescue/etcd/new_member.h"

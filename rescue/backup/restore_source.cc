@@ -1,7 +1,7 @@
 #include "rescue/backup/restore_source.h"
 
 #include "rescue/backup/archive.h"
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 #include "rescue/bolt/database.h"
 #include "rescue/etcd/key_record.h"
 

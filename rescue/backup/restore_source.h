@@ -5,8 +5,8 @@
 
 #include "rescue/backup/chain.h"
 #include "rescue/backup/follow.h"
-#include "rescue/backup/object.h"
 #include "rescue/backup/snapshot_file.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/base/watched_view.h"

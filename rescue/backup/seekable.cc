@@ -1,6 +1,6 @@
 // A compressed object as a file that can be read anywhere.
 
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 
 namespace rescue::backup {
 namespace {

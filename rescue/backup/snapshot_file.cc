@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 #include "rescue/bolt/database.h"
 #include "rescue/bolt/meta.h"
 #include "rescue/etcd/key_record.h"

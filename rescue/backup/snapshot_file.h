@@ -6,7 +6,7 @@
 // Source: etcdutl/snapshot/v3_snapshot.go, hasChecksum (file size modulo 512 is 32).
 #pragma once
 
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/checksum.h"
 #include "rescue/base/file.h"

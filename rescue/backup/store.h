@@ -14,7 +14,7 @@
 #pragma once
 
 #include "rescue/backup/moment.h"
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 

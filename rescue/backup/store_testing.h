@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/checksum.h"
 #include "rescue/etcd/history_testing.h"

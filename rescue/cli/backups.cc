@@ -1,11 +1,10 @@
 // backups and snapshot save, which change nothing on the survivor; initialize, which may restore
 // it; and status of a delta.
-#include "rescue/session/backups.h"
-
+#include "rescue/backup/backups_json.h"
 #include "rescue/backup/events.h"
-#include "rescue/backup/json.h"
 #include "rescue/cli/look.h"
 #include "rescue/cli/output.h"
+#include "rescue/session/open_backups.h"
 #include "rescue/unattended/initialize.h"
 
 namespace rescue::cli {

@@ -1,7 +1,5 @@
 // backups, snapshot save, initialize and status of backup objects, as a script sees them.
 
-#include "rescue/session/backups.h"
-
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -10,6 +8,7 @@
 
 #include "rescue/backup/store_testing.h"
 #include "rescue/cli/run_program_testing.h"
+#include "rescue/session/open_backups.h"
 #include "rescue/unattended/initialize.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"

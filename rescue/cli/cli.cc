@@ -160,7 +160,8 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
       {"Rescue", RescueCommands()}, {"Afterwards", AfterwardsCommands()},
       {"Look", ReadyCommands()},    {"Look", DeletedCommands()},
       {"Look", LookCommands()},     {"Backups", BackupCommands()},
-      {"Disks", MachineCommands()}, {"Jobs", JobCommands()}};
+      {"Disks", WizardCommands()},  {"Disks", DisksCommands()},
+      {"", InternalCommands()},     {"Jobs", JobCommands()}};
   for (const auto& [group, commands] : groups) {
     for (const Command& command : commands) {
       std::string name = command.name;

@@ -10,12 +10,12 @@
 #include "rescue/base/json.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/cli/output.h"
-#include "rescue/etcd/json.h"
+#include "rescue/etcd/findings_json.h"
 #include "rescue/report/disk.h"
-#include "rescue/report/findings.h"
+#include "rescue/report/findings_text.h"
 #include "rescue/report/report.h"
-#include "rescue/session/compare.h"
 #include "rescue/session/open_file.h"
+#include "rescue/session/survivors.h"
 
 namespace rescue::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "rescue/base/checksum.h"
 #include "rescue/base/unique_fd.h"
 #include "rescue/cli/run_program_testing.h"
-#include "rescue/report/findings.h"
-#include "rescue/session/compare.h"
+#include "rescue/report/findings_text.h"
 #include "rescue/session/open_file.h"
+#include "rescue/session/survivors.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::cli {

@@ -1,9 +1,8 @@
 // next, report: after a rescue, for whoever goes on with it. An etcd may run there again: nothing
 // is locked.
-#include "rescue/session/next.h"
-
 #include "rescue/cli/look.h"
-#include "rescue/report/page.h"
+#include "rescue/report/markdown.h"
+#include "rescue/session/cluster_state.h"
 
 namespace rescue::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "rescue/cli/output.h"
 #include "rescue/secret/prompt.h"
-#include "rescue/session/backups.h"
+#include "rescue/session/open_backups.h"
 
 namespace rescue::cli {
 namespace {

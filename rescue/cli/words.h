@@ -38,7 +38,9 @@ std::span<const Command> AfterwardsCommands();  // next, report
 std::span<const Command> LookCommands();        // hash, status, members, keys, compare
 std::span<const Command> BackupCommands();      // backups, snapshot save, initialize
 std::span<const Command> JobCommands();         // run, serve, seal-secret, derive-key
-std::span<const Command> MachineCommands();     // wizard, disks, and the appliance's own
+std::span<const Command> WizardCommands();      // wizard
+std::span<const Command> DisksCommands();       // disks
+std::span<const Command> InternalCommands();    // in no help
 
 inline constexpr const char* kOutput = "Output";
 // The group of the options that are declared after this; those for experts only --help-all shows.

@@ -1,8 +1,8 @@
 #include "rescue/etcd/diagnosis.h"
 
 #include "rescue/etcd/boot.h"
+#include "rescue/etcd/findings_json.h"
 #include "rescue/etcd/identity.h"
-#include "rescue/etcd/json.h"
 
 namespace rescue::etcd {
 namespace {

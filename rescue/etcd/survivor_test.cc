@@ -5,7 +5,7 @@
 #include "rescue/base/real_file_system.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/findings.h"
-#include "rescue/etcd/json.h"
+#include "rescue/etcd/findings_json.h"
 #include "rescue/etcd/plan.h"
 #include "tests/support/fixtures.h"
 

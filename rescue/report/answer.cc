@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "rescue/etcd/diagnosis.h"
-#include "rescue/report/next.h"
+#include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/report/steps.h"
 

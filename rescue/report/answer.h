@@ -24,7 +24,7 @@ struct NextCommands {
   std::string way;  // "etcd-rescue next /var/lib/etcd"
 };
 
-// A step of NextSteps (next.h): its first line, and its commands below it.
+// A step of NextSteps (next_steps.h): its first line, and its commands below it.
 void SayStep(std::string label, std::string_view step, std::vector<AnswerLine>& lines);
 
 // Of a run that succeeded, or came as far as a plan.

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
-#include "rescue/report/next.h"
+#include "rescue/report/next_steps.h"
 
 namespace rescue::report {
 namespace {

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/base/base.h"
-#include "rescue/report/backups.h"
+#include "rescue/report/backups_text.h"
 #include "rescue/report/outcome.h"
 
 namespace rescue::report {

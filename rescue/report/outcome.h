@@ -1,7 +1,7 @@
 // What came of a command, as values: every interface shows the same.
 #pragma once
 
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 #include "rescue/base/base.h"
 #include "rescue/disk/volume.h"
 #include "rescue/edit/executor.h"
@@ -9,12 +9,12 @@
 #include "rescue/etcd/plan.h"
 #include "rescue/node/layout.h"
 #include "rescue/report/boot_safety.h"
-#include "rescue/report/page.h"
+#include "rescue/report/markdown.h"
 
 namespace rescue::report {
 
 // kReadOnlyTask opens the data directory, calls Request::look and closes it again: for everything
-// that only reads (session/compare.h). kRehearse is kApply up to the first byte that it would write:
+// that only reads (session/survivors.h). kRehearse is kApply up to the first byte that it would write:
 // on a disk the plan is carried out, verified and taken back on a view.
 enum class Command { kInspect, kPlan, kRehearse, kApply, kVerify, kUndo, kReadOnlyTask };
 inline std::string_view Name(Command command) {

@@ -5,12 +5,12 @@
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
 #include "rescue/etcd/diagnosis.h"
-#include "rescue/etcd/json.h"
+#include "rescue/etcd/findings_json.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/disk.h"
 #include "rescue/report/lines.h"
-#include "rescue/report/next.h"
-#include "rescue/report/page.h"
+#include "rescue/report/markdown.h"
+#include "rescue/report/next_steps.h"
 
 namespace rescue::report {
 namespace {

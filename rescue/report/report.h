@@ -31,7 +31,7 @@ std::string ReportStem(const std::string& journal_name);
 // whoever `data` belongs to.
 Status KeepReport(RealFileSystem& files, const std::string& directory, const FileView& data,
                   Command command, const Outcome& outcome);
-// PATH.txt, PATH.json and, of a rescue, PATH.md (page.h), 0600, on this machine; older ones move to
+// PATH.txt, PATH.json and, of a rescue, PATH.md (markdown.h), 0600, on this machine; older ones move to
 // PATH-2, and so on. Errors: kUsage "bad-path", "not-found".
 Status SaveReport(const std::string& path, const std::string& text, const std::string& json);
 // The same inside an open folder; `path` is below it.

@@ -8,14 +8,14 @@
 
 #include <filesystem>
 
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 #include "rescue/base/command.h"
 #include "rescue/disk/crypt.h"
 #include "rescue/edit/overlay.h"
-#include "rescue/report/next.h"
+#include "rescue/report/next_steps.h"
 #include "rescue/report/steps.h"
-#include "rescue/session/backups.h"
 #include "rescue/session/change.h"
+#include "rescue/session/open_backups.h"
 
 namespace rescue::session {
 namespace {

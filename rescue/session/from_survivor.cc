@@ -6,7 +6,7 @@
 #include "rescue/etcd/identity.h"
 #include "rescue/node/address.h"
 #include "rescue/session/change.h"
-#include "rescue/session/compare.h"
+#include "rescue/session/survivors.h"
 
 namespace rescue::session {
 namespace {

@@ -6,7 +6,7 @@
 #include "rescue/backup/past.h"
 #include "rescue/backup/snapshot_file.h"
 #include "rescue/etcd/findings.h"
-#include "rescue/session/backups.h"
+#include "rescue/session/open_backups.h"
 
 namespace rescue::session {
 namespace {

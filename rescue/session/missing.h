@@ -2,7 +2,7 @@
 // them back.
 #pragma once
 
-#include "rescue/report/missing.h"
+#include "rescue/report/missing_text.h"
 #include "rescue/session/options.h"
 #include "rescue/session/target.h"
 

@@ -12,9 +12,9 @@
 #include "rescue/node/machine.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/report.h"
-#include "rescue/session/backups.h"
 #include "rescue/session/change.h"
 #include "rescue/session/interrupted.h"
+#include "rescue/session/open_backups.h"
 #include "rescue/session/peers.h"
 #include "rescue/session/place.h"
 

@@ -3,8 +3,8 @@
 #include <unistd.h>
 
 #include "rescue/node/machine.h"
+#include "rescue/session/cluster_state.h"
 #include "rescue/session/full_disk.h"
-#include "rescue/session/next.h"
 
 namespace rescue::session {
 

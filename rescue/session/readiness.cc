@@ -9,7 +9,7 @@
 #include "rescue/etcd/identity.h"
 #include "rescue/node/etcdctl.h"
 #include "rescue/node/machine.h"
-#include "rescue/session/backups.h"
+#include "rescue/session/open_backups.h"
 #include "rescue/session/peers.h"
 #include "rescue/session/take_over.h"
 #include "rescue/session/unlock.h"

@@ -2,7 +2,7 @@
 // serves.
 #pragma once
 
-#include "rescue/report/readiness.h"
+#include "rescue/report/readiness_text.h"
 #include "rescue/session/pipeline.h"
 
 namespace rescue::session {

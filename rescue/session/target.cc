@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 #include "rescue/base/mounted_file_system.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/disk/processes.h"
@@ -16,7 +16,7 @@
 #include "rescue/node/machine.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/raftlog/snap.h"
-#include "rescue/session/deleted.h"
+#include "rescue/session/deleted_files.h"
 #include "rescue/session/interrupted.h"
 #include "rescue/session/log_place.h"
 

@@ -8,7 +8,7 @@
 
 #include "rescue/base/base.h"
 #include "rescue/report/initialized.h"
-#include "rescue/session/backups.h"
+#include "rescue/session/open_backups.h"
 #include "rescue/session/pipeline.h"
 
 namespace rescue::unattended {

@@ -1,4 +1,4 @@
-// What several rooms' unit tests share. Nothing here is part of the product.
+// What several libraries' unit tests share. Nothing here is part of the product.
 #pragma once
 
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "rescue/session/compare.h"
+#include "rescue/session/survivors.h"
 
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/database.h"

@@ -1,6 +1,6 @@
 // Restores carried out: what the stores say stands in the new backend record by record, the old
 // member stays beside, undo brings it back, and a death at any operation leaves one of both.
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>

@@ -1,8 +1,8 @@
-#include "rescue/report/backups.h"
+#include "rescue/report/backups_text.h"
 
 #include <ctime>
 
-#include "rescue/backup/json.h"
+#include "rescue/backup/backups_json.h"
 #include "rescue/report/lines.h"
 
 namespace rescue::report {

@@ -1,4 +1,4 @@
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 
 #include <zlib.h>
 

@@ -1,4 +1,4 @@
-#include "rescue/report/page.h"
+#include "rescue/report/markdown.h"
 
 #include "rescue/backup/moment.h"
 #include "rescue/base/json.h"

@@ -1,4 +1,4 @@
-#include "rescue/session/deleted.h"
+#include "rescue/session/deleted_files.h"
 
 #include <filesystem>
 

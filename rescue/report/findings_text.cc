@@ -1,4 +1,4 @@
-#include "rescue/report/findings.h"
+#include "rescue/report/findings_text.h"
 
 #include "rescue/report/lines.h"
 

@@ -27,7 +27,7 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
 // Empty for a report that is of no rescue. `runs`: an etcd has been started on the result.
 std::string Page(const KeptReport& report, bool runs = false);
 
-// What is left to do after it, of what NextSteps (next.h) had.
+// What is left to do after it, of what NextSteps (next_steps.h) had.
 std::vector<std::string> StepsOf(const KeptReport& report, bool runs);
 
 }  // namespace rescue::report

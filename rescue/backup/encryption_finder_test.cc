@@ -1,4 +1,4 @@
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,4 +1,4 @@
-#include "rescue/session/next.h"
+#include "rescue/session/cluster_state.h"
 
 #include <ctime>
 #include <ranges>

@@ -1,4 +1,4 @@
-#include "rescue/backup/json.h"
+#include "rescue/backup/backups_json.h"
 
 namespace rescue::backup {
 namespace {

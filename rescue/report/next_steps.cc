@@ -1,4 +1,4 @@
-#include "rescue/report/next.h"
+#include "rescue/report/next_steps.h"
 
 #include "rescue/report/steps.h"
 

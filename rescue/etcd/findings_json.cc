@@ -1,4 +1,4 @@
-#include "rescue/etcd/json.h"
+#include "rescue/etcd/findings_json.h"
 
 #include <ranges>
 

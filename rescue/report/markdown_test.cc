@@ -1,4 +1,4 @@
-#include "rescue/report/page.h"
+#include "rescue/report/markdown.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>

@@ -1,4 +1,4 @@
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 
 namespace rescue::backup {
 namespace {

@@ -1,4 +1,4 @@
-#include "rescue/report/readiness.h"
+#include "rescue/report/readiness_text.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,5 +1,5 @@
 // Names, and plain bytes from every compression.
-#include "rescue/backup/object.h"
+#include "rescue/backup/stored_object.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>

@@ -1,7 +1,7 @@
-#include "rescue/backup/restore.h"
+#include "rescue/backup/restore_builder.h"
 
 #include "rescue/backup/copy.h"
-#include "rescue/backup/encryption.h"
+#include "rescue/backup/encryption_finder.h"
 #include "rescue/backup/keyspace_writer.h"
 #include "rescue/base/mounted_file_system.h"
 #include "rescue/bolt/database.h"

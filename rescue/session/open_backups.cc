@@ -1,4 +1,4 @@
-#include "rescue/session/backups.h"
+#include "rescue/session/open_backups.h"
 
 #include <filesystem>
 #include <system_error>

@@ -5,7 +5,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/real_file_system.h"
 #include "rescue/base/signals_wait.h"
-#include "rescue/report/backups.h"
+#include "rescue/report/backups_text.h"
 #include "rescue/session/options.h"
 #include "rescue/session/target.h"
 

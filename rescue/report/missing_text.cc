@@ -1,4 +1,4 @@
-#include "rescue/report/missing.h"
+#include "rescue/report/missing_text.h"
 
 #include <ctime>
 

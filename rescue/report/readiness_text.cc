@@ -1,4 +1,4 @@
-#include "rescue/report/readiness.h"
+#include "rescue/report/readiness_text.h"
 
 namespace rescue::report {
 namespace {

@@ -1,0 +1,48 @@
+// disks: what is attached to this machine.
+#include "rescue/base/json.h"
+#include "rescue/cli/output.h"
+#include "rescue/cli/words.h"
+#include "rescue/report/disk.h"
+#include "rescue/report/report.h"
+#include "rescue/session/choose_disk.h"
+
+namespace rescue::cli {
+namespace {
+
+struct DisksCommand {
+  bool json = false;
+
+  void Declare(CLI::App& command) {
+    command.add_flag("--json", json, "one JSON document on standard output");
+  }
+  int Run(const Typed&) const {
+    const auto disks = session::FindDisks();
+    const Status status = disks ? Status() : Fail(disks.error());
+    return Finish(status, /*has_written=*/false, [&](Console& out) {
+      if (json) {
+        nlohmann::json document = report::FrameJson("disks", status);
+        document["disks"] = nlohmann::json::array();
+        if (disks) {
+          for (const auto& disk : *disks) document["disks"].push_back(report::ToJson(disk));
+        }
+        return out.Line(JsonText(document));
+      }
+      if (!disks) return;
+      out.Lines(report::DescribeDisks(*disks));
+    });
+  }
+};
+
+constexpr Command kDisksCommands[] = {
+    {.name = "disks",
+     .help = "list disks, what lies on them, and where an etcd is",
+     .examples = R"(
+  etcd-rescue disks --json)",
+     .declare = Own<DisksCommand>},
+};
+
+}  // namespace
+
+std::span<const Command> DisksCommands() { return kDisksCommands; }
+
+}  // namespace rescue::cli

@@ -1,0 +1,59 @@
+// Commands that nobody types: the rescue image starts them, or this program itself.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "rescue/cli/at_boot.h"
+#include "rescue/cli/output.h"
+#include "rescue/cli/words.h"
+#include "rescue/store/remote_files.h"
+
+namespace rescue::cli {
+namespace {
+
+// The other side of store::RemoteFiles: at standard input and output, or at the pipes that the
+// appliance has in a folder.
+struct ReadStoreCommand {
+  std::string pipes;
+
+  void Declare(CLI::App& command) { command.add_option("--pipes", pipes); }
+  int Run(const Typed&) const {
+    GuardSecrets();
+    UniqueFd in(STDIN_FILENO);
+    UniqueFd out(STDOUT_FILENO);
+    if (!pipes.empty()) {
+      in = UniqueFd(::open((pipes + "/ask").c_str(), O_RDONLY | O_CLOEXEC));
+      out = UniqueFd(::open((pipes + "/answer").c_str(), O_WRONLY | O_CLOEXEC));
+    }
+    // Its threads may still wait for the store.
+    std::_Exit(store::ServeStore(in.get(), out.get()) ? 0 : 1);
+  }
+};
+
+struct FetchJobCommand {
+  std::string to;
+
+  void Declare(CLI::App& command) { command.add_option("--to", to)->required(); }
+  int Run(const Typed&) const { return Finish(FetchJob(to)); }
+};
+
+template <Status (*act)()>
+struct ActCommand {
+  void Declare(CLI::App&) {}
+  int Run(const Typed&) const { return Finish(act()); }
+};
+
+constexpr Command kInternalCommands[] = {
+    {.name = "watch-buttons",
+     .help = "",
+     .examples = "",
+     .declare = Own<ActCommand<WatchPowerButton>>},
+    {.name = "power-off", .help = "", .examples = "", .declare = Own<ActCommand<PowerOff>>},
+    {.name = "read-store", .help = "", .examples = "", .declare = Own<ReadStoreCommand>},
+    {.name = "fetch-job", .help = "", .examples = "", .declare = Own<FetchJobCommand>},
+};
+
+}  // namespace
+
+std::span<const Command> InternalCommands() { return kInternalCommands; }
+
+}  // namespace rescue::cli
