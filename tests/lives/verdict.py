@@ -73,7 +73,9 @@ def rescue(bench, survivor, expected, acks):
         judge.check_leases()
         if not is_full:
             judge.check_work(revision)
-        follow(survivor, answer.get("next_steps", []), {url for member in expected["members"] for url in member["peerURLs"]})
+        # After an upgrade etcd may list a member that has moved at its former address.
+        listed = {url for member in expected["members"] for url in member["peerURLs"]}
+        follow(survivor, answer.get("next_steps", []), listed | {node.peer for node in survivor.past.nodes})
 
     judge.guard(examine)
     check(not judge.problems, "; ".join([*judge.problems, judge.facts.get("complaint", "")]))
