@@ -16,12 +16,13 @@ namespace {
 constexpr std::uint64_t kLongestReplay = 16 * kMiB;
 // So much of a backend that looks sound is compared with a longer log.
 constexpr std::size_t kMostCompared = 10'000;
+// Requests that may have made the first of these records.
+constexpr std::size_t kMostStarts = 8;
 // Records that differ; more are no damage, but a past of which the log does not tell all.
 constexpr std::size_t kMostChanged = 20;
 // Revisions on each side of a gap that have to be as the log makes them.
 constexpr std::uint64_t kAround = 2;
-// Requests that may have made the first of them, and keys whose former state is looked up.
-constexpr std::size_t kMostStarts = 8;
+// Keys whose former state is looked up.
 constexpr std::size_t kMostNames = 20'000;
 // Requests in a row that wrote nothing.
 constexpr std::uint64_t kMostRefused = 1000;
@@ -113,7 +114,7 @@ class KeyMender {
   Status FollowOnlyWay(Stretch stretch);
   Status FollowNewest();
   Status FindStarts(std::span<Stretch> stretches, std::size_t most, std::uint64_t most_bytes);
-  Result<KeySpace> SpaceBefore(const Stretch& stretch, std::size_t start);
+  Result<KeySpace> SpaceBefore(const Stretch& stretch);
 
   void Take(Told told, std::uint64_t first, std::uint64_t last);
   Status ProveFound();
@@ -273,19 +274,23 @@ Status KeyMender::FindStarts(std::span<Stretch> stretches, std::size_t most,
   return {};
 }
 
-// What the backend says of the keys that the log names from there on.
-Result<KeySpace> KeyMender::SpaceBefore(const Stretch& stretch, std::size_t start) {
+// What the backend says of the keys that the log names from its starts on.
+Result<KeySpace> KeyMender::SpaceBefore(const Stretch& stretch) {
   auto former = std::make_shared<std::unordered_map<std::string, std::optional<KeyState>>>();
-  std::uint64_t left =
-      std::min(stretch.last - stretch.first, Gap::kOpen - kMostRefused) + kMostRefused;
-  for (std::size_t i = start; i < entries_.size() && left > 0; ++i) {
-    ASSIGN_OR_RETURN(const auto request, Read(i));
-    if (!request || !request->MayWrite()) continue;
-    --left;
-    if (former->size() > stretch.held.records.size() + kMostNames) break;
-    ForEachWrite(*request, [&](const Operation& it) {
-      former->try_emplace(std::string(it.key), KeyState());
-    });
+  std::size_t end = entries_.size();
+  for (const std::size_t start : stretch.starts) {
+    std::uint64_t left =
+        std::min(stretch.last - stretch.first, Gap::kOpen - kMostRefused) + kMostRefused;
+    const std::size_t most = stretch.held.records.size() + kMostNames;
+    for (std::size_t i = start; i < end && left > 0 && former->size() <= most; ++i) {
+      ASSIGN_OR_RETURN(const auto request, Read(i));
+      if (!request || !request->MayWrite()) continue;
+      --left;
+      ForEachWrite(*request, [&](const Operation& it) {
+        former->try_emplace(std::string(it.key), KeyState());
+      });
+    }
+    end = start;
   }
   const bool may_lack_older =
       std::ranges::any_of(gaps_, [&](const Gap& gap) { return gap.first.main < stretch.first; });
@@ -330,7 +335,7 @@ Status KeyMender::FollowAroundGaps() {
   }
   if (stretches.empty()) return {};
   RETURN_IF_ERROR(Load(stretches));
-  RETURN_IF_ERROR(FindStarts(stretches, kMostStarts, Gap::kOpen));
+  RETURN_IF_ERROR(FindStarts(stretches, entries_.size(), Gap::kOpen));
   for (Stretch& stretch : stretches) RETURN_IF_ERROR(FollowOnlyWay(std::move(stretch)));
   return {};
 }
@@ -340,12 +345,12 @@ Status KeyMender::FollowAroundGaps() {
 // left; or the log does not tell.
 Status KeyMender::FollowOnlyWay(Stretch stretch) {
   const std::uint64_t lowest = std::max<std::uint64_t>(compacted_, 1) + 1;
-  for (std::uint64_t more = kAround; more < kMostCompared; more *= 2) {
+  for (std::uint64_t more = kAround; more < kMostCompared && !stretch.starts.empty(); more *= 2) {
+    ASSIGN_OR_RETURN(const KeySpace space, SpaceBefore(stretch));
     std::vector<Told> ways;
     std::size_t older = 0;  // where the second one starts
     for (const std::size_t start : stretch.starts) {
-      ASSIGN_OR_RETURN(KeySpace space, SpaceBefore(stretch, start));
-      ASSIGN_OR_RETURN(auto told, Follow(stretch, start, std::move(space)));
+      ASSIGN_OR_RETURN(auto told, Follow(stretch, start, space));
       if (!told || !told->changed.empty()) continue;
       if (ways.empty() || ways.front().missing != told->missing) ways.push_back(*std::move(told));
       older = start;
@@ -362,7 +367,7 @@ Status KeyMender::FollowOnlyWay(Stretch stretch) {
     if (before < 2 || stretch.first <= lowest) break;
     stretch = {stretch.first - std::min(before / 2, stretch.first - lowest), stretch.last, {}, {}};
     RETURN_IF_ERROR(Load({&stretch, 1}));
-    RETURN_IF_ERROR(FindStarts({&stretch, 1}, kMostStarts, Gap::kOpen));
+    RETURN_IF_ERROR(FindStarts({&stretch, 1}, entries_.size(), Gap::kOpen));
   }
   return {};
 }

@@ -179,9 +179,10 @@ TEST_CASE("ARecordThatDamageChangedIsNotNothingToDo") {
   CHECK(plan.error().code == "loss-not-accepted");
 }
 
-// A put for each letter, of which the log has those from `logged` on, and the backend's last leaf
-// had the last seven.
-MendedKeys WithoutLastLeaf(std::string_view keys, std::size_t logged) {
+// A put for each letter of `kept` and `lost`, seven on a leaf; those of `lost` are zeros. The log has
+// all from `logged` on.
+MendedKeys WithoutLastLeaves(const std::string& kept, const std::string& lost, std::size_t logged) {
+  const std::string keys = kept + lost;
   testing::History history;
   raftlog::FreshLog log;
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -205,7 +206,8 @@ MendedKeys WithoutLastLeaf(std::string_view keys, std::size_t logged) {
   files.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
                 raftlog::EncodeFreshLog(log).value());
   files.AddFile(std::string(kBackendPath), testing::MakeBackend(history).bytes());
-  REQUIRE(files.WriteAt(kBackendPath, (1 + keys.size() / 7) * kPage, Bytes(kPage)));
+  REQUIRE(
+      files.WriteAt(kBackendPath, (2 + kept.size() / 7) * kPage, Bytes(lost.size() / 7 * kPage)));
   Findings findings;
   findings.backend_path = kBackendPath;
   findings.backend = ReadBackend(files, kBackendPath).value();
@@ -217,20 +219,20 @@ MendedKeys WithoutLastLeaf(std::string_view keys, std::size_t logged) {
 }
 
 TEST_CASE("EqualWritesDoNotHideWhatLayBetweenThem") {
-  const MendedKeys mended = WithoutLastLeaf(
-      "abcdefgijkhhhh"
-      "hXhhhhh",
-      1);
-  REQUIRE(mended.records.size() == 7);
-  CHECK(mended.is_whole());
-  const bolt::KeyChange& second = mended.records[1];
-  CHECK(AsText(DecodeKeyRecord(second.key, *second.value).value().key) == "X");
+  for (const char* lost : {"hXhhhhh", "hhhhhXhhhhhhhh", "XhahbhchdhehfhghihYhh"}) {
+    const MendedKeys mended = WithoutLastLeaves("abcdefgijklmnhhhhhhhh", lost, 1);
+    std::string keys;
+    for (const auto& it : mended.records)
+      keys += AsText(DecodeKeyRecord(it.key, *it.value).value().key);
+    CHECK(keys == lost);
+    CHECK(mended.is_whole());
+  }
 }
 
 TEST_CASE("WhereAllWritesAreEqualTheLogCannotTellHowManyAreLost") {
   for (std::size_t logged = 1; logged < 14; ++logged) {
     INFO(logged);
-    const MendedKeys mended = WithoutLastLeaf(std::string(21, 'h'), logged);
+    const MendedKeys mended = WithoutLastLeaves(std::string(14, 'h'), "hhhhhhh", logged);
     CHECK(mended.lost >= 7);
   }
 }

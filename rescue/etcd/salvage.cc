@@ -146,14 +146,17 @@ std::vector<Gap> FindGaps(const ReadableFile& backend, const bolt::CheckReport& 
                           std::uint64_t latest) {
   std::vector<Gap> gaps;
   Salvager salvager(backend, check);
+  // A damaged key may name any revision. Where the last page is damaged, so may be those before it.
+  Revision end{latest + 1, 0};
+  for (const bolt::PageProblem& problem : check.problems) {
+    if (problem.bucket != kKeyBucket || !problem.until.empty()) continue;
+    end = std::max(end, DecodeRevision(problem.from).value_or(end));
+  }
   for (const bolt::PageProblem& problem : check.problems) {
     if (problem.bucket != kKeyBucket || !problem.is_damage()) continue;
     Gap& gap = gaps.emplace_back();
     gap.first = DecodeRevision(problem.from).value_or(Revision{1, 0});
-    if (const auto until = DecodeRevision(problem.until)) {
-      // A damaged key may name any revision.
-      gap.until = std::min(*until, Revision{latest + 1, 0});
-    }
+    if (const auto until = DecodeRevision(problem.until)) gap.until = std::min(*until, end);
     salvager.ReadBelow(problem.drop_page, gap);
   }
   for (const bolt::UnreadableRecord& record : check.unreadable) {
