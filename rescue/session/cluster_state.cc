@@ -135,6 +135,17 @@ void FindMembersInLog(const etcd::Findings& findings, report::WayBack& way) {
   }
 }
 
+// That it was set, or ended, may stand only in the log.
+bool HasSpaceAlarm(const etcd::Findings& findings) {
+  if (!findings.backend) return false;
+  auto alarms = findings.backend->alarms;
+  for (const etcd::AlarmAt& at : findings.alarm_requests) {
+    if (at.request.deactivate) std::erase(alarms, at.request.alarm);
+    if (at.request.activate) alarms.push_back(at.request.alarm);
+  }
+  return std::ranges::contains(alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type);
+}
+
 }  // namespace
 
 std::optional<std::vector<Member>> MissingBefore(const JournalPlace& journal,
@@ -196,8 +207,7 @@ Result<report::WayBack> FindWayBack(const Target& target) {
     self->member = report::AsItListens(std::move(self->member), target.manifest());
     way.start = report::WithNumber(std::move(way.start), self->member.name);
   }
-  if (findings->backend && std::ranges::contains(findings->backend->alarms,
-                                                 etcd::AlarmType::kNoSpace, &etcd::Alarm::type)) {
+  if (HasSpaceAlarm(*findings)) {
     way.free_space =
         report::FreeSpaceStep(*way.kind, self != way.members.end() ? self->member : Member(),
                               *findings->backend, findings->backend->latest.main);

@@ -10,6 +10,7 @@
 #include "rescue/etcd/findings.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/report.h"
+#include "rescue/session/cluster_state.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
@@ -53,6 +54,14 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   REQUIRE(Run(request, silent, planned));
   CHECK(planned.plan->survivor.peer_urls == std::vector<std::string>{"http://10.1.1.1:2380"});
   CHECK(planned.plan->warnings.front().contains("as its log says"));
+}
+
+TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
+  const Unpacked unpacked("3614-leader");
+  const Target target = OpenDirectory(unpacked.data(), "").value();
+  CHECK(FindWayBack(target).value().free_space.empty());
+  testing::damage::NoSpaceInLog(*unpacked.Files());
+  CHECK(FindWayBack(target).value().free_space.contains("alarm disarm"));
 }
 
 // Whoever joins later gets the same keys from the log, and needs no snapshot.
