@@ -1,5 +1,7 @@
 #include "rescue/edit/draft.h"
 
+#include <ranges>
+
 #include "rescue/edit/names.h"
 #include "rescue/edit/overlay.h"
 

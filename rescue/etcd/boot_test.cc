@@ -110,7 +110,7 @@ TEST_CASE("ALearnerThatEtcdRefusedIsNobodyToRemove") {
     sample.BackendMembers({MakeMember(1), MakeMember(2, true)});
     sample.findings.backend->consistent_index = 10;
     const auto verdict = SimulateBoot(sample.findings, RuleFor(sample.findings));
-    CHECK(verdict.reason == "");
+    CHECK(verdict.reason.empty());
     CHECK(verdict.leads_alone);
   }
 }

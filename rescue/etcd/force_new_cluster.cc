@@ -208,6 +208,7 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
   // Only one that cannot be read; etcd itself gives it this name.
   if (taken) edits.push_back(edit::Rename{path, path + ".broken"});
   std::vector<std::string> others;
+  others.reserve(findings.snaps.size());
   for (const auto& snap : findings.snaps) others.push_back(raftlog::FormatSnapName(snap.name));
   ASSIGN_OR_RETURN(auto attributes,
                    AttributesLike(data, kSnapDirectory, others, findings.backend_path, 0644));

@@ -253,9 +253,9 @@ Result<KeySpaceHash> HashKeySpace(const bolt::Database& database, const HashOpti
     const std::uint64_t main = record.revision.main;
     if (main > made.revision) return false;
     progress(record);
-    if (main <= made.compact_revision && leave_out &&
-        (position >= visible.size() || !visible[position++])) {
-      return true;
+    if (main <= made.compact_revision && leave_out) {
+      const std::uint64_t at = position++;
+      if (at >= visible.size() || !visible[at]) return true;
     }
     if (main == made.compact_revision && record.tombstone) return true;
     made.hash = Crc32c(Crc32c(made.hash, record.raw_key), record.raw_value);

@@ -30,7 +30,7 @@ MemberChange Promote(std::uint64_t id) { return {ConfChangeType::kAddNode, id, {
 TEST_CASE("EveryChangeThatEtcdRefusesIsRefused") {
   MemberList list;
   for (const MemberChange& change : {Add(1), Add(2), Add(3), Add(4), Remove(4), AddLearner(5)}) {
-    REQUIRE(list.WhyRefused(change, {}) == "");
+    REQUIRE(list.WhyRefused(change, {}).empty());
     list.Apply(change);
   }
   const auto why = [&](const MemberChange& change) { return list.WhyRefused(change, {}); };
@@ -41,13 +41,13 @@ TEST_CASE("EveryChangeThatEtcdRefusesIsRefused") {
   CHECK(why(Remove(6)) == "no such member");
   CHECK(why(Change(ConfChangeType::kUpdateNode, 6, 6)) == "no such member");
   CHECK(why(Change(ConfChangeType::kUpdateNode, 2, 3)) == "the peer URL is in use");
-  CHECK(why(Change(ConfChangeType::kUpdateNode, 2, 2)) == "");
+  CHECK(why(Change(ConfChangeType::kUpdateNode, 2, 2)).empty());
   CHECK(why(Promote(3)) == "the member is not a learner");
   CHECK(why(Promote(6)) == "no such member to promote");
   CHECK(why(AddLearner(7)) == "there was a learner already");
-  CHECK(why(Promote(5)) == "");
+  CHECK(why(Promote(5)).empty());
   list.Apply(Promote(5));
-  CHECK(why(AddLearner(7)) == "");
+  CHECK(why(AddLearner(7)).empty());
   CHECK_FALSE(list.store().members.at(5).is_learner);
 }
 
@@ -56,10 +56,10 @@ TEST_CASE("AnAddressThatWasGivenUpIsFree") {
   list.Apply(Add(1));
   list.Apply(Add(2));
   list.Apply(Change(ConfChangeType::kUpdateNode, 2, 9));
-  CHECK(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 2), {}) == "");
-  CHECK(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 9), {}) != "");
+  CHECK(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 2), {}).empty());
+  CHECK_FALSE(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 9), {}).empty());
   list.Apply(Remove(2));
-  CHECK(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 9), {}) == "");
+  CHECK(list.WhyRefused(Change(ConfChangeType::kAddNode, 3, 9), {}).empty());
 }
 
 Findings WithChanges(std::uint64_t first_entry, std::initializer_list<MemberChange> changes) {

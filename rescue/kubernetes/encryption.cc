@@ -50,7 +50,7 @@ std::optional<Bytes> DecryptAes(ByteView key, ByteView start, ByteView text, Byt
       ::EVP_DecryptFinal_ex(context.get(), out + size, &rest) != 1) {
     return std::nullopt;
   }
-  plain.resize(static_cast<std::size_t>(size + rest));
+  plain.resize(static_cast<std::size_t>(size) + static_cast<std::size_t>(rest));
   return plain;
 }
 

@@ -62,6 +62,7 @@ std::optional<FieldType> FindField(std::string_view fields, std::uint32_t number
 }
 
 bool IsZero(const json& value) {
+  // JSON's empty() is false for every text. NOLINTNEXTLINE(readability-container-size-empty)
   return value.is_null() || value == "" || value == 0 || value == false;
 }
 

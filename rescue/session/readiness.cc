@@ -19,7 +19,7 @@ namespace {
 
 using report::Topic;
 
-constexpr std::int64_t kDay = 24 * 60 * 60;
+constexpr std::int64_t kDay = std::int64_t{24} * 60 * 60;
 constexpr std::int64_t kSoon = 30 * kDay;             // to renew certificates
 constexpr std::int64_t kOldBackup = kDay + kDay / 8;  // one each night takes its time
 constexpr std::uint64_t kUsualQuota = 2 * kGiB;       // etcd's own (server/storage/quota.go)

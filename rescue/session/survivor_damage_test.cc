@@ -166,7 +166,7 @@ void ZeroLastSectors(FileSystem& data) {
   const Findings findings = Look(data);
   const auto& tail = findings.log->end;
   const auto& last = findings.log->entries.back();
-  const std::uint64_t from = (last.record_offset + 511) / 512 * 512;
+  const std::uint64_t from = (std::uint64_t{last.record_offset} + 511) / 512 * 512;
   Need(from < tail.offset, "the last entry lies within one sector");
   Must(data.WriteAt(tail.path, from, Bytes(tail.offset - from + 512)));
 }
@@ -176,7 +176,7 @@ void FlipLastEntry(FileSystem& data) {
   // Nothing must follow it: cut at the end of its frame.
   const auto last = findings.log->entries.back();
   const auto& segment = findings.log->segments[last.segment];
-  const std::uint64_t end = (last.data_offset + last.data_size + 7) / 8 * 8;
+  const std::uint64_t end = (std::uint64_t{last.data_offset} + last.data_size + 7) / 8 * 8;
   Must(data.Truncate(segment.path, end));
   Must(data.Truncate(segment.path, segment.size));
   Flip(data, segment.path, last.data_offset);

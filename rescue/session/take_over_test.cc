@@ -116,10 +116,11 @@ TEST_CASE("ALookBesideAWriterCountsWhenItIsWholeOrNothingWasWritten") {
   CHECK(looks < 100);
   // What is seen while somebody writes is looked at again.
   looks = 0;
-  CHECK(LookBeside(target, etcd, [&] {
+  const auto write = [&] {
     rescue::testing::WriteFileBytes(log, Bytes(static_cast<std::size_t>(++looks)));
     return looks == 3;
-  }));
+  };
+  CHECK(LookBeside(target, etcd, write));
   CHECK(looks == 3);
 }
 
