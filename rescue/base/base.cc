@@ -66,28 +66,30 @@ std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::by
     if (text.size() % 4 != 0) return std::nullopt;
     text.remove_suffix(text.ends_with("==") ? 2 : 1);
   }
-  std::size_t at = 0;
-  std::size_t done = 0;
+  // Bounds are checked once, not for each letter: most of a delta goes through here.
+  const std::size_t size = text.size() * 3 / 4;
+  std::byte* to = into.first(size).data();
+  const char* from = text.data();
   std::uint32_t seen = 0;
   std::uint32_t bits = 0;
   const auto take = [&](std::size_t letters) {
     bits = 0;
     for (std::size_t i = 0; i < letters; ++i) {
-      const std::uint32_t value = kBase64Values[static_cast<unsigned char>(text[at++])];
+      const std::uint32_t value = kBase64Values[static_cast<unsigned char>(*from++)];
       seen |= value;
       bits |= value << (18 - 6 * i);
     }
     for (std::size_t i = 0; i + 1 < letters; ++i) {
-      into[done++] = static_cast<std::byte>(bits >> (16 - 8 * i));
+      *to++ = static_cast<std::byte>(bits >> (16 - 8 * i));
     }
   };
-  while (at + 4 <= text.size()) take(4);
-  const std::size_t rest = text.size() - at;
+  for (std::size_t left = text.size() / 4; left > 0; --left) take(4);
+  const std::size_t rest = text.size() % 4;
   take(rest);
   // Bits that are left over belong to no byte and must be zero.
   const bool has_more = rest > 0 && (bits & (0xffffffU >> (8 * (rest - 1)))) != 0;
   if (rest == 1 || (seen & 0x80) != 0 || has_more) return std::nullopt;
-  return done;
+  return size;
 }
 
 std::optional<Bytes> ParseBase64(std::string_view text) {

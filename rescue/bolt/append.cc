@@ -82,7 +82,8 @@ Status BucketAppender::Append(ByteView key, ByteView value) {
 
 Status BucketAppender::AddKey(ByteView key, ByteView value) {
   Item item;
-  item.key = last_key_ = ToBytes(key);
+  last_key_.assign(key.begin(), key.end());
+  item.key = last_key_;
   item.value = ToBytes(value);
   return Add(0, std::move(item));
 }
