@@ -172,6 +172,50 @@ auto SieveOf(const auto& keys) {
   };
 }
 
+using DeletedAt = std::map<std::string, std::uint64_t, std::less<>>;  // keys and revisions
+
+// One way through these revisions: the last values of the `deleted` keys go into `copies`. Gives the
+// deletions on the way that `wants` chooses.
+Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
+                              const LogReach& revisions,
+                              const std::function<bool(const KeyRecord&)>& wants,
+                              DeletedAt& deleted, KeyCopies& copies) {
+  struct Change {
+    std::string key;
+    std::uint64_t revision;
+    bool deletes;
+    Bytes value;
+  };
+  DeletedAt found;
+  const auto may_be_deleted = SieveOf(deleted);
+  RETURN_IF_ERROR(ForEachRecordBeside(
+      data, path, revisions.first, revisions.last,
+      [&](ByteView key, ByteView record) {
+        return key.size() == kTombstoneSize ||
+               (!deleted.empty() && MayBeWanted(record, may_be_deleted));
+      },
+      [&](const KeyRecord& record) -> std::optional<Change> {
+        const std::string_view key = AsText(record.key);
+        if (record.tombstone ? !wants(record) : !deleted.contains(key)) return std::nullopt;
+        return Change{std::string(key), record.revision.main, record.tombstone,
+                      ToBytes(record.value)};
+      },
+      [&](const Change& it) {
+        if (it.deletes && (found.size() < kMostAdded || found.contains(it.key))) {
+          found[it.key] = it.revision;
+        }
+        const auto deletion = deleted.find(it.key);
+        if (it.deletes || deletion == deleted.end()) return;
+        if (it.revision > deletion->second) {  // it was made again
+          deleted.erase(deletion);
+          copies.erase(it.key);
+        } else {
+          copies[it.key].Offer(it.revision, it.value);
+        }
+      }));
+  return found;
+}
+
 }  // namespace
 
 void KeyCopy::Offer(std::uint64_t revision, ByteView newer) {
@@ -210,51 +254,24 @@ Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
 Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
                      const WantsKey& wants, KeyCopies& copies) {
   ASSIGN_OR_RETURN(const RevisionBounds bounds, ReadBoundsBeside(data, path));
-  std::map<std::string, std::uint64_t, std::less<>> deleted;  // and when
+  DeletedAt deleted;
   for (const auto& [key, copy] : copies) {
     if (copy.wanted == 0) deleted[key] = log.last;
   }
-  using Deletion = std::pair<std::string, std::uint64_t>;
-  if (bounds.compacted < log.first) {
-    RETURN_IF_ERROR(ForEachRecordBeside(
-        data, path, bounds.compacted, log.first,
-        [](ByteView key, ByteView) { return key.size() == kTombstoneSize; },
-        [&](const KeyRecord& record) {
-          const std::string_view key = AsText(record.key);
-          return wants(key) ? std::optional(Deletion(key, record.revision.main)) : std::nullopt;
-        },
-        [&](const Deletion& it) {
-          if (deleted.size() < kMostAdded || deleted.contains(it.first))
-            deleted[it.first] = it.second;
-        }));
-  }
-  if (deleted.empty()) return {};
-  const auto may_be_deleted = SieveOf(deleted);
-  struct Value {
-    std::string key;
-    std::uint64_t revision;
-    Bytes value;
+  const LogReach all{0, log.last};
+  const LogReach before_log{bounds.compacted, bounds.compacted < log.first ? log.first : 0};
+  const auto is_older = [&](const KeyRecord& record) {
+    return before_log.first <= record.revision.main && record.revision.main <= before_log.last &&
+           wants(AsText(record.key));
   };
-  RETURN_IF_ERROR(ForEachRecordBeside(
-      data, path, 0, log.last,
-      [&](ByteView, ByteView record) { return MayBeWanted(record, may_be_deleted); },
-      [&](const KeyRecord& record) {
-        const std::string_view key = AsText(record.key);
-        return !record.tombstone && deleted.contains(key)
-                   ? std::optional(
-                         Value{std::string(key), record.revision.main, ToBytes(record.value)})
-                   : std::nullopt;
-      },
-      [&](const Value& it) {
-        const auto deletion = deleted.find(it.key);
-        if (deletion == deleted.end()) return;
-        if (it.revision > deletion->second) {  // it was made again
-          deleted.erase(deletion);
-          copies.erase(it.key);
-        } else {
-          copies[it.key].Offer(it.revision, it.value);
-        }
-      }));
+  ASSIGN_OR_RETURN(DeletedAt older, WalkHistory(data, path, deleted.empty() ? before_log : all,
+                                                is_older, deleted, copies));
+  // Their values had gone by when they were found.
+  if (!older.empty()) {
+    RETURN_IF_ERROR(
+        WalkHistory(data, path, all, [](const KeyRecord&) { return false; }, older, copies));
+    deleted.merge(older);
+  }
   // A compaction in between may have taken the last one away before it was read.
   ASSIGN_OR_RETURN(const RevisionBounds now, ReadBoundsBeside(data, path));
   for (const auto& [key, revision] : deleted) {
