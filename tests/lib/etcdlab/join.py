@@ -20,6 +20,8 @@ def join(binary, client, work, learner):
     a quorum. Returns the seconds until the new member had every key."""
     base = reserve_ports()
     peer, own = "http://127.0.0.1:%d" % base, "http://127.0.0.1:%d" % (base + 1)
+    # After a restore it takes a moment; who joins before that ends as "incompatible".
+    repeat("cluster version", lambda: check(client.knows_version(), "is not decided"))
     # Before the addition: afterwards lists may hang until the new member runs.
     _, (first,) = client.members()
     # For some seconds after its start a server refuses to reconfigure an "unhealthy cluster".
