@@ -22,9 +22,13 @@ constexpr std::size_t kMostStarts = 8;
 constexpr std::size_t kMostChanged = 20;
 // Revisions on each side of a gap that have to be as the log makes them.
 constexpr std::uint64_t kAround = 2;
+// Records before a gap that fit the log are no coincidence when they are so many.
+constexpr std::size_t kNoCoincidence = 16;
+// Entries that are carried out to find the places of gaps: some seconds.
+constexpr std::uint64_t kMostFollowed = 4'000'000;
 // Keys whose former state is looked up.
 constexpr std::size_t kMostNames = 20'000;
-// Requests in a row that wrote nothing.
+// Requests that wrote nothing, although nothing is known against them.
 constexpr std::uint64_t kMostRefused = 1000;
 
 Bytes EncodeRecord(const WrittenRecord& record) {
@@ -68,10 +72,14 @@ struct Told {
   std::vector<Record> changed;  // elsewhere: what should be there
   // Another member may come to the same keys in another way: it has started at another time.
   bool is_by_rules = true;
+  // False: the log cannot tell what one of its requests did in a gap, and so none after it.
+  bool is_complete = true;
 };
 
+bool IsComplete(const std::optional<Told>& told) { return told && told->is_complete; }
+
 bool IsExplained(const std::optional<Told>& told) {
-  return told && told->changed.empty() && told->is_by_rules;
+  return IsComplete(told) && told->changed.empty() && told->is_by_rules;
 }
 
 class KeyMender {
@@ -100,6 +108,8 @@ class KeyMender {
            });
   }
   bool IsOpen() const { return std::ranges::any_of(gaps_, &Gap::is_open); }
+  // The newest revision that there can have been.
+  std::uint64_t Highest() const;
   bool ReachesEnd(const Stretch& stretch) const { return stretch.last >= latest_; }
   // Nothing for an entry that asks for nothing.
   Result<std::optional<KeyRequest>> Read(std::size_t entry);
@@ -108,9 +118,13 @@ class KeyMender {
   Result<std::optional<Told>> Follow(const Stretch& stretch, std::size_t start, KeySpace space);
   static bool Note(const Stretch& stretch, const Applied& applied, std::span<const Gap> gaps,
                    Told& told);
+  bool HasWholePast() const {
+    return !entries_.empty() && entries_.front().index == 1 && !BeganWithARestore(*findings_.log);
+  }
   bool IsYoung() const;
   Result<std::optional<Told>> FollowYoung();
   Status FollowAroundGaps();
+  Result<std::vector<Told>> FindWays(const Stretch& stretch, std::size_t& oldest);
   Status FollowOnlyWay(Stretch stretch);
   Status FollowNewest();
   Status FindStarts(std::span<Stretch> stretches, std::size_t most, std::uint64_t most_bytes);
@@ -129,8 +143,15 @@ class KeyMender {
   std::optional<raftlog::EntryReader> reader_;
   raftlog::Entry entry_;                                          // the one read last
   std::vector<std::pair<std::uint64_t, std::uint64_t>> covered_;  // revisions of which all is told
+  std::uint64_t followed_ = 0;                                    // entries
   MendedKeys mended_;
 };
+
+std::uint64_t KeyMender::Highest() const {
+  const auto open = std::ranges::find_if(gaps_, &Gap::is_open);
+  if (open == gaps_.end()) return latest_;
+  return std::max(latest_, open->first.main + std::min(open->most, Gap::kOpen - open->first.main));
+}
 
 Result<std::optional<KeyRequest>> KeyMender::Read(std::size_t entry) {
   const raftlog::EntryRef& ref = entries_[entry];
@@ -192,7 +213,7 @@ bool KeyMender::Note(const Stretch& stretch, const Applied& applied, std::span<c
   return told.changed.size() <= kMostChanged;
 }
 
-// Nothing when the log does not explain what the backend holds.
+// Nothing when the backend holds something else than the log makes.
 Result<std::optional<Told>> KeyMender::Follow(const Stretch& stretch, std::size_t start,
                                               KeySpace space) {
   Told told;
@@ -214,9 +235,13 @@ Result<std::optional<Told>> KeyMender::Follow(const Stretch& stretch, std::size_
     if (replay.revision() == stretch.last && !ReachesEnd(stretch)) break;
     ASSIGN_OR_RETURN(const auto request, Read(i));
     if (!request) continue;
+    ++followed_;
     const Applied applied = replay.Apply(*request);
     told.is_by_rules = told.is_by_rules && applied.is_by_rules;
-    if (applied.outcome == Applied::Outcome::kUnknown) return std::optional<Told>();
+    if (applied.outcome == Applied::Outcome::kUnknown) {
+      told.is_complete = false;
+      return MayLack(replay.revision() + 1) ? std::optional(std::move(told)) : std::nullopt;
+    }
     if (applied.outcome == Applied::Outcome::kNothing) continue;
     if (!Note(stretch, applied, gaps_, told)) return std::optional<Told>();
   }
@@ -228,9 +253,7 @@ Result<std::optional<Told>> KeyMender::Follow(const Stretch& stretch, std::size_
 
 // Whether all that the backend holds can have come from this log, and it is short enough.
 bool KeyMender::IsYoung() const {
-  if (entries_.empty() || entries_.front().index != 1 || BeganWithARestore(*findings_.log)) {
-    return false;
-  }
+  if (!HasWholePast()) return false;
   std::uint64_t bytes = 0;
   std::uint64_t requests = 0;
   for (const auto& ref : entries_) {
@@ -249,18 +272,30 @@ Result<std::optional<Told>> KeyMender::FollowYoung() {
 }
 
 // Entries whose request may have left the first record of a stretch, newest first. Each revision
-// since then took a request, too, and few of them wrote nothing.
+// since then took a request, too. A gap is filled only where no other place fits, so none may be
+// overlooked: however many requests came later, only those that had to write bound the search.
 Status KeyMender::FindStarts(std::span<Stretch> stretches, std::size_t most,
                              std::uint64_t most_bytes) {
+  const KeySpace any([](std::string_view) { return std::nullopt; }, findings_.backend->users);
+  bool knows_rules = findings_.backend->alarms.empty();
+  const std::uint64_t highest = Highest();
+  const auto is_past = [&](const Stretch& stretch, std::uint64_t written) {
+    return written > kMostRefused &&
+           written - kMostRefused > highest - std::min(stretch.first, highest);
+  };
   std::uint64_t later = 0;
+  std::uint64_t written = 0;  // of these
   std::uint64_t bytes = 0;
   for (std::size_t i = entries_.size(); i-- > 0 && bytes <= most_bytes;) {
+    if (is_past(stretches.front(), written)) break;
     if (entries_[i].type != raftlog::EntryType::kNormal || entries_[i].data_size == 0) continue;
     bytes += entries_[i].data_size;
     std::optional<KeyRequest> request;
+    if (!gaps_.empty()) {
+      ASSIGN_OR_RETURN(request, Read(i));
+    }
     for (Stretch& stretch : stretches) {
-      const bool is_far = later + stretch.first < latest_ ||
-                          later > latest_ - std::min(stretch.first, latest_) + kMostRefused;
+      const bool is_far = later + stretch.first < latest_ || is_past(stretch, written);
       if (is_far || stretch.starts.size() >= most || stretch.held.records.empty()) continue;
       if (!request) {
         ASSIGN_OR_RETURN(request, Read(i));
@@ -270,6 +305,12 @@ Status KeyMender::FindStarts(std::span<Stretch> stretches, std::size_t most,
       }
     }
     ++later;
+    if (request && (request->alarm || request->kind == RequestKind::kAuth)) knows_rules = false;
+    // A transaction may have 10,000 puts, and mostly compares first: it is not worth trying.
+    const bool had_to = request && knows_rules &&
+                        request->operation.kind == Operation::Kind::kPut &&
+                        std::ranges::all_of(any.Possible(*request, 1), &Effect::writes);
+    if (had_to || gaps_.empty()) ++written;
   }
   return {};
 }
@@ -340,24 +381,47 @@ Status KeyMender::FollowAroundGaps() {
   return {};
 }
 
+// What the places in the log that fit a stretch make of its gaps; two at most that differ. `oldest`
+// is where the last of them starts.
+Result<std::vector<Told>> KeyMender::FindWays(const Stretch& stretch, std::size_t& oldest) {
+  ASSIGN_OR_RETURN(const KeySpace space, SpaceBefore(stretch));
+  std::vector<Told> ways;
+  for (const std::size_t start : stretch.starts) {
+    if (followed_ > kMostFollowed) return std::vector<Told>();
+    ASSIGN_OR_RETURN(auto told, Follow(stretch, start, space));
+    if (!told || !told->changed.empty()) continue;
+    const bool is_known = !ways.empty() && ways.front().missing == told->missing &&
+                          ways.front().is_complete == told->is_complete;
+    if (!is_known) ways.push_back(*std::move(told));
+    oldest = start;
+    if (ways.size() > 1) break;
+  }
+  return ways;
+}
+
 // Where clients repeat themselves, several places in the log fit what is around a gap, and each
-// fills it with something else. Then ever more revisions before it have to fit, until one place is
-// left; or the log does not tell.
+// fills it with something else; the right one may also lie before the log begins. So ever more
+// revisions before the gap have to fit, until one place is left and that is no coincidence; or the
+// log does not tell.
 Status KeyMender::FollowOnlyWay(Stretch stretch) {
-  const std::uint64_t lowest = std::max<std::uint64_t>(compacted_, 1) + 1;
-  for (std::uint64_t more = kAround; more < kMostCompared && !stretch.starts.empty(); more *= 2) {
-    ASSIGN_OR_RETURN(const KeySpace space, SpaceBefore(stretch));
-    std::vector<Told> ways;
-    std::size_t older = 0;  // where the second one starts
-    for (const std::size_t start : stretch.starts) {
-      ASSIGN_OR_RETURN(auto told, Follow(stretch, start, space));
-      if (!told || !told->changed.empty()) continue;
-      if (ways.empty() || ways.front().missing != told->missing) ways.push_back(*std::move(told));
-      older = start;
-      if (ways.size() > 1) break;
+  std::uint64_t lowest = std::max<std::uint64_t>(compacted_, 1) + 1;  // that can be compared
+  for (const Gap& other : gaps_) {
+    if (other.last() < stretch.first) lowest = std::max(lowest, other.last() + 1);
+  }
+  const std::uint64_t gap = stretch.first + kAround;
+  for (std::uint64_t more = kNoCoincidence; more < kMostCompared && !stretch.starts.empty();
+       more *= 2) {
+    std::size_t older = 0;
+    ASSIGN_OR_RETURN(auto ways, FindWays(stretch, older));
+    const auto& held = stretch.held.records;
+    const auto fitting =
+        std::ranges::count_if(held, [&](const HeldRecord& it) { return it.revision.main < gap; });
+    const bool is_enough = HasWholePast() || stretch.first <= lowest ||
+                           std::cmp_greater_equal(fitting, kNoCoincidence);
+    if (ways.size() == 1 && is_enough && ways.front().is_complete) {
+      Take(std::move(ways.front()), stretch.first, stretch.last);
     }
-    if (ways.size() == 1) Take(std::move(ways.front()), stretch.first, stretch.last);
-    if (ways.size() < 2 || stretch.held.records.size() > kMostCompared) break;
+    if (ways.empty() || (is_enough && (ways.size() == 1 || held.size() > kMostCompared))) break;
     // No place may drop out only because the log begins there; some requests wrote nothing.
     std::uint64_t before = 0;
     while (older > 0 && before < 2 * more) {
@@ -391,7 +455,7 @@ Status KeyMender::FollowNewest() {
     for (const std::size_t start : newest.starts) {
       KeySpace space([](std::string_view) { return std::nullopt; }, findings_.backend->users);
       ASSIGN_OR_RETURN(auto told, Follow(newest, start, std::move(space)));
-      if (!told) continue;
+      if (!IsComplete(told)) continue;
       Take(*std::move(told), newest.first, newest.last);
       return {};
     }
@@ -479,9 +543,9 @@ Result<MendedKeys> KeyMender::Mend() {
   const bool has_log = findings_.log && !LogIsForeign(findings_);
   if (has_log && IsYoung()) {
     ASSIGN_OR_RETURN(auto told, FollowYoung());
-    mended_.log_is_whole = told.has_value();
+    mended_.log_is_whole = IsComplete(told);
     mended_.log_makes_backend = IsExplained(told);
-    if (told) Take(*std::move(told), 1, Gap::kOpen);
+    if (IsComplete(told)) Take(*std::move(told), 1, Gap::kOpen);
   }
   if (has_log && covered_.empty()) {
     RETURN_IF_ERROR(gaps_.empty() ? FollowNewest() : FollowAroundGaps());

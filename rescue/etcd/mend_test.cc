@@ -179,25 +179,34 @@ TEST_CASE("ARecordThatDamageChangedIsNotNothingToDo") {
   CHECK(plan.error().code == "loss-not-accepted");
 }
 
-// A put for each letter of `kept` and `lost`, seven on a leaf; those of `lost` are zeros. The log has
-// all from `logged` on.
-MendedKeys WithoutLastLeaves(const std::string& kept, const std::string& lost, std::size_t logged) {
-  const std::string keys = kept + lost;
+// A put of this key. '?': in a transaction that compares a range, which only a whole log decides.
+// '.': one that has to keep the value of a key that is not there, which etcd refuses.
+std::string RequestFor(char key) {
+  const auto field = [](std::uint32_t number, const std::string& value) {
+    std::string encoded;
+    raftlog::ProtoWriter(encoded).add_bytes(number, value);
+    return encoded;
+  };
+  const std::string put = field(1, std::string(1, key)) + field(2, "same");
+  if (key == '.') return field(4, put + "\x28\x01");
+  if (key != '?') return field(4, put);
+  return field(6, field(1, field(3, "0") + field(64, "9")) + field(2, field(2, put)));
+}
+
+// A request for each letter of `kept`, `lost` and `later`, seven records on a leaf; those of `lost`
+// are zeros. The log has all from `logged` on.
+MendedKeys WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
+                         const std::string& later = "") {
+  const std::string keys = kept + lost + later;
   testing::History history;
   raftlog::FreshLog log;
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    const std::string key(1, keys[i]);
-    history.Put(key, "same");
+    if (keys[i] != '.') history.Put(std::string(1, keys[i]), "same");
     if (i < logged) continue;
-    std::string put;
-    raftlog::ProtoWriter(put).add_bytes(1, key);
-    raftlog::ProtoWriter(put).add_bytes(2, "same");
-    std::string request;
-    raftlog::ProtoWriter(request).add_bytes(4, put);
     raftlog::Entry& entry = log.entries.emplace_back();
     entry.term = 1;
     entry.index = i + 1;
-    entry.data = ToBytes(AsBytes(request));
+    entry.data = ToBytes(AsBytes(RequestFor(keys[i])));
   }
   log.mark.emplace().index = logged;
   log.mark->term = 1;
@@ -212,27 +221,63 @@ MendedKeys WithoutLastLeaves(const std::string& kept, const std::string& lost, s
   findings.backend_path = kBackendPath;
   findings.backend = ReadBackend(files, kBackendPath).value();
   findings.backend->consistent_index = keys.size();
-  findings.check = bolt::Check(*files.Open(kBackendPath).value()).value();
+  bolt::CheckOptions all;
+  all.max_problems = 1000;
+  findings.check = bolt::Check(*files.Open(kBackendPath).value(), all).value();
   findings.log = raftlog::ReadLog(files, kLogDirectory).value();
   findings.applied_requests = log.entries.size();
   return MendKeys(files, findings).value();
 }
 
+std::string KeysOf(const MendedKeys& mended) {
+  std::string keys;
+  for (const auto& it : mended.records) {
+    if (!it.value->empty()) keys += AsText(DecodeKeyRecord(it.key, *it.value).value().key);
+  }
+  return keys;
+}
+
 TEST_CASE("EqualWritesDoNotHideWhatLayBetweenThem") {
   for (const char* lost : {"hXhhhhh", "hhhhhXhhhhhhhh", "XhahbhchdhehfhghihYhh"}) {
-    const MendedKeys mended = WithoutLastLeaves("abcdefgijklmnhhhhhhhh", lost, 1);
-    std::string keys;
-    for (const auto& it : mended.records)
-      keys += AsText(DecodeKeyRecord(it.key, *it.value).value().key);
-    CHECK(keys == lost);
+    const MendedKeys mended = WithoutLeaves("abcdefgijklmnhhhhhhhh", lost, 1);
+    CHECK(KeysOf(mended) == lost);
     CHECK(mended.is_whole());
   }
+}
+
+// In each of these a client writes "hi" once more, later, and that is not where the gap begins.
+constexpr const char* kEndsWithHi = "ABCDEFGHIJKLMNOPQRSabcdefghi";
+
+TEST_CASE("AGapsPlaceIsFoundHoweverManyRequestsEtcdRefusedSince") {
+  const std::string refused(1500, '.');
+  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "WXYZhij", 1, refused);
+  CHECK(KeysOf(mended) == "WXYZhij");
+  CHECK(mended.is_whole());
+}
+
+TEST_CASE("AGapsPlaceIsFoundHoweverLongTheGapIs") {
+  const std::string lost = std::string(1400, 'X') + "WXYZhij";
+  const MendedKeys mended = WithoutLeaves(kEndsWithHi, lost, 1);
+  CHECK(KeysOf(mended) == lost);
+  CHECK(mended.is_whole());
+}
+
+TEST_CASE("AnotherPlaceIsNotTakenBecauseTheLogCannotTellOfTheRightOne") {
+  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "W?YZhij", 1);
+  CHECK(KeysOf(mended).empty());
+  CHECK(mended.lost >= 7);
+}
+
+TEST_CASE("AnotherPlaceIsNotTakenBecauseTheLogBeginsAfterTheRightOne") {
+  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "WXYZhij", 30);
+  CHECK(KeysOf(mended).empty());
+  CHECK_FALSE(mended.is_whole());
 }
 
 TEST_CASE("WhereAllWritesAreEqualTheLogCannotTellHowManyAreLost") {
   for (std::size_t logged = 1; logged < 14; ++logged) {
     INFO(logged);
-    const MendedKeys mended = WithoutLastLeaves(std::string(14, 'h'), "hhhhhhh", logged);
+    const MendedKeys mended = WithoutLeaves(std::string(14, 'h'), "hhhhhhh", logged);
     CHECK(mended.lost >= 7);
   }
 }
