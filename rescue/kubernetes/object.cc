@@ -16,7 +16,6 @@ constexpr std::string_view kTypes =
 #include "rescue/kubernetes/types.inc"
     ;
 constexpr std::string_view kMagic("k8s\0", 4);
-constexpr std::string_view kSealed = "k8s:enc:";
 constexpr std::string_view kMessage = "Kubernetes object";
 constexpr int kDeepestMessage = 40;
 constexpr std::size_t kDeepestSchema = 1000;  // of a custom resource's definition
@@ -214,12 +213,6 @@ Result<json> DecodeObject(ByteView stored) {
     return Fail(ErrorKind::kDataDamaged, "object-damaged", "it is no object of Kubernetes'");
   }
   return object;
-}
-
-bool IsObject(ByteView stored) {
-  const std::string_view text = AsText(stored);
-  return text.starts_with(kMagic) || text.starts_with(kSealed) ||
-         (text.starts_with('{') && text.contains("\"apiVersion\""));
 }
 
 }  // namespace rescue::kubernetes

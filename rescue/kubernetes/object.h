@@ -24,7 +24,4 @@ namespace rescue::kubernetes {
 // "object-damaged".
 Result<nlohmann::json> DecodeObject(ByteView stored);
 
-// Whether a value looks like an object of Kubernetes', also an encrypted one.
-bool IsObject(ByteView stored);
-
 }  // namespace rescue::kubernetes
