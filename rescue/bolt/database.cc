@@ -49,6 +49,25 @@ class Bucket::Cursor {
     levels_.back().index = levels_.back().page.count() - 1;
     return DescendRight();
   }
+  // The rest of this leaf, whose order was checked when it was loaded; false when `visit` has had
+  // enough. It stays on the last element.
+  Result<bool> VisitLeaf(const Visitor& visit) {
+    for (auto& [page, index] = levels_.back();; ++index) {
+      const Element element = page.At(index);
+      auto both =
+          Slice(page.held(), element.key_at, std::uint64_t{element.key_size} + element.value_size);
+      if (both) {
+        if (!visit(both->first(element.key_size), both->subspan(element.key_size),
+                   element.is_bucket))
+          return false;
+      } else {
+        ASSIGN_OR_RETURN(const ByteView key, Key());
+        ASSIGN_OR_RETURN(const ByteView value, Value());
+        if (!visit(key, value, element.is_bucket)) return false;
+      }
+      if (index + 1 == page.count()) return true;
+    }
+  }
   // One element on; at_end() after the last one.
   Status Next() {
     ++levels_.back().index;
@@ -195,10 +214,12 @@ Status Bucket::ForEach(const Visitor& visit, ByteView from) const {
                        "run the full check to see where the tree is damaged"},
                       path_);
     }
-    previous.assign(key->begin(), key->end());
-    const auto value = cursor.Value();
-    if (!value) return InBucket(value.error(), path_);
-    if (!visit(*key, *value, cursor.is_bucket())) return {};
+    const auto goes_on = cursor.VisitLeaf(visit);
+    if (!goes_on) return InBucket(goes_on.error(), path_);
+    if (!*goes_on) return {};
+    const auto last = cursor.Key();
+    if (!last) return InBucket(last.error(), path_);
+    previous.assign(last->begin(), last->end());
     status = cursor.Next();
   }
   if (!status) return InBucket(std::move(status).error(), path_);

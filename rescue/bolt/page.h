@@ -168,6 +168,7 @@ class LoadedPage {
   bool is_leaf() const { return info_.is_leaf(); }
   std::uint32_t count() const { return info_.count; }
   bool has_buckets() const { return has_buckets_; }
+  ByteView held() const { return *bytes_; }  // of the page, from its start on
 
   Element At(std::uint32_t index) const;  // index < count()
   // The views are good as long as this page and `scratch` are.

@@ -127,7 +127,7 @@ class DeletionFinder {
 
   bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
     const auto holds = [&](const auto& range) { return IsInRange(range.first, range.second, key); };
-    return (deleted_.contains(HashOf(key)) || revoked_.contains(lease) ||
+    return (deleted_.contains(HashOf(key)) || (lease != 0 && revoked_.contains(lease)) ||
             std::ranges::any_of(ranges_, holds)) &&
            wants_(key);
   }
