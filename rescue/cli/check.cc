@@ -1,9 +1,3 @@
-// check: on a node that is well, by hand or every night.
-#include <linux/ioprio.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include <ctime>
 #include <filesystem>
 
@@ -16,12 +10,6 @@
 
 namespace rescue::cli {
 namespace {
-
-// The etcd here comes first, and so does everybody else.
-void StepBack() {
-  (void)::setpriority(PRIO_PROCESS, 0, 19);
-  (void)::syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_IDLE, 0));
-}
 
 // With the words that were typed. Systemd reads quotes as a shell does, and these two characters in
 // its own way.
@@ -78,7 +66,7 @@ struct CheckCommand {
       return Finish({}, /*has_written=*/false, [&](Console& out) { out.Line(Units(typed)); });
     }
     GuardSecrets();
-    StepBack();
+    StepBack(/*is_waiting=*/false);
     Result<report::Readiness> ready = Look();
     Status status = ready ? Status() : Fail(ready.error());
     if (ready && !textfile.empty()) {
@@ -122,20 +110,16 @@ struct CheckCommand {
   }
 };
 
-constexpr Command kReadyCommands[] = {
-    {.name = "check",
-     .help = "on a healthy node: whether it could be rescued today",
-     .examples = R"(
+}  // namespace
+
+const Command kCheckCommand = {.name = "check",
+                               .help = "on a healthy node: whether it could be rescued today",
+                               .examples = R"(
   etcd-rescue check --from /backup
   etcd-rescue check --disk /dev/vda3 --secret master-secret.json
   etcd-rescue check --from /backup --print-unit
 Reads beside an etcd that serves, when nobody else needs the machine. Exit code 1 when something is
 to be done.)",
-     .declare = Own<CheckCommand>},
-};
-
-}  // namespace
-
-std::span<const Command> ReadyCommands() { return kReadyCommands; }
+                               .declare = Own<CheckCommand>};
 
 }  // namespace rescue::cli

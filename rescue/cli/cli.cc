@@ -156,12 +156,16 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
   app.formatter(std::make_shared<Help>(all));
   app.footer(all ? kFooter : "etcd-rescue help COMMAND has examples; --help-all is complete.");
   app.require_subcommand(1);
-  const std::pair<const char*, std::span<const Command>> groups[] = {
-      {"Rescue", RescueCommands()}, {"Afterwards", AfterwardsCommands()},
-      {"Look", ReadyCommands()},    {"Look", DeletedCommands()},
-      {"Look", LookCommands()},     {"Backups", BackupCommands()},
-      {"Disks", WizardCommands()},  {"Disks", DisksCommands()},
-      {"", InternalCommands()},     {"Jobs", JobCommands()}};
+  const std::pair<const char*, std::vector<Command>> groups[] = {
+      {"Rescue", {kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand}},
+      {"Afterwards", {kNextCommand, kReportCommand}},
+      {"Look",
+       {kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
+        kCompareCommand}},
+      {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
+      {"Disks", {kWizardCommand, kDisksCommand}},
+      {"", {kWatchButtonsCommand, kPowerOffCommand, kReadStoreCommand, kFetchJobCommand}},
+      {"Jobs", {kRunCommand, kServeCommand, kSealSecretCommand, kDeriveKeyCommand}}};
   for (const auto& [group, commands] : groups) {
     for (const Command& command : commands) {
       std::string name = command.name;

@@ -1,5 +1,4 @@
-// deleted: what somebody deleted, and how it comes back. Nothing is written, but values into a folder
-// that is named.
+// Nothing is written, but values into a folder that is named.
 #include <unistd.h>
 
 #include <filesystem>
@@ -7,9 +6,7 @@
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/look.h"
-#include "rescue/cli/output.h"
 #include "rescue/node/etcdctl.h"
-#include "rescue/report/report.h"
 #include "rescue/session/missing.h"
 
 namespace rescue::cli {
@@ -68,6 +65,7 @@ struct DeletedCommand {
 
   int Run(const Typed& typed) const {
     GuardSecrets();
+    StepBack(/*is_waiting=*/true);
     session::MissingRequest request = wanted;
     PlaceWords here = places;
     request.backup = std::exchange(here.request.change.backup, {});
@@ -90,23 +88,13 @@ struct DeletedCommand {
   using Work = std::function<Status(const session::Target&)>;
 
   // Beside an etcd that serves; a disk through its view.
-  static Status Look(PlaceWords& here, const Work& look) {
-    if (!here.disks.empty()) {
-      Console talk(STDERR_FILENO);
-      StageLines lines(talk, /*brief=*/true, !here.progress.empty());
-      session::Outcome outcome;
-      return LookInto(here, lines, outcome,
-                      [&](const session::Target& target) -> Result<std::string> {
-                        RETURN_IF_ERROR(look(target));
-                        return std::string("read");
-                      });
-    }
-    NameTheOnly(here);
-    ASSIGN_OR_RETURN(const auto request, MakeRequest(here));
-    ASSIGN_OR_RETURN(const auto target,
-                     session::OpenDirectory(request.data_directory, request.journal_directory,
-                                            request.log_directory));
-    return look(target);
+  static Status Look(const PlaceWords& here, const Work& look) {
+    Console talk(STDERR_FILENO);
+    StageLines lines(talk, /*brief=*/true, !here.progress.empty());
+    return Looking{lines}.Beside(here, [&](const session::Target& target) -> Result<std::string> {
+      RETURN_IF_ERROR(look(target));
+      return std::string("read");
+    });
   }
 
   // `way`: how the names bring it back, behind what was typed.
@@ -165,7 +153,8 @@ struct DeletedCommand {
     });
   }
 
-  int RunKeys(PlaceWords& here, const session::MissingRequest& request, const Typed& typed) const {
+  int RunKeys(const PlaceWords& here, const session::MissingRequest& request,
+              const Typed& typed) const {
     report::Missing missing;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
@@ -205,20 +194,17 @@ struct DeletedCommand {
   }
 };
 
-constexpr Command kDeletedCommands[] = {
-    {.name = "deleted",
-     .help = "objects of Kubernetes that somebody deleted, and how they come back",
-     .examples = R"(
+}  // namespace
+
+const Command kDeletedCommand = {
+    .name = "deleted",
+    .help = "objects of Kubernetes that somebody deleted, and how they come back",
+    .examples = R"(
   etcd-rescue deleted
   etcd-rescue deleted shop widgets.example.com | kubectl create -f -
   etcd-rescue deleted vault/db --from snapshot.db | kubectl create -f -
   etcd-rescue deleted --prefix /service/
 Reads beside an etcd that serves, and writes nothing: kubectl creates, and never overwrites.)",
-     .declare = Own<DeletedCommand>},
-};
-
-}  // namespace
-
-std::span<const Command> DeletedCommands() { return kDeletedCommands; }
+    .declare = Own<DeletedCommand>};
 
 }  // namespace rescue::cli

@@ -1,4 +1,3 @@
-// disks: what is attached to this machine.
 #include "rescue/base/json.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/words.h"
@@ -33,16 +32,12 @@ struct DisksCommand {
   }
 };
 
-constexpr Command kDisksCommands[] = {
-    {.name = "disks",
-     .help = "list disks, what lies on them, and where an etcd is",
-     .examples = R"(
-  etcd-rescue disks --json)",
-     .declare = Own<DisksCommand>},
-};
-
 }  // namespace
 
-std::span<const Command> DisksCommands() { return kDisksCommands; }
+const Command kDisksCommand = {.name = "disks",
+                               .help = "list disks, what lies on them, and where an etcd is",
+                               .examples = R"(
+  etcd-rescue disks --json)",
+                               .declare = Own<DisksCommand>};
 
 }  // namespace rescue::cli

@@ -42,18 +42,11 @@ struct ActCommand {
   int Run(const Typed&) const { return Finish(act()); }
 };
 
-constexpr Command kInternalCommands[] = {
-    {.name = "watch-buttons",
-     .help = "",
-     .examples = "",
-     .declare = Own<ActCommand<WatchPowerButton>>},
-    {.name = "power-off", .help = "", .examples = "", .declare = Own<ActCommand<PowerOff>>},
-    {.name = "read-store", .help = "", .examples = "", .declare = Own<ReadStoreCommand>},
-    {.name = "fetch-job", .help = "", .examples = "", .declare = Own<FetchJobCommand>},
-};
-
 }  // namespace
 
-std::span<const Command> InternalCommands() { return kInternalCommands; }
+const Command kWatchButtonsCommand = {"watch-buttons", "", "", Own<ActCommand<WatchPowerButton>>};
+const Command kPowerOffCommand = {"power-off", "", "", Own<ActCommand<PowerOff>>};
+const Command kReadStoreCommand = {"read-store", "", "", Own<ReadStoreCommand>};
+const Command kFetchJobCommand = {"fetch-job", "", "", Own<FetchJobCommand>};
 
 }  // namespace rescue::cli

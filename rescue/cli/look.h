@@ -1,10 +1,16 @@
-// Private to this library: what the commands that only look have in common.
+// Private to this library: what the commands that only look have in common. A disk is looked at
+// through a view.
 #pragma once
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/findings_json.h"
+#include "rescue/report/findings_text.h"
+#include "rescue/report/initialized.h"
+#include "rescue/report/report.h"
+#include "rescue/session/open_backups.h"
 
 namespace rescue::cli {
 
@@ -13,19 +19,47 @@ struct Found {
   nlohmann::json document = nlohmann::json::object();
   std::vector<std::string> lines;
   bool says_what_failed = false;  // so it stands also when something could not be read
+
+  void Take(const auto& value) {
+    document = etcd::ToJson(value);
+    lines = report::ToText(value);
+  }
+  void TakeAll(const auto& value) {
+    document = report::ToJson(value);
+    lines = report::ToText(value);
+    says_what_failed = true;
+  }
+};
+
+struct Looking {
+  // Gives the stage's line.
+  using Look = std::function<Result<std::string>(const session::Target&)>;
+
+  session::Observer& observer;
+  std::vector<session::Outcome> outcomes = std::vector<session::Outcome>(1);
+
+  // Opens the only place that was named, or that there is, for `look`; closes it again.
+  Status Into(PlaceWords words, Look look);
+  // The same beside an etcd that serves: a data directory is not locked.
+  Status Beside(PlaceWords words, Look look);
+  session::BackupProgress Progress() const;
 };
 
 // Prints what `look` found, as JSON under `name`; the exit code. `has_written`: as in Finish.
-int ShowFound(
-    const PlaceWords& words, const char* name, bool has_written,
-    const std::function<Status(session::Observer&, std::vector<session::Outcome>&, Found&)>& look);
+int ShowFound(const PlaceWords& words, const char* name, bool has_written,
+              const std::function<Status(Looking&, Found&)>& look);
 
-// Opens the only place that was named, or that there is, for `look`, which gives the stage's line;
-// closes it again.
-Status LookInto(const PlaceWords& words, session::Observer& observer, session::Outcome& outcome,
-                std::function<Result<std::string>(const session::Target&)> look);
+// The same of a file, or of the backend that etcd would use at its next start.
+int LookAtBackend(const PlaceWords& words, const char* name,
+                  const std::function<Status(const ReadableFile&, Found&)>& look);
 
-// Status of a delta of a backup store; nothing when the path does not name one.
-std::optional<Status> LookAtDelta(const std::string& path, Found& found);
+// The same after a rescue, when an etcd may run there again.
+int ShowAfterwards(const PlaceWords& words, const char* name,
+                   Result<std::string> (*take)(const session::Target&, Found&));
+
+// "" unless all that was named is one file.
+std::string OnlyFile(const PlaceWords& words);
+
+void AddRevision(CLI::App& command, std::uint64_t& revision, const char* help);
 
 }  // namespace rescue::cli

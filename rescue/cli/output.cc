@@ -1,9 +1,12 @@
 #include "rescue/cli/output.h"
 
 #include <fcntl.h>
+#include <linux/ioprio.h>
 #include <poll.h>
+#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <termios.h>
 
 #include <csignal>
@@ -189,6 +192,19 @@ void GuardSecrets() {
     locked.rlim_cur = locked.rlim_max;
     (void)::setrlimit(RLIMIT_MEMLOCK, &locked);
   }
+}
+
+void StepBack(bool is_waiting) {
+  // Linux 6.12 and later let shorter turns go first; 100 ms is the longest that it gives.
+  sched_attr turns{};
+  if (::sched_getattr(0, &turns, sizeof(turns), 0) == 0 && turns.sched_policy == SCHED_OTHER) {
+    turns.sched_policy = SCHED_BATCH;
+    turns.sched_runtime = std::chrono::nanoseconds(std::chrono::milliseconds(100)).count();
+    (void)::sched_setattr(0, &turns, 0);
+  }
+  if (is_waiting) return;
+  (void)::setpriority(PRIO_PROCESS, 0, 19);
+  (void)::syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_IDLE, 0));
 }
 
 std::vector<std::string> SwapWarnings(std::string_view swaps, bool all_locked) {

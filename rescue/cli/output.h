@@ -86,6 +86,10 @@ void GuardProcess();
 // memory that may be locked as the system allows.
 void GuardSecrets();
 
+// Before it reads beside an etcd that serves: whoever wakes up gets the processor at once. Unless
+// somebody `is_waiting` for the answer, it takes only the time that nobody else wants.
+void StepBack(bool is_waiting);
+
 // One line when secrets may have reached a swap device: some could not be locked, and swap is on.
 // `swaps` is the content of /proc/swaps.
 std::vector<std::string> SwapWarnings(std::string_view swaps, bool all_locked);

@@ -64,18 +64,14 @@ struct WizardCommand {
   }
 };
 
-constexpr Command kWizardCommands[] = {
-    {.name = "wizard",
-     .help = "the whole way, screen by screen or question by question",
-     .examples = R"(
+}  // namespace
+
+const Command kWizardCommand = {.name = "wizard",
+                                .help = "the whole way, screen by screen or question by question",
+                                .examples = R"(
   etcd-rescue wizard
   etcd-rescue wizard /var/lib/etcd
   etcd-rescue wizard --ui line --disk /dev/vdb --secret master-secret.json)",
-     .declare = Own<WizardCommand>},
-};
-
-}  // namespace
-
-std::span<const Command> WizardCommands() { return kWizardCommands; }
+                                .declare = Own<WizardCommand>};
 
 }  // namespace rescue::cli

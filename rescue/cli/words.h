@@ -1,5 +1,5 @@
-// The commands are rows of tables: what each is called and does. What can be said to one is a
-// struct of its own beside the code that runs it, made of the parts that are here.
+// What each command is called and does. What can be said to one is a struct of its own beside the
+// code that runs it, made of the parts that are here.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -31,16 +31,13 @@ std::function<int(const Typed&)> Own(CLI::App& command) {
   return [options](const Typed& typed) { return options->Run(typed); };
 }
 
-std::span<const Command> RescueCommands();      // inspect, plan, apply, verify, undo
-std::span<const Command> ReadyCommands();       // check
-std::span<const Command> DeletedCommands();     // deleted
-std::span<const Command> AfterwardsCommands();  // next, report
-std::span<const Command> LookCommands();        // hash, status, members, keys, compare
-std::span<const Command> BackupCommands();      // backups, snapshot save, initialize
-std::span<const Command> JobCommands();         // run, serve, seal-secret, derive-key
-std::span<const Command> WizardCommands();      // wizard
-std::span<const Command> DisksCommands();       // disks
-std::span<const Command> InternalCommands();    // in no help
+// Each stands in the file of its name; those that nobody types in internal.cc.
+extern const Command kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand,
+    kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand,
+    kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand, kSnapshotSaveCommand,
+    kInitializeCommand, kWizardCommand, kDisksCommand, kWatchButtonsCommand, kPowerOffCommand,
+    kReadStoreCommand, kFetchJobCommand, kRunCommand, kServeCommand, kSealSecretCommand,
+    kDeriveKeyCommand;
 
 inline constexpr const char* kOutput = "Output";
 // The group of the options that are declared after this; those for experts only --help-all shows.

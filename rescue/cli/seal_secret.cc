@@ -1,9 +1,13 @@
-#include "rescue/cli/seal.h"
+#include "rescue/cli/seal_secret.h"
+
+#include <unistd.h>
 
 #include <sstream>
 
 #include "rescue/base/text_encoding.h"
 #include "rescue/base/whole_file.h"
+#include "rescue/cli/output.h"
+#include "rescue/cli/places.h"
 #include "rescue/secret/tpm_places.h"
 #include "rescue/secret/tpm_seal.h"
 
@@ -72,7 +76,63 @@ std::string BoundText(const secret::SealOptions& seal) {
                      seal.pin.empty() ? "" : ", with the PIN");
 }
 
+struct SealCommand {
+  unattended::SealJob seal;
+  std::string out;
+  bool remove_nv = false;
+  PlaceWords words;  // of the secret
+
+  void Declare(CLI::App& command) {
+    Group(command, "What to seal");
+    command
+        .add_option("--disk-key", seal.disk_key,
+                    "seal only the key of the disk with this LUKS UUID")
+        ->type_name("UUID");
+    auto* file =
+        command.add_option("--out", out, "write the sealed secret to this file")->type_name("FILE");
+    AddChoice(command, "--to",
+              session::Choice(seal.to, {unattended::SealJob::To::kNv, unattended::SealJob::To::kEsp,
+                                        unattended::SealJob::To::kConsole}),
+              "or keep it in: nv (the TPM), esp (beside the image), console (as text; default)")
+        ->excludes(file);
+    command.add_flag("--any-system", seal.any_system,
+                     "seal without Secure Boot and without a PIN; at worst, whoever starts another "
+                     "system on this machine gets the secret");
+    command.add_flag("--with-pin", seal.pin, "also ask for a PIN (see --pin)");
+    command.add_flag("--replace", seal.replace, "replace what is there");
+    command.add_flag("--remove-nv", remove_nv, "take the sealed secret out of the TPM again");
+    words.Add(command, session::Option::kSecret);
+  }
+
+  int Run(const Typed&) const {
+    GuardSecrets();
+    const secret::SecretSources sources = SourcesFrom(words);
+    const auto done = [&]() -> Result<Sealed> {
+      if (!remove_nv) return Seal(seal, out, SecretFrom(OnlySecret(words), sources), sources);
+      if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+      ASSIGN_OR_RETURN(const auto tpm, secret::Tpm::Open(sources.tpm));
+      RETURN_IF_ERROR(secret::RemoveFromNv(tpm));
+      return Sealed{"removed the sealed secret from the TPM", {}};
+    }();
+    if (done) Console(STDERR_FILENO).Line(done->text);
+    return Finish(done ? Status() : Fail(done.error()), /*has_written=*/false, [&](Console& lines) {
+      if (done) lines.Lines(done->blob_lines);
+    });
+  }
+};
+
 }  // namespace
+
+const Command kSealSecretCommand = {.name = "seal-secret",
+     .help = "bind the master secret, or one disk's key, to this machine's TPM",
+     .examples = R"(
+  etcd-rescue seal-secret --secret prompt --to nv
+  etcd-rescue seal-secret --secret master-secret.json --image-key image.pem --out tpm-secret
+  etcd-rescue inspect --disk auto --secret tpm:tpm-secret
+In the booted image the key is the image's own, and what was sealed is unsealed at once to see that
+it can be. On another system name the image's key: --image-key image.crt's public key in PEM; the
+secret then opens in a boot of that image with nothing added to its command line.)",
+     .declare = Own<SealCommand>};
 
 Result<Sealed> Seal(const SealJob& job, const std::string& out,
                     const std::function<Result<secret::Secret>()>& read,

@@ -1,4 +1,5 @@
-// inspect, plan, apply, verify, undo.
+#include "rescue/cli/conversation.h"
+
 #include <unistd.h>
 
 #include <filesystem>
@@ -6,30 +7,13 @@
 #include "rescue/base/command.h"
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
-#include "rescue/cli/at_boot.h"
 #include "rescue/cli/new_machine.h"
 #include "rescue/cli/output.h"
-#include "rescue/cli/places.h"
-#include "rescue/report/answer.h"
 #include "rescue/report/report.h"
 #include "rescue/secret/prompt.h"
 
 namespace rescue::cli {
 namespace {
-
-// What can be said to these five; each takes its part of it.
-struct RescueWords {
-  PlaceWords places;
-  std::string hash_at;  // "81234" or "81234:80000"
-  std::string out;      // a file for the plan
-  bool yes = false;
-  bool has_strategy = false;  // it was named
-  bool is_guess = false;      // nobody has named the place: --yes does not take it
-  Status plan_file;           // `apply FILE`: whether that could be read
-  report::NextCommands next;  // for the same data
-  // `verb` for the same data, in this way ("--strategy rebuild") instead of the one that was typed.
-  std::function<std::string(const char* verb, const std::string& way)> otherwise;
-};
 
 // `verb` for the same data: what was typed, without what this verb does not take and what `way`
 // decides.
@@ -90,38 +74,6 @@ void SayWorstCases(session::Request request, Console& out) {
     if (!accepted.contains(std::string(code))) continue;
     out.Line(fmt::format("--accept {}: at worst, {}", code, worst_case));
   }
-}
-
-// `apply FILE`: what `plan --out FILE` has planned. That it may be done was said by whoever gives
-// the file; another file is left to MakeRequest, which knows what it may be.
-Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
-  PlaceWords& places = words.places;
-  std::error_code error;
-  if (places.directories.size() != 1 ||
-      !std::filesystem::is_regular_file(places.directories.front(), error)) {
-    return {};
-  }
-  const std::string file = places.directories.front();
-  const auto text = ReadSmallFile(file, kLargestJob);
-  if (!text || !*text || !AsText(**text).starts_with('{')) return {};
-  auto document = ParseJson(AsText(**text));
-  if (!document) return Fail(std::move(document).error().Within("read " + file));
-  ASSIGN_OR_RETURN(auto job,
-                   unattended::ReadJob(*document, unattended::JobUse::kLook, places.request));
-  places.request = std::move(job.request);
-  const session::DiskRequest& disk = *places.request.disk;
-  places.directories.clear();
-  if (!places.request.data_directory.empty()) {
-    places.directories.push_back(places.request.data_directory);
-  }
-  if (!disk.consent_uuid.empty()) places.disks = {disk.name.empty() ? "auto" : disk.name};
-  std::ranges::replace(
-      line, file,
-      places.disks.empty() ? places.request.data_directory : "--disk=" + places.disks.front());
-  words.yes = true;
-  if (!places.request.change.confirmed_plan.empty()) return {};
-  return Fail(ErrorKind::kUsage, "no-plan", fmt::format("apply {}: it names no plan", file),
-              "`etcd-rescue plan --out FILE` writes one; a job is for `etcd-rescue run`");
 }
 
 // What a plan names has to be there for whoever applies it in another folder.
@@ -318,108 +270,25 @@ void Conversation::Say(const Status& status, Console& out) const {
   if (words_.places.verbose) out.Lines(report::ToText(outcome_));
 }
 
-// The options that a command has beside the place.
-struct Takes {
-  unsigned kinds;  // of the table
-  bool hash = false;
-  bool out = false;
-  const char* yes = nullptr;  // what --yes does
-};
-
-template <session::Command command, Takes takes>
-struct RescueCommand {
-  RescueWords words;
-
-  void Declare(CLI::App& app) {
-    words.places.Declare(app);
-    words.places.Add(app, takes.kinds);
-    if (takes.hash) {
-      app.add_option("--hash-at", words.hash_at,
-                     "also hash the data at this revision, as `compare` asks for it")
-          ->type_name("REVISION");
-    }
-    if (takes.out) {
-      Group(app, kOutput);
-      app.add_option("--out", words.out,
-                     "also write the plan to this file: `apply FILE` does it, and nothing else")
-          ->type_name("FILE");
-    }
-    if constexpr (takes.yes != nullptr) {
-      Group(app, "What to change");
-      app.add_flag("--yes", words.yes, takes.yes);
-    }
-  }
-
-  int Run(const Typed& typed) const {
-    RescueWords complete = words;
-    std::vector<std::string> line = typed.words;
-    if (command == session::Command::kApply) complete.plan_file = TakePlan(complete, line);
-    const std::vector<std::string> named = complete.places.directories;
-    NameTheOnly(complete.places);
-    if (complete.places.directories != named) {
-      line.push_back(complete.places.directories.front());
-      complete.is_guess = true;
-    }
-    const CLI::Option* const strategy =
-        typed.program.get_subcommand(line.front())->get_option_no_throw("--strategy");
-    complete.has_strategy = strategy != nullptr && strategy->count() > 0;
-    complete.next = {Repeat(typed, line, "plan"), Repeat(typed, line, "apply"),
-                     Repeat(typed, line, "undo"), Repeat(typed, line, "report"),
-                     Repeat(typed, line, "next")};
-    if (!words.out.empty()) complete.next.apply.clear();  // the file is for that
-    complete.otherwise = [&](const char* verb, const std::string& way) {
-      return Repeat(typed, line, verb, way);
-    };
-    return Conversation(command, complete).Run();
-  }
-};
-
-constexpr char kWriteAtOnce[] =
-    "write without asking; at worst, to a directory or disk that was not meant, until undo";
-constexpr char kUndoAtOnce[] = "write without asking; it refuses where newer writes would be lost";
-
-using enum session::Command;
-constexpr unsigned kLooks = session::Option::kJournal | session::Option::kReading;
-constexpr unsigned kPlans = kLooks | session::Option::kOfPlan | session::Option::kBackup;
-
-constexpr Command kRescueCommands[] = {
-    {.name = "inspect",
-     .help = "say what is there; nothing is written",
-     .examples = R"(
-  etcd-rescue inspect /var/lib/etcd
-  etcd-rescue inspect --disk /dev/vdb --secret master-secret.json)",
-     .declare = Own<RescueCommand<kInspect, Takes{.kinds = kLooks, .hash = true}>>},
-    {.name = "plan",
-     .help = "compute and rehearse the changes; nothing is written",
-     .examples = R"(
-  etcd-rescue plan /var/lib/etcd
-  etcd-rescue plan --disk auto --secret master-secret.json --strategy restore
-  etcd-rescue plan /var/lib/etcd --out plan.json)",
-     .declare = Own<RescueCommand<kPlan, Takes{.kinds = kPlans, .out = true}>>},
-    {.name = "apply",
-     .help = "plan, rehearse, write behind an undo journal, verify",
-     .examples = R"(
-  etcd-rescue apply /var/lib/etcd
-  etcd-rescue apply plan.json
-  etcd-rescue apply --data-dir /var/lib/etcd --strategy restore --yes
-  etcd-rescue apply --disk auto --strategy restore --from LABEL=BACKUP:/etcd-main --yes)",
-     .declare = Own<RescueCommand<kApply, Takes{.kinds = kPlans | session::Option::kApproval,
-                                                .yes = kWriteAtOnce}>>},
-    {.name = "verify",
-     .help = "check that the survivor would start and lead alone",
-     .examples = R"(
-  etcd-rescue verify /var/lib/etcd)",
-     .declare = Own<RescueCommand<kVerify, Takes{kLooks}>>},
-    {.name = "undo",
-     .help = "take the last apply back, to the byte",
-     .examples = R"(
-  etcd-rescue undo /var/lib/etcd)",
-     .declare =
-         Own<RescueCommand<kUndo, Takes{.kinds = session::Option::kJournal, .yes = kUndoAtOnce}>>},
-};
-
 }  // namespace
 
-std::span<const Command> RescueCommands() { return kRescueCommands; }
+int Converse(session::Command command, RescueWords words, const Typed& typed) {
+  std::vector<std::string> line = typed.words;
+  const std::vector<std::string> named = words.places.directories;
+  NameTheOnly(words.places);
+  words.is_guess = words.places.directories != named;
+  if (words.is_guess) line.push_back(words.places.directories.front());
+  const CLI::Option* const strategy =
+      typed.program.get_subcommand(line.front())->get_option_no_throw("--strategy");
+  words.has_strategy = strategy != nullptr && strategy->count() > 0;
+  words.next = {Repeat(typed, line, "plan"), Repeat(typed, line, "apply"),
+                Repeat(typed, line, "undo"), Repeat(typed, line, "report"),
+                Repeat(typed, line, "next")};
+  if (!words.out.empty()) words.next.apply.clear();  // the file is for that
+  words.otherwise = [&](const char* verb, const std::string& way) {
+    return Repeat(typed, line, verb, way);
+  };
+  return Conversation(command, words).Run();
+}
 
 }  // namespace rescue::cli

@@ -1,0 +1,59 @@
+#include <unistd.h>
+
+#include "rescue/cli/look.h"
+
+namespace rescue::cli {
+namespace {
+
+constexpr std::uint64_t kKeysOnAScreen = 20;
+
+struct KeysCommand {
+  PlaceWords places;
+  std::uint64_t revision = 0;          // 0: the latest
+  std::optional<std::uint64_t> limit;  // 0: none
+  std::string prefix;
+  std::string from;
+  bool values = false;
+
+  void Declare(CLI::App& command) {
+    places.Declare(command, /*with_file=*/true);
+    AddRevision(command, revision, "as they were at this revision; default: the latest");
+    command.add_option("--prefix", prefix, "keys that start with this")->type_name("KEY");
+    command.add_option("--from", from, "keys from this one on")->type_name("KEY");
+    command
+        .add_option("--limit", limit,
+                    "at most so many keys; 0: all; default: 20 on a terminal, else all")
+        ->check(CLI::NonNegativeNumber)
+        ->type_name("N");
+    command.add_flag("--values", values, "show the values, too");
+  }
+  int Run(const Typed&) const {
+    return LookAtBackend(places, "keys",
+                         [&](const auto& file, Found& found) { return Show(file, found); });
+  }
+  Status Show(const ReadableFile& file, Found& found) const {
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
+    const bool is_screen = !places.json && ::isatty(STDOUT_FILENO) == 1;
+    const etcd::RangeRequest wanted{.prefix = prefix,
+                                    .from = from,
+                                    .limit = limit.value_or(is_screen ? kKeysOnAScreen : 0),
+                                    .revision = revision,
+                                    .values = values};
+    ASSIGN_OR_RETURN(const auto range, etcd::ListKeys(database, wanted));
+    found.Take(range);
+    return {};
+  }
+};
+
+}  // namespace
+
+const Command kKeysCommand = {.name = "keys",
+                              .help = "list keys with revisions, lease and size",
+                              .examples = R"(
+  etcd-rescue keys /var/lib/etcd --prefix /registry/pods/ --limit 20
+  etcd-rescue keys /var/lib/etcd --prefix /registry/secrets/ --rev 81234
+  etcd-rescue keys snapshot.db --from /registry/m --values --json
+Keys and values are shown with \xNN for what is not text; --json has them in base64.)",
+                              .declare = Own<KeysCommand>};
+
+}  // namespace rescue::cli

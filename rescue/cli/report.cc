@@ -1,0 +1,49 @@
+#include "rescue/cli/look.h"
+#include "rescue/report/markdown.h"
+#include "rescue/session/cluster_state.h"
+
+namespace rescue::cli {
+namespace {
+
+// It ends with what `next` says.
+Result<std::string> TakeReport(const session::Target& target, Found& found) {
+  const session::JournalPlace& journal = target.journal;
+  ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
+  const auto way = session::FindWayBack(target);
+  std::string page = kept ? report::Page(*kept, way && way->runs) : "";
+  if (page.empty()) {
+    return Fail(ErrorKind::kRefused, "no-report",
+                fmt::format("no rescue of {} is reported here", target.name),
+                "--journal names another place of the undo journal and its report");
+  }
+  while (page.ends_with("\n\n")) page.pop_back();
+  if (way) {
+    page += fmt::format("\n## How far this is now\n\n```\n{}\n```\n",
+                        fmt::join(report::ToText(report::Answer(*way)), "\n"));
+  }
+  found.document = {{"page", page}};
+  found.lines = {page.substr(0, page.size() - 1)};
+  return "the last one";
+}
+
+struct ReportCommand {
+  PlaceWords places;
+
+  void Declare(CLI::App& command) {
+    places.Declare(command);
+    places.Add(command, session::Option::kJournal);
+  }
+  int Run(const Typed&) const { return ShowAfterwards(places, "report", TakeReport); }
+};
+
+}  // namespace
+
+const Command kReportCommand = {
+    .name = "report",
+    .help = "the last rescue on one page: what was lost, changed, and is left to do",
+    .examples = R"(
+  etcd-rescue report /var/lib/etcd
+  etcd-rescue report /var/lib/etcd > report.md)",
+    .declare = Own<ReportCommand>};
+
+}  // namespace rescue::cli

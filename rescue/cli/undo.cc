@@ -1,0 +1,24 @@
+#include "rescue/cli/conversation.h"
+
+namespace rescue::cli {
+namespace {
+
+struct UndoCommand {
+  RescueWords words;
+
+  void Declare(CLI::App& command) {
+    words.Declare(command, 0);
+    words.AddYes(command, "write without asking; it refuses where newer writes would be lost");
+  }
+  int Run(const Typed& typed) const { return Converse(session::Command::kUndo, words, typed); }
+};
+
+}  // namespace
+
+const Command kUndoCommand = {.name = "undo",
+                              .help = "take the last apply back, to the byte",
+                              .examples = R"(
+  etcd-rescue undo /var/lib/etcd)",
+                              .declare = Own<UndoCommand>};
+
+}  // namespace rescue::cli
