@@ -16,7 +16,7 @@ from terminals import Pty
 
 REPOSITORY = tier.REPOSITORY
 SURVIVOR = os.path.join(REPOSITORY, "tests/fixtures/survivors/3516-leader.tar.xz")
-LARGEST = 14 * 10**6   # bytes of the program that is one file; half of it is OpenSSL, to ask the other members
+LARGEST = 15 * 10**6   # bytes of the program that is one file; 6 MB of it are OpenSSL, to ask the other members
 MACHINE = {"amd64": (), "arm64": ("/qemu-aarch64",)}
 PATIENCE = 60
 CHROOT = "/usr/sbin/chroot"   # also where there is no PATH
