@@ -13,8 +13,9 @@ namespace {
 constexpr std::size_t kBlock = kMiB;
 // Of keys whose deletion the log no longer has; a few hundred bytes each.
 constexpr std::size_t kMostAdded = 200'000;
-// Records in one piece: some 10 ms, where etcd ends a transaction every 100 ms.
-constexpr std::size_t kMostAtOnce = 20'000;
+// Records in one piece: some 2 ms. Etcd ends a transaction every 100 ms, and the piece that was being
+// read then is read again: with 20,000 that was a third of all on a busy machine.
+constexpr std::size_t kMostAtOnce = 4000;
 
 using VisitRecord = std::function<void(const KeyRecord& record)>;
 
@@ -107,6 +108,35 @@ class PageReader {
   const bolt::Meta meta_;
 };
 
+// Leaves that were written together lie one behind the other, and a call for each of them is a third
+// of a walk's time. For one look between two transactions: it keeps what it has read.
+class ReadsAhead final : public ReadableFile {
+ public:
+  ReadsAhead(const ReadableFile& file, std::span<std::byte> room) : file_(file), room_(room) {}
+
+  std::uint64_t size() const override { return file_.size(); }
+  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
+    // Not while it reads the meta pages: their tree has to be read after them.
+    const bool goes_on = offset == std::exchange(end_, offset + into.size()) && offset > kMiB;
+    const auto find = [&] { return Slice(held_, offset - start_, into.size()); };
+    if (!find() && goes_on && into.size() < room_.size()) {
+      start_ = offset;
+      held_ = room_.first(file_.ReadAt(offset, room_).value_or(0));
+    }
+    const auto found = find();
+    if (!found) return file_.ReadAt(offset, into);
+    std::ranges::copy(*found, into.begin());
+    return into.size();
+  }
+
+ private:
+  const ReadableFile& file_;
+  const std::span<std::byte> room_;
+  mutable ByteView held_;
+  mutable std::uint64_t start_ = 0;  // of what is held
+  mutable std::uint64_t end_ = 0;    // of the last read
+};
+
 // The records of the key space from a revision on, up to another one. In pieces: each is read before
 // etcd's next transaction ends. Only what `matters` is decoded; `make` says what is to be kept of
 // it, or nothing; `take` gets that.
@@ -117,12 +147,16 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
   const auto start = EncodeRevision({first, 0});
   Bytes from(start.begin(), start.begin() + kRevisionSize);
   std::size_t most = kMostAtOnce;
+  ReadBuffer room(64 * kKiB);
   for (bool is_through = false; !is_through;) {
     std::vector<typename std::invoke_result_t<Make, const KeyRecord&>::value_type> piece;
     std::size_t count = 0;
     Bytes next;
-    const auto read = [&](const ReadableFile&, const bolt::Database& database) {
-      const auto bucket = database.FindBucket(AsBytes(kKeyBucket));
+    const auto read = [&](const ReadableFile& file, const bolt::Database&) {
+      const ReadsAhead ahead(file, room.bytes());
+      const auto database = bolt::Database::Open(ahead);
+      if (!database) return true;
+      const auto bucket = database->FindBucket(AsBytes(kKeyBucket));
       if (!bucket || !*bucket) return true;
       is_through = true;
       const Status walked = (*bucket)->ForEach(

@@ -86,6 +86,24 @@ TEST_CASE("AnUncompactedHistoryTellsWhatWasDeletedBeforeTheLog") {
   CHECK(find({4, 4, 0}) == "c 2@10!\n");
 }
 
+// More than one piece, and far enough into the file to be read ahead.
+TEST_CASE("ALongHistoryIsReadWithoutAGap") {
+  constexpr std::size_t kKeys = 2500;
+  History history;
+  for (std::size_t i = 0; i < kKeys; ++i) {
+    const std::string key = std::to_string(i);
+    history.Put(key, "of " + key).Delete(key);
+  }
+  KeyCopies copies;
+  REQUIRE(FindInHistory(
+      MadeBackend(MakeBackend(history)).files, "db", {history.revision(), history.revision()},
+      [](std::string_view) { return true; }, copies));
+  CHECK(copies.size() == kKeys);
+  CHECK(std::ranges::all_of(copies, [](const auto& it) {
+    return it.second.is_last && AsText(it.second.value) == "of " + it.first;
+  }));
+}
+
 TEST_CASE("WhatOnlyASnapshotHasIsGone") {
   History history;
   history.Put("a", "1").Put("b", "1").Delete("c").Put("d", "1");
