@@ -1,11 +1,11 @@
 #include "rescue/etcd/copies.h"
 
-#include <bit>
 #include <unordered_set>
 
 #include "rescue/bolt/page.h"
 #include "rescue/etcd/backend.h"
 #include "rescue/etcd/between_commits.h"
+#include "rescue/etcd/sieve.h"
 
 namespace rescue::etcd {
 namespace {
@@ -18,14 +18,6 @@ constexpr std::size_t kMostAdded = 200'000;
 constexpr std::size_t kMostAtOnce = 4000;
 
 using VisitRecord = std::function<void(const KeyRecord& record)>;
-
-// Most records are of no key that is looked for, and a glance at their start tells: KeyValue{key = 1,
-// ...}. Longer keys, and those that are not all there, take a closer look.
-bool MayBeWanted(ByteView record, const auto& wants) {
-  if (record.size() < 2 || record[1] >= std::byte{0x80}) return true;
-  const auto key = Slice(record, 2, std::to_integer<std::size_t>(record[1]));
-  return !key || wants(AsText(*key));
-}
 
 class PageReader {
  public:
@@ -192,18 +184,6 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
     from = std::move(next);
   }
   return {};
-}
-
-constexpr std::hash<std::string_view> kHash;
-
-// To be asked for each of millions of records: true for these keys, and for one other in 256 at most.
-auto SieveOf(const auto& keys) {
-  const std::size_t mask = std::bit_ceil(256 * keys.size()) - 1;
-  std::vector<bool> bits(mask + 1);
-  for (const auto& [key, value] : keys) bits[kHash(key) & mask] = true;
-  return [mask, bits = std::move(bits)](std::string_view key) -> bool {
-    return bits[kHash(key) & mask];
-  };
 }
 
 using DeletedAt = std::map<std::string, std::uint64_t, std::less<>>;  // keys and revisions

@@ -6,6 +6,7 @@
 #include "rescue/etcd/identity.h"
 #include "rescue/etcd/replay.h"
 #include "rescue/etcd/salvage.h"
+#include "rescue/etcd/sieve.h"
 #include "rescue/raftlog/proto.h"
 
 namespace rescue::etcd {
@@ -291,7 +292,8 @@ Status KeyMender::FindStarts(std::span<Stretch> stretches, std::size_t most,
     if (entries_[i].type != raftlog::EntryType::kNormal || entries_[i].data_size == 0) continue;
     bytes += entries_[i].data_size;
     std::optional<KeyRequest> request;
-    if (!gaps_.empty()) {
+    // What is larger is no alarm, changes no user, and is not worth counting.
+    if (!gaps_.empty() && entries_[i].data_size < 64 * kKiB) {
       ASSIGN_OR_RETURN(request, Read(i));
     }
     for (Stretch& stretch : stretches) {
@@ -338,7 +340,9 @@ Result<KeySpace> KeyMender::SpaceBefore(const Stretch& stretch) {
   ASSIGN_OR_RETURN(const auto backend, bolt::Database::Open(file_));
   ASSIGN_OR_RETURN(const auto bucket, backend.FindBucket(AsBytes(kKeyBucket)));
   std::set<std::string, std::less<>> known;
+  const auto may_be_named = SieveOf(*former);
   const auto walked = bucket->ForEachBack([&](ByteView key, ByteView value, bool) {
+    if (!MayBeWanted(value, may_be_named)) return true;
     const auto record = DecodeKeyRecord(key, value);
     if (!record || record->revision.main >= stretch.first) return true;
     const auto wanted = former->find(std::string(AsText(record->key)));
