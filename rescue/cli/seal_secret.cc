@@ -123,16 +123,17 @@ struct SealCommand {
 
 }  // namespace
 
-const Command kSealSecretCommand = {.name = "seal-secret",
-     .help = "bind the master secret, or one disk's key, to this machine's TPM",
-     .examples = R"(
+const Command kSealSecretCommand = {
+    .name = "seal-secret",
+    .help = "bind the master secret, or one disk's key, to this machine's TPM",
+    .examples = R"(
   etcd-rescue seal-secret --secret prompt --to nv
   etcd-rescue seal-secret --secret master-secret.json --image-key image.pem --out tpm-secret
   etcd-rescue inspect --disk auto --secret tpm:tpm-secret
 In the booted image the key is the image's own, and what was sealed is unsealed at once to see that
 it can be. On another system name the image's key: --image-key image.crt's public key in PEM; the
 secret then opens in a boot of that image with nothing added to its command line.)",
-     .declare = Own<SealCommand>};
+    .declare = Own<SealCommand>};
 
 Result<Sealed> Seal(const SealJob& job, const std::string& out,
                     const std::function<Result<secret::Secret>()>& read,
