@@ -11,11 +11,24 @@ import subprocess
 
 from etcdlab import check, syscalls, tier
 
-PARTS = 60
+PARTS = 30
 SURVIVORS = ["3423-learner", "3614-learner", "371-learner"]
 FIXTURES = os.path.join(tier.REPOSITORY, "tests/fixtures/survivors")
 TOKEN = ["--initial-cluster-token", "torture"]
 ROLLED_BACK, UNFINISHED, UNVERIFIED = 8, 9, 10
+
+
+class Bench(tier.Bench):
+    """The program looks for backups in people's homes: a case has one small home, whatever this machine has."""
+
+    def __init__(self, options, name, seed):
+        super().__init__(options, name, seed)
+        needed = [self.work, self.program, tier.REPOSITORY]
+        # Only a case with a file system of its own has mounts that nobody else sees.
+        for homes in ("/root", "/home") if os.path.ismount(self.work) else ():
+            if os.path.isdir(homes) and not any(os.path.realpath(path).startswith(os.path.realpath(homes)) for path in needed):
+                subprocess.run(["mount", "-t", "tmpfs", "homes", homes], check=True)
+                os.mkdir(os.path.join(homes, "somebody"))
 
 
 class Scene:

@@ -31,10 +31,17 @@ def _run(words, options, **more):
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False, **more)
 
 
+def _may_change(call, line):
+    if call.startswith("openat"):
+        return any(flag in line for flag in ("O_CREAT", "O_TRUNC", "O_TMPFILE"))
+    return ERRORS[call] is not READS and call not in ("fcntl", "mmap", "getrandom")
+
+
 def points(words, trace):
     """The ways in which this run can fail at one of its calls."""
     _run(words, ["-o", trace, "-e", "trace=" + ",".join(ERRORS), "-e", "signal=none"])
     counts, alike, found, ours = collections.Counter(), collections.Counter(), [], False
+    changes = True
     with open(trace, errors="replace") as lines:
         for line in lines:
             match = CALL.match(line)
@@ -45,9 +52,12 @@ def points(words, trace):
             ours = ours or call == FIRST_OF_OURS
             asked = line[match.start(1):].split(" = ")[0]
             alike[asked] += 1
+            has_changed, changes = changes, _may_change(call, line)
             if ours and (ERRORS[call] is not READS or alike[asked] <= ALIKE):
                 faults = [f"error={error}:when={{}}" for error in ERRORS[call]]
-                faults += [f"error={ERRORS[call][0]}:when={{}}+", "signal=KILL:when={}"]
+                faults.append(f"error={ERRORS[call][0]}:when={{}}+")
+                # Between two calls that only look, a kill leaves what the kill before them leaves.
+                faults += ["signal=KILL:when={}"] if changes or has_changed else []
                 found += [Point(call, counts[call], fault) for fault in faults]
     return found
 
