@@ -1,7 +1,6 @@
 #include "rescue/store/access.h"
 
 #include "rescue/base/json.h"
-#include "rescue/base/unique_fd.h"
 #include "rescue/store/credentials.h"
 
 namespace rescue::store {
@@ -9,7 +8,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kLargestCa = 4 * kMiB;
 constexpr std::string_view kSchemes[] = {"s3", "abs", "gs", "swift", "oss"};
 
 // "" for what is no store.
@@ -39,9 +37,9 @@ std::string CopyCommand(const Access& access) {
 
 }  // namespace
 
-std::string Access::Field(const std::string& name) const {
-  const auto found = secret.find(name);
-  return found == secret.end() ? "" : found->second;
+std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise) {
+  const auto found = fields.find(name);
+  return found == fields.end() || found->second.empty() ? std::string(otherwise) : found->second;
 }
 
 std::string Access::Label() const {
@@ -86,12 +84,7 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
   while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
   access.ca = access.Field("trustedCaCert");
   if (!options.ca.empty()) {
-    ASSIGN_OR_RETURN(const auto ca, ReadSmallFile(options.ca, kLargestCa));
-    if (!ca) {
-      return Fail(ErrorKind::kUsage, "not-found",
-                  fmt::format("read {}: there is no such file", options.ca));
-    }
-    access.ca = AsText(*ca);
+    ASSIGN_OR_RETURN(access.ca, ReadText(options.ca));
   }
   return access;
 }

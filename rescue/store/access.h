@@ -11,16 +11,21 @@
 
 namespace rescue::store {
 
+// Texts by their names: a secret's fields, headers, a query.
+using Fields = std::map<std::string, std::string>;
+// `otherwise` for what is not there, or empty.
+std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise = {});
+
 struct Access {
   std::string scheme;  // "s3"
   std::string bucket;
   std::string prefix;    // without a slash at its end; may name a single object
   std::string endpoint;  // "https://HOST:PORT/PATH"; empty: the provider's own
   std::string ca;        // PEM, for servers with a private CA; empty: the system's
-  std::map<std::string, std::string> secret;  // by etcdbrctl's names; old names are replaced
+  Fields secret;         // by etcdbrctl's names; old names are replaced
 
-  // "" for what is not there.
-  std::string Field(const std::string& name) const;
+  std::string Field(const std::string& name) const { return ValueIn(secret, name); }
+  bool Has(const std::string& name) const { return !Field(name).empty(); }
   // As messages call it.
   std::string Label() const;
 };

@@ -12,30 +12,28 @@ class Azure final : public Provider {
       : access_(access),
         endpoint_(access.endpoint.empty()
                       ? fmt::format("https://{}.{}", access.Field("storageAccount"),
-                                    access.Field("domain").empty() ? "blob.core.windows.net"
-                                                                   : access.Field("domain"))
+                                    ValueIn(access.secret, "domain", "blob.core.windows.net"))
                       : access.endpoint) {
     TakeSas(access.Field("sasToken"));
   }
 
   // A workload's identity: the cluster signed its token, and Entra ID takes it for one of its own.
   Status LogIn(Connections& connections, Seconds /*now*/) override {
-    if (!sas_.empty() || !access_.Field("storageKey").empty()) return {};
-    std::map<std::string, std::string> form = {{"client_id", access_.Field("clientID")},
-                                               {"grant_type", "client_credentials"},
-                                               {"scope", "https://storage.azure.com/.default"}};
+    if (!sas_.empty() || access_.Has("storageKey")) return {};
+    Fields form = {{"client_id", access_.Field("clientID")},
+                   {"grant_type", "client_credentials"},
+                   {"scope", "https://storage.azure.com/.default"}};
     if (const std::string secret = access_.Field("clientSecret"); !secret.empty()) {
       form["client_secret"] = secret;
     } else {
       form["client_assertion"] = access_.Field("token");
       form["client_assertion_type"] = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
     }
-    const std::string authority = access_.Field("authorityHost");
-    const Endpoint service(authority.empty() ? "https://login.microsoftonline.com" : authority);
-    ASSIGN_OR_RETURN(token_, AskForToken(connections,
-                                         fmt::format("{}{}/{}/oauth2/v2.0/token", service.origin,
-                                                     service.path, access_.Field("tenantID")),
-                                         form));
+    const Endpoint service(
+        ValueIn(access_.secret, "authorityHost", "https://login.microsoftonline.com"));
+    const std::string url = fmt::format("{}{}/{}/oauth2/v2.0/token", service.origin, service.path,
+                                        access_.Field("tenantID"));
+    ASSIGN_OR_RETURN(token_, AskForToken(connections, PostForm(url, form)));
     return {};
   }
 
@@ -51,9 +49,7 @@ class Azure final : public Provider {
   }
 
   Request Read(const Object& object) const override {
-    Request request = To("/" + Encode(object.key, /*slashes=*/true));
-    if (!object.tag.empty()) request.headers["if-match"] = object.tag;
-    return request;
+    return To("/" + Encode(object.key, /*slashes=*/true));
   }
 
   Result<Listing> List(const std::string& prefix, const Ask& ask) override {
@@ -80,10 +76,8 @@ class Azure final : public Provider {
   }
 
   Request To(const std::string& blob) const {
-    Request request;
-    request.origin = endpoint_.origin;
-    request.path = fmt::format("{}/{}{}", endpoint_.path, Encode(access_.bucket), blob);
-    return request;
+    return {.origin = endpoint_.origin,
+            .path = fmt::format("{}/{}{}", endpoint_.path, Encode(access_.bucket), blob)};
   }
 
   Result<Listing> List(const std::string& prefix, const Ask& ask,
@@ -93,8 +87,7 @@ class Azure final : public Provider {
     request.query = {{"restype", "container"}, {"comp", "list"}, {"prefix", prefix}};
     if (!include.empty()) request.query["include"] = include;
     for (;;) {
-      ASSIGN_OR_RETURN(const Answer answer, ask(request));
-      ASSIGN_OR_RETURN(const Element root, XmlOf(answer));
+      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
       for (const Element& blob : root["Blobs"].children) {
         if (blob.name != "Blob" || IsExcluded(blob["Tags"])) continue;
         const Element& properties = blob["Properties"];
@@ -109,20 +102,21 @@ class Azure final : public Provider {
 
   Access access_;
   Endpoint endpoint_;
-  std::map<std::string, std::string> sas_;
+  Fields sas_;
   std::string token_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<Provider>> MakeAzure(const Access& access) {
-  const auto has = [&](const char* field) { return !access.Field(field).empty(); };
-  if (!has("storageAccount") && (access.endpoint.empty() || has("storageKey"))) {
+  if (!access.Has("storageAccount") && (access.endpoint.empty() || access.Has("storageKey"))) {
     return Lacks(access, "storageAccount");
   }
-  const bool has_identity =
-      has("clientID") && has("tenantID") && (has("token") || has("clientSecret"));
-  if (!has("sasToken") && !has("storageKey") && !has_identity) return Lacks(access, "storageKey");
+  const bool has_identity = access.Has("clientID") && access.Has("tenantID") &&
+                            (access.Has("token") || access.Has("clientSecret"));
+  if (!access.Has("sasToken") && !access.Has("storageKey") && !has_identity) {
+    return Lacks(access, "storageKey");
+  }
   return std::make_unique<Azure>(access);
 }
 

@@ -27,10 +27,7 @@ Error NotReached(const Server& server, std::string_view why) {
           "is this machine on the network? --store-endpoint names another server"};
 }
 
-struct FreeAddresses {
-  void operator()(addrinfo* list) const { ::freeaddrinfo(list); }
-};
-using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
+using Addresses = std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)>;
 
 Result<Addresses> Resolve(const Server& server) {
   addrinfo wanted{};
@@ -38,7 +35,7 @@ Result<Addresses> Resolve(const Server& server) {
   addrinfo* found = nullptr;
   const int error = ::getaddrinfo(server.host.c_str(), server.port.c_str(), &wanted, &found);
   if (error != 0) return Fail(NotReached(server, ::gai_strerror(error)));
-  return Addresses(found);
+  return Addresses(found, &::freeaddrinfo);
 }
 
 // A socket whose connection is under way.
@@ -185,8 +182,7 @@ Result<Trust> MakeTrust(const std::string& ca, bool unchecked) {
     (void)::SSL_CTX_set_default_verify_paths(trust.get());  // SSL_CERT_FILE, too
     return trust;
   }
-  const std::unique_ptr<BIO, FreeSsl> pem(
-      ::BIO_new_mem_buf(ca.data(), static_cast<int>(ca.size())));
+  const Stream pem(::BIO_new_mem_buf(ca.data(), static_cast<int>(ca.size())));
   int count = 0;
   while (X509* const one = ::PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr)) {
     count += ::X509_STORE_add_cert(::SSL_CTX_get_cert_store(trust.get()), one);

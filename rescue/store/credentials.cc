@@ -149,12 +149,6 @@ constexpr UsualFile kUsualFiles[] = {
     {"swift", "OS_CLIENT_SECURE_FILE", ".config/openstack/secure.yaml"},
 };
 
-std::string Environment(const std::string& name) {
-  const char* const value =
-      name.empty() ? nullptr : std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe)
-  return value == nullptr ? "" : value;
-}
-
 std::string UpperCase(std::string text) {
   for (char& c : text) {
     if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
@@ -182,13 +176,6 @@ bool IsLines(std::string_view text) {
 std::string TextOf(const json& value) {
   if (value.is_string()) return value.get<std::string>();
   return value.is_primitive() && !value.is_null() ? value.dump() : "";
-}
-
-Result<std::string> ReadText(const std::string& path, std::string_view hint = {}) {
-  ASSIGN_OR_RETURN(const auto bytes, ReadSmallFile(path, kLargestFile));
-  if (bytes) return std::string(AsText(*bytes));
-  return Fail(ErrorKind::kUsage, "not-found", fmt::format("read {}: there is no such file", path),
-              hint);
 }
 
 // Reads one secret, in whatever form it comes.
@@ -268,16 +255,11 @@ class SecretReader {
     const auto first =
         std::ranges::find_if(files, [](const auto& file) { return file.first.ends_with(".json"); });
     const bool is_alone = first != files.end() && scheme_ != "gs";
-    const auto second =
-        first == files.end()
-            ? first
-            : std::find_if(std::next(first), files.end(), [&](const auto& file) {
-                return file.first.ends_with(".json") && file.second != first->second;
-              });
-    if (is_alone && second != files.end()) {
+    for (const auto& [name, text] : files) {
+      if (!is_alone || !name.ends_with(".json") || text == first->second) continue;
       return Fail(ErrorKind::kUsage, "bad-store-secret",
                   fmt::format("both {} and {} are there, with different content",
-                              Printable(first->first), Printable(second->first)),
+                              Printable(first->first), Printable(name)),
                   "name the right file with --store-secret");
     }
     for (const auto& [name, text] : files) {
@@ -306,13 +288,13 @@ class SecretReader {
         fields["etcd-s3-insecure"] == "true" && !endpoint.empty() && !endpoint.contains("://")) {
       endpoint.insert(0, "http://");
     }
-    const bool has_more = std::ranges::any_of(
-        std::initializer_list<const char*>{"token", "accessKeyID", "storageKey", "sasToken"},
-        [this](const char* field) { return !fields[field].empty(); });
-    if (const std::string path = fields["tokenPath"]; !path.empty() && !has_more) {
+    const auto has = [this](const char* field) { return !fields[field].empty(); };
+    const bool has_more =
+        has("token") || has("accessKeyID") || has("storageKey") || has("sasToken");
+    if (has("tokenPath") && !has_more) {
       ASSIGN_OR_RETURN(
           std::string token,
-          ReadText(path,
+          ReadText(fields["tokenPath"],
                    "a pod's tokens lie on its node, below /var/lib/kubelet/pods/: put that "
                    "file's content into the secret as `token`"));
       token = Plain(token);
@@ -324,9 +306,8 @@ class SecretReader {
       }
       fields["token"] = token;
     }
-    if (const std::string path = fields["caFile"];
-        !path.empty() && fields["trustedCaCert"].empty()) {
-      ASSIGN_OR_RETURN(fields["trustedCaCert"], ReadText(path));
+    if (has("caFile") && !has("trustedCaCert")) {
+      ASSIGN_OR_RETURN(fields["trustedCaCert"], ReadText(fields["caFile"]));
     }
     std::erase_if(fields, [](const auto& field) { return field.second.empty(); });
     return {};
@@ -436,6 +417,19 @@ class SecretReader {
 
 }  // namespace
 
+std::string Environment(const std::string& name) {
+  const char* const value =
+      name.empty() ? nullptr : std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe)
+  return value == nullptr ? "" : value;
+}
+
+Result<std::string> ReadText(const std::string& path, std::string_view hint) {
+  ASSIGN_OR_RETURN(const auto bytes, ReadSmallFile(path, kLargestFile));
+  if (bytes) return std::string(AsText(*bytes));
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("read {}: there is no such file", path),
+              hint);
+}
+
 Result<Fields> ReadSecret(std::string_view scheme, const std::string& path) {
   SecretReader reader(scheme);
   std::error_code error;
@@ -503,13 +497,10 @@ std::string NeedsElse(const Fields& fields) {
   for (const auto& [field, what] : kElsewhere) {
     if (fields.contains(std::string(field))) return std::string(what);
   }
-  const auto type = fields.find("authType");
-  constexpr std::string_view kDone[] = {"password", "credential", "token"};
-  const bool is_other =
-      type != fields.end() && std::ranges::none_of(kDone, [&](std::string_view word) {
-        return type->second.contains(word);
-      });
-  return is_other ? "a login of type " + Printable(type->second, 40) : "";
+  const std::string type = ValueIn(fields, "authType");
+  const bool is_done = type.empty() || type.contains("password") || type.contains("credential") ||
+                       type.contains("token");
+  return is_done ? "" : "a login of type " + Printable(type, 40);
 }
 
 std::string HintFor(const Access& access) {

@@ -125,6 +125,7 @@ Status Fetcher::Fetch(Connections& connections, Piece& piece) {
   const auto make = [&] {
     start = piece.from + piece.have;
     Request request = exchange_.Read(object);
+    if (!object.tag.empty()) request.headers["if-match"] = object.tag;
     request.headers["range"] =
         fmt::format("bytes={}-{}", start, piece.from + piece.bytes.size() - 1);
     return request;

@@ -36,8 +36,8 @@ std::string Decode(std::string_view text) {
   return decoded;
 }
 
-std::string EncodeForm(const std::map<std::string, std::string>& fields) {
-  std::map<std::string, std::string> encoded;  // it is their order that is signed
+std::string EncodeForm(const Fields& fields) {
+  Fields encoded;  // it is their order that is signed
   for (const auto& [name, value] : fields) encoded[Encode(name)] = Encode(value);
   std::string text;
   for (const auto& [name, value] : encoded) {
@@ -52,11 +52,6 @@ std::string Request::Host() const {
   // Nobody writes the usual port, and so it is not signed.
   if (server.port == (server.tls ? "443" : "80")) host.resize(host.rfind(':'));
   return host;
-}
-
-std::string Answer::Header(const std::string& name) const {
-  const auto found = headers.find(name);
-  return found == headers.end() ? "" : found->second;
 }
 
 namespace {

@@ -10,11 +10,12 @@ namespace rescue::store {
 
 struct Request {
   std::string method = "GET";
-  std::string origin;                          // "https://host:port"
-  std::string path = "/";                      // percent-encoded
-  std::map<std::string, std::string> query;    // as it is meant; EncodeForm encodes it
-  std::map<std::string, std::string> headers;  // names in lower case
-  std::string body;  // of a POST to a token service; such requests do nothing when they come twice
+  std::string origin = {};  // "https://host:port"
+  std::string path = "/";   // percent-encoded
+  Fields query = {};        // as it is meant; EncodeForm encodes it
+  Fields headers = {};      // names in lower case
+  // Of a POST to a token service; such requests do nothing when they come twice.
+  std::string body = {};
 
   std::string Host() const;  // as the header says it
 };
@@ -23,17 +24,17 @@ struct Request {
 std::string Encode(std::string_view text, bool slashes = false);
 std::string Decode(std::string_view text);
 // "a=b&c=d", sorted and encoded: a query, or a form.
-std::string EncodeForm(const std::map<std::string, std::string>& fields);
+std::string EncodeForm(const Fields& fields);
 
 // Of a header or an element; 0 for what is none.
 std::uint64_t NumberIn(std::string_view text);
 
 struct Answer {
   int status = 0;
-  std::map<std::string, std::string> headers;  // names in lower case
-  std::string body;                            // what no sink took
+  Fields headers;    // names in lower case
+  std::string body;  // what no sink took
 
-  std::string Header(const std::string& name) const;
+  std::string Header(const std::string& name) const { return ValueIn(headers, name); }
 };
 
 // Takes the body of an answer that succeeded: `at` is the place of these bytes in it. False: that

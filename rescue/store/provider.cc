@@ -64,22 +64,20 @@ Result<Answer> LogInAt(Connections& connections, const Request& request) {
               "look at the store's secret; a token in it ends after some hours: get a new one");
 }
 
-Request PostForm(const std::string& url, const std::map<std::string, std::string>& form) {
+Request PostForm(const std::string& url, const Fields& form) {
   const Endpoint service(url);
-  Request request;
-  request.method = "POST";
-  request.origin = service.origin;
-  request.path = service.path.empty() ? "/" : service.path;
-  request.headers["content-type"] = "application/x-www-form-urlencoded";
-  request.body = EncodeForm(form);
-  return request;
+  return {.method = "POST",
+          .origin = service.origin,
+          .path = service.path.empty() ? "/" : service.path,
+          .headers = {{"content-type", "application/x-www-form-urlencoded"}},
+          .body = EncodeForm(form)};
 }
 
-Result<std::string> AskForToken(Connections& connections, const std::string& url,
-                                const std::map<std::string, std::string>& form) {
-  ASSIGN_OR_RETURN(const Answer answer, LogInAt(connections, PostForm(url, form)));
-  return ReadJson(answer.body, [](const nlohmann::json& document) -> Result<std::string> {
-    return document.at("access_token").get<std::string>();
+Result<std::string> AskForToken(Connections& connections, const Request& request,
+                                const char* field) {
+  ASSIGN_OR_RETURN(const Answer answer, LogInAt(connections, request));
+  return ReadJson(answer.body, [&](const nlohmann::json& document) -> Result<std::string> {
+    return document.at(field).get<std::string>();
   });
 }
 

@@ -38,6 +38,7 @@ class Provider {
   virtual bool Learn(const Answer& /*refusal*/) { return false; }
   // All objects whose keys begin with `prefix`.
   virtual Result<Listing> List(const std::string& prefix, const Ask& ask) = 0;
+  // Without the range and the tag, which are the same everywhere.
   virtual Request Read(const Object& object) const = 0;
 };
 
@@ -85,10 +86,10 @@ auto ReadJson(std::string_view text, Read read) -> decltype(read(nlohmann::json(
 // Asks who gives tokens. Errors: those of Connections; "io" when it is busy, "permission" when it
 // refuses.
 Result<Answer> LogInAt(Connections& connections, const Request& request);
-// OAuth 2.0 (RFC 6749, section 4.4): the access token for a form.
-Result<std::string> AskForToken(Connections& connections, const std::string& url,
-                                const std::map<std::string, std::string>& form);
-Request PostForm(const std::string& url, const std::map<std::string, std::string>& form);
+// The token in its answer, which OAuth 2.0 calls so (RFC 6749, section 4.4).
+Result<std::string> AskForToken(Connections& connections, const Request& request,
+                                const char* field = "access_token");
+Request PostForm(const std::string& url, const Fields& form);
 
 std::unexpected<Error> Lacks(const Access& access, std::string_view fields);
 Result<std::unique_ptr<Provider>> MakeS3(const Access& access);  // and OSS

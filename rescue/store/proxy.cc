@@ -2,20 +2,17 @@
 
 #include <arpa/inet.h>
 
-#include <cstdlib>
 #include <ranges>
 
+#include "rescue/store/credentials.h"
 #include "rescue/store/http.h"
 
 namespace rescue::store {
 namespace {
 
-std::string Variable(std::string name) {
-  for (int attempt = 0; attempt < 2; ++attempt, name = LowerCase(name)) {
-    const char* const value = std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe)
-    if (value != nullptr && *value != '\0') return value;
-  }
-  return {};
+std::string Variable(const std::string& name) {
+  const std::string value = Environment(name);
+  return value.empty() ? Environment(LowerCase(name)) : value;
 }
 
 // Four bytes, or sixteen; none for a name.

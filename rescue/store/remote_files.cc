@@ -75,9 +75,8 @@ class RemoteFiles::Reader {
 
   Status Start() {
     if (::access(kService, F_OK) == 0) {
-      ask_ = UniqueFd(::open((std::string(kService) + "/ask").c_str(), O_WRONLY | O_CLOEXEC));
-      answers_ =
-          UniqueFd(::open((std::string(kService) + "/answer").c_str(), O_RDONLY | O_CLOEXEC));
+      ask_ = UniqueFd(::open(JoinPath(kService, "ask").c_str(), O_WRONLY | O_CLOEXEC));
+      answers_ = UniqueFd(::open(JoinPath(kService, "answer").c_str(), O_RDONLY | O_CLOEXEC));
       if (ask_ && answers_) return {};
       return FailErrno("open", kService, errno);
     }
@@ -197,8 +196,6 @@ std::unexpected<Error> NotThere(std::string_view path) {
 
 }  // namespace
 
-RemoteFiles::~RemoteFiles() = default;
-
 Result<std::unique_ptr<RemoteFiles>> RemoteFiles::Open(const Access& access) {
   if (kIsOneFile) return NeedsFullProgram("read an object store");
   auto files = std::unique_ptr<RemoteFiles>(new RemoteFiles);
@@ -239,15 +236,11 @@ Result<std::unique_ptr<ReadableFile>> RemoteFiles::Open(std::string_view path) c
 }
 
 Result<FileStatus> RemoteFiles::Stat(std::string_view path) const {
-  FileStatus status;
   if (const auto file = files_.find(path); file != files_.end()) {
-    status.type = FileType::kRegular;
-    status.size = file->second.second;
-    return status;
+    return FileStatus{.type = FileType::kRegular, .size = file->second.second, .attributes = {}};
   }
   if (!folders_.contains(path)) return NotThere(path);
-  status.type = FileType::kDirectory;
-  return status;
+  return FileStatus{.type = FileType::kDirectory, .attributes = {}};
 }
 
 Result<std::vector<DirectoryEntry>> RemoteFiles::List(std::string_view path) const {

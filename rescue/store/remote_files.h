@@ -17,7 +17,6 @@ class RemoteFiles final : public FileView {
  public:
   // Lists the store. Errors: those of Exchange.
   static Result<std::unique_ptr<RemoteFiles>> Open(const Access& access);
-  ~RemoteFiles() override;
 
   Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override;
   Result<FileStatus> Stat(std::string_view path) const override;

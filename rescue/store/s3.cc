@@ -43,7 +43,6 @@ class S3 : public Provider {
   Request Read(const Object& object) const override {
     Request request = To(object.key);
     if (!object.version.empty()) request.query["versionId"] = object.version;
-    if (!object.tag.empty()) request.headers["if-match"] = object.tag;
     const auto key = ParseBase64(access_.Field("sseCustomerKey"));
     if (!key || key->empty()) return request;
     std::array<std::byte, EVP_MAX_MD_SIZE> digest{};
@@ -85,9 +84,7 @@ class S3 : public Provider {
   // Path and query only: which host it goes to may be learned between two attempts, and so Sign
   // completes it.
   static Request To(const std::string& key) {
-    Request request;
-    request.path = key.empty() ? "" : "/" + Encode(key, /*slashes=*/true);
-    return request;
+    return {.path = key.empty() ? "" : "/" + Encode(key, /*slashes=*/true)};
   }
 
   void Complete(const Endpoint& endpoint, bool has_bucket, Request& request) const {
@@ -111,8 +108,7 @@ class S3 : public Provider {
     Request request = To("");
     request.query = {{"list-type", "2"}, {"prefix", prefix}};
     for (;;) {
-      ASSIGN_OR_RETURN(const Answer answer, ask(request));
-      ASSIGN_OR_RETURN(const Element root, XmlOf(answer));
+      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
       for (const Element& each : root.children) {
         if (each.name == "Contents") listing.objects.push_back(ObjectOf(each));
       }
@@ -131,8 +127,7 @@ class S3 : public Provider {
     Request request = To("");
     request.query = {{"versions", ""}, {"prefix", prefix}};
     for (;;) {
-      ASSIGN_OR_RETURN(const Answer answer, ask(request));
-      ASSIGN_OR_RETURN(const Element root, XmlOf(answer));
+      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
       for (const Element& each : root.children) {
         if (each.name == "DeleteMarker" && each["IsLatest"].text == "true") {
           keys[each["Key"].text].deleted = true;
@@ -213,17 +208,15 @@ class Amazon final : public S3 {
 
   // With a role instead of a key: a token of the cluster's, for a key that lasts an hour.
   Status LogIn(Connections& connections, Seconds /*now*/) override {
-    if (!access_.Field("accessKeyID").empty()) return {};
-    std::string service = access_.Field("stsEndpoint");
-    if (service.empty()) service = HostOf("sts");
-    ASSIGN_OR_RETURN(
-        const Answer answer,
-        LogInAt(connections, PostForm(service, {{"Action", "AssumeRoleWithWebIdentity"},
-                                                {"Version", "2011-06-15"},
-                                                {"RoleArn", access_.Field("roleARN")},
-                                                {"RoleSessionName", "etcd-rescue"},
-                                                {"WebIdentityToken", access_.Field("token")}})));
-    ASSIGN_OR_RETURN(const Element root, XmlOf(answer));
+    if (access_.Has("accessKeyID")) return {};
+    const std::string service = ValueIn(access_.secret, "stsEndpoint", HostOf("sts"));
+    const Fields form = {{"Action", "AssumeRoleWithWebIdentity"},
+                         {"Version", "2011-06-15"},
+                         {"RoleArn", access_.Field("roleARN")},
+                         {"RoleSessionName", "etcd-rescue"},
+                         {"WebIdentityToken", access_.Field("token")}};
+    ASSIGN_OR_RETURN(const Element root,
+                     LogInAt(connections, PostForm(service, form)).and_then(XmlOf));
     const Element& given = root["AssumeRoleWithWebIdentityResult"]["Credentials"];
     key_.id = given["AccessKeyId"].text;
     key_.secret = given["SecretAccessKey"].text;
@@ -289,13 +282,13 @@ class Alibaba final : public S3 {
 
 Result<std::unique_ptr<Provider>> MakeS3(const Access& access) {
   const bool is_oss = access.scheme == "oss";
-  const bool has_role = !is_oss && !access.Field("roleARN").empty();
-  if (has_role && access.Field("accessKeyID").empty()) {
-    if (access.Field("token").empty()) return Lacks(access, "token beside its roleARN");
+  const bool has_role = !is_oss && access.Has("roleARN");
+  if (has_role && !access.Has("accessKeyID")) {
+    if (!access.Has("token")) return Lacks(access, "token beside its roleARN");
     return std::make_unique<Amazon>(access);
   }
   for (const char* const field : {"accessKeyID", "secretAccessKey"}) {
-    if (access.Field(field).empty()) return Lacks(access, field);
+    if (!access.Has(field)) return Lacks(access, field);
   }
   if (!is_oss) return std::make_unique<Amazon>(access);
   if (access.endpoint.empty()) {

@@ -135,15 +135,12 @@ bool SignAzure(const std::string& account, const std::string& key, Seconds now, 
   for (const auto& [name, value] : request.headers) {
     if (name.starts_with("x-ms-")) own += fmt::format("{}:{}\n", name, value);
   }
-  const auto header = [&](const char* name) {
-    const auto found = request.headers.find(name);
-    return found == request.headers.end() ? std::string() : found->second;
-  };
   std::string resource = fmt::format("/{}{}", account, request.path);
   for (const auto& [name, value] : request.query) resource += fmt::format("\n{}:{}", name, value);
   // Method, then eleven headers, of which a request that reads has at most these two.
   const std::string text = fmt::format("{}\n\n\n\n\n\n\n\n{}\n\n\n{}\n{}{}", request.method,
-                                       header("if-match"), header("range"), own, resource);
+                                       ValueIn(request.headers, "if-match"),
+                                       ValueIn(request.headers, "range"), own, resource);
   request.headers["authorization"] =
       fmt::format("SharedKey {}:{}", account, ToBase64(AsBytes(Hmac(AsText(*secret), text))));
   return true;

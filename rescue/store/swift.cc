@@ -13,9 +13,7 @@ class Swift final : public Provider {
 
   Status LogIn(Connections& connections, Seconds /*now*/) override {
     ASSIGN_OR_RETURN(const Endpoint keystone, FindKeystone(connections));
-    Request request;
-    request.origin = keystone.origin;
-    request.path = keystone.path + "/auth/tokens";
+    Request request{.origin = keystone.origin, .path = keystone.path + "/auth/tokens"};
     if (const std::string token = access_.Field("token"); !token.empty()) {
       // Somebody has logged in already: what is asked for is where the store is.
       request.headers["x-auth-token"] = request.headers["x-subject-token"] = token;
@@ -25,8 +23,7 @@ class Swift final : public Provider {
       request.body = json({{"auth", Identity()}}).dump();
     }
     ASSIGN_OR_RETURN(const Answer answer, LogInAt(connections, request));
-    token_ = answer.Header("x-subject-token");
-    if (token_.empty()) token_ = access_.Field("token");
+    token_ = ValueIn(answer.headers, "x-subject-token", access_.Field("token"));
     return ReadJson(answer.body, [this](const json& document) { return FindStorage(document); });
   }
 
@@ -48,9 +45,7 @@ class Swift final : public Provider {
   }
 
   Request Read(const Object& object) const override {
-    Request request = To("/" + Encode(object.key, /*slashes=*/true));
-    if (!object.tag.empty()) request.headers["if-match"] = object.tag;
-    return request;
+    return To("/" + Encode(object.key, /*slashes=*/true));
   }
 
   Result<Listing> List(const std::string& prefix, const Ask& ask) override {
@@ -75,7 +70,6 @@ class Swift final : public Provider {
     for (Object& object : listing.objects) {
       if (object.size != 0) continue;
       Request head = Read(object);
-      head.headers.erase("if-match");
       head.method = "HEAD";
       ASSIGN_OR_RETURN(const Answer answer, ask(head));
       object.size = NumberIn(answer.Header("content-length"));
@@ -90,9 +84,7 @@ class Swift final : public Provider {
     Endpoint named(access_.Field("authURL"));
     if (named.path.ends_with("/v3")) return named;
     if (named.path.ends_with("/v2.0")) named.path.resize(named.path.size() - 5);
-    Request request;
-    request.origin = named.origin;
-    request.path = named.path + "/";
+    const Request request{.origin = named.origin, .path = named.path + "/"};
     ASSIGN_OR_RETURN(const Answer answer, connections.Send(request));
     auto found = ReadJson(answer.body, [](const json& document) -> Result<Endpoint> {
       for (const json& version : document.at("versions").at("values")) {
@@ -113,10 +105,8 @@ class Swift final : public Provider {
     return found;
   }
 
-  using Domains = std::initializer_list<std::string>;
-
   // By ID or by name; where neither is said, the domain that every cloud has.
-  json Named(const char* id, const char* name, Domains domains) const {
+  json Named(const char* id, const char* name, std::initializer_list<std::string> domains) const {
     if (const std::string value = access_.Field(id); !value.empty()) return {{"id", value}};
     json domain = {{"id", "default"}};
     for (const std::string& whose : domains) {
@@ -155,8 +145,7 @@ class Swift final : public Provider {
     }
     const std::string region = access_.Field("region");
     // "internal", or as older programs say it, "internalURL".
-    const std::string interface =
-        access_.Field("interface").empty() ? "public" : access_.Field("interface");
+    const std::string interface = ValueIn(access_.secret, "interface", "public");
     for (const json& service :
          document.value("token", json::object()).value("catalog", json::array())) {
       if (service.value("type", "") != "object-store") continue;
@@ -176,9 +165,7 @@ class Swift final : public Provider {
   }
 
   Request To(const std::string& object) const {
-    Request request;
-    request.path = fmt::format("/{}{}", Encode(access_.bucket), object);
-    return request;
+    return {.path = fmt::format("/{}{}", Encode(access_.bucket), object)};
   }
 
   Access access_;
@@ -190,9 +177,9 @@ class Swift final : public Provider {
 }  // namespace
 
 Result<std::unique_ptr<Provider>> MakeSwift(const Access& access) {
-  if (access.Field("authURL").empty()) return Lacks(access, "authURL");
-  if (access.Field("password").empty() && access.Field("token").empty() &&
-      access.Field("applicationCredentialSecret").empty()) {
+  if (!access.Has("authURL")) return Lacks(access, "authURL");
+  if (!access.Has("password") && !access.Has("token") &&
+      !access.Has("applicationCredentialSecret")) {
     return Lacks(access, "password");
   }
   return std::make_unique<Swift>(access);

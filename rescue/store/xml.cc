@@ -85,10 +85,9 @@ std::optional<Element> ParseXml(std::string_view text) {
       std::string_view inside = text.substr(1, end - 1);
       const bool empty = inside.ends_with('/');
       if (empty) inside.remove_suffix(1);
-      Element element;
+      Element& element = open.back()->children.emplace_back();
       element.name = inside.substr(0, inside.find_first_of(" \t\r\n"));
-      open.back()->children.push_back(std::move(element));
-      if (!empty) open.push_back(&open.back()->children.back());
+      if (!empty) open.push_back(&element);
       skip(">");
     }
   }
