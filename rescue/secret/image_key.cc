@@ -20,12 +20,8 @@ constexpr std::size_t kMaxKeyFile = 64 * kKiB;
 constexpr std::size_t kMaxSignatures = 64;
 constexpr std::uint32_t kUsualExponent = 65537;
 
-template <typename T, void (*kFree)(T*)>
-struct OpensslFree {
-  void operator()(T* value) const { kFree(value); }
-};
-template <typename T, void (*kFree)(T*)>
-using OpensslPtr = std::unique_ptr<T, OpensslFree<T, kFree>>;
+template <typename T>
+using OpensslPtr = std::unique_ptr<T, void (*)(T*)>;
 
 std::unexpected<Error> BadKey(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-image-key",
@@ -43,7 +39,7 @@ std::unexpected<Error> BadSignatures(std::string_view why) {
 std::optional<Bytes> Number(const EVP_PKEY* key, const char* name) {
   BIGNUM* raw = nullptr;
   if (EVP_PKEY_get_bn_param(key, name, &raw) != 1) return std::nullopt;
-  const OpensslPtr<BIGNUM, BN_free> number(raw);
+  const OpensslPtr<BIGNUM> number(raw, BN_free);
   Bytes bytes(static_cast<std::size_t>(BN_num_bytes(raw)));
   (void)BN_bn2bin(raw, reinterpret_cast<unsigned char*>(bytes.data()));
   return bytes;
@@ -106,11 +102,11 @@ PolicyDigest ExtendWithPcrs(const PolicyDigest& before, const PcrValues& values)
 
 Result<ImageKey> ParseImageKey(std::string_view pem) {
   if (pem.size() > kMaxKeyFile) return BadKey("it is too long");
-  const OpensslPtr<BIO, BIO_free_all> input(
-      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const OpensslPtr<BIO> input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())),
+                              BIO_free_all);
   if (!input) return BadKey("no memory");
-  const OpensslPtr<EVP_PKEY, EVP_PKEY_free> key(
-      PEM_read_bio_PUBKEY(input.get(), nullptr, nullptr, nullptr));
+  const OpensslPtr<EVP_PKEY> key(PEM_read_bio_PUBKEY(input.get(), nullptr, nullptr, nullptr),
+                                 EVP_PKEY_free);
   if (!key) return BadKey("it is not a public key in PEM");
   if (EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) return BadKey("it is not an RSA key");
   unsigned char* der_raw = nullptr;
@@ -202,12 +198,9 @@ PolicyDigest SealPolicy(const TpmName& signer, const PcrValues& literal, bool pi
   const ub32 authorize = TPM2_CC_PolicyAuthorize;
   const PolicyDigest named = Sha256Of({PolicyDigest{}, BytesOf(authorize), signer});
   // The second step adds policyRef, which is empty.
-  PolicyDigest digest = ExtendWithPcrs(Sha256Of({named}), literal);
-  if (pin) {
-    const ub32 auth_value = TPM2_CC_PolicyAuthValue;
-    digest = Sha256Of({digest, BytesOf(auth_value)});
-  }
-  return digest;
+  const PolicyDigest digest = ExtendWithPcrs(Sha256Of({named}), literal);
+  const ub32 auth_value = TPM2_CC_PolicyAuthValue;
+  return pin ? Sha256Of({digest, BytesOf(auth_value)}) : digest;
 }
 
 }  // namespace rescue::secret

@@ -155,9 +155,7 @@ Result<std::vector<DiskKey>> KeysFor(const Secret& secret, std::string_view luks
     const ByteView trimmed = AsBytes(Trimmed(AsText(typed)));
     keys.push_back({trimmed.size() < typed.size() ? SecretBytes::CopyOf(trimmed)
                                                   : Joined(typed, AsBytes("\n"))});
-  }
-  // A group's disks may have a passphrase each.
-  if (passphrase != nullptr) {
+    // A group's disks may have a passphrase each.
     for (const std::string_view line : PassphrasesIn(AsText(typed))) {
       keys.push_back({SecretBytes::CopyOf(AsBytes(line))});
     }

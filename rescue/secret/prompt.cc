@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <ranges>
 
 #include "rescue/base/signals_wait.h"
 #include "rescue/base/text_encoding.h"
@@ -46,6 +47,10 @@ struct {
   std::array<struct sigaction, kEndingSignals.size()> handlers;
 } g_silent;
 
+std::span<Silenced> AllSilenced() {
+  return std::span(g_silent.terminals).first(static_cast<std::size_t>(g_silent.count));
+}
+
 constexpr std::chrono::milliseconds kQuiet(kQuietMilliseconds);
 
 // When an answer ended: what follows at once is the rest of it.
@@ -58,8 +63,7 @@ bool IsInFront(int terminal) {
 }
 
 void RestoreAll() {
-  for (int i = g_silent.count; i-- > 0;) {
-    const Silenced& one = g_silent.terminals[static_cast<std::size_t>(i)];
+  for (const Silenced& one : std::views::reverse(AllSilenced())) {
     termios now{};
     // A pager, or a shell that took over, has settings of its own by now.
     if (!IsInFront(one.fd.get()) || ::tcgetattr(one.fd.get(), &now) != 0 ||
@@ -72,8 +76,7 @@ void RestoreAll() {
 }
 
 void SilenceAll() {
-  for (int i = 0; i < g_silent.count; ++i) {
-    const Silenced& one = g_silent.terminals[static_cast<std::size_t>(i)];
+  for (const Silenced& one : AllSilenced()) {
     if (!IsInFront(one.fd.get())) continue;
     (void)::tcsetattr(one.fd.get(), TCSANOW, &one.silent);
     if (g_silent.brackets != 0) Say(one.fd.get(), kAskForBrackets);
@@ -82,8 +85,8 @@ void SilenceAll() {
 
 // By whole lines, or by each character; then Ctrl-C may be one, too.
 void ReadLines(bool whole, bool signals = true) {
-  for (int i = 0; i < g_silent.count; ++i) {
-    termios& silent = g_silent.terminals[static_cast<std::size_t>(i)].silent;
+  for (Silenced& one : AllSilenced()) {
+    termios& silent = one.silent;
     silent.c_lflag = whole ? silent.c_lflag | ICANON : silent.c_lflag & ~tcflag_t{ICANON};
     silent.c_lflag = signals ? silent.c_lflag | ISIG : silent.c_lflag & ~tcflag_t{ISIG};
   }
@@ -112,9 +115,8 @@ void Forget() {
   // A line that has not ended is heard of only by its characters.
   ReadLines(false);
   std::vector<int> terminals;
-  for (int i = 0; i < g_silent.count; ++i) {
-    const int fd = g_silent.terminals[static_cast<std::size_t>(i)].fd.get();
-    if (IsInFront(fd)) terminals.push_back(fd);
+  for (const Silenced& one : AllSilenced()) {
+    if (IsInFront(one.fd.get())) terminals.push_back(one.fd.get());
   }
   const auto quiet = std::chrono::duration_cast<std::chrono::milliseconds>(
       Clock::now() - g_answered.value_or(Clock::time_point()));
@@ -149,8 +151,7 @@ std::optional<int> Silence(const std::string& device) {
   // A serial line that the machine does not have opens, but has no settings.
   if (!fd || ::tcgetattr(fd.get(), &settings) != 0) return {};
   (void)::ioctl(fd.get(), TIOCGDEV, &number);
-  for (int i = 0; i < g_silent.count; ++i) {
-    const Silenced& known = g_silent.terminals[static_cast<std::size_t>(i)];
+  for (const Silenced& known : AllSilenced()) {
     if (known.device == number) return known.fd.get();
   }
   if (g_silent.count == kMostTerminals || !IsInFront(fd.get())) return {};
@@ -178,8 +179,8 @@ class Question {
   Question(const Question&) = delete;
   Question& operator=(const Question&) = delete;
   ~Question() {
-    for (int i = 0; i < g_silent.count && g_silent.brackets != 0; ++i) {
-      Say(g_silent.terminals[static_cast<std::size_t>(i)].fd.get(), kNoMoreBrackets);
+    for (const Silenced& one : AllSilenced()) {
+      if (g_silent.brackets != 0) Say(one.fd.get(), kNoMoreBrackets);
     }
     g_silent.brackets = 0;
     g_answered = Clock::now();

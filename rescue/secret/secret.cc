@@ -276,10 +276,10 @@ Result<DiskKey> KeyFor(const Secret& secret, std::string_view luks_uuid) {
     return DeriveDiskKey(*master, luks_uuid);
   }
   if (const auto* passphrase = std::get_if<Passphrase>(&secret)) {
-    return DiskKey{SecretBytes::CopyOf(passphrase->bytes.Reveal())};
+    return DiskKey{passphrase->bytes.Copy()};
   }
   const auto& key = std::get<DiskKey>(secret);
-  return DiskKey{SecretBytes::CopyOf(key.bytes.Reveal()), key.own_data_only};
+  return DiskKey{key.bytes.Copy(), key.own_data_only};
 }
 
 Secret CopyOf(const Secret& secret) {

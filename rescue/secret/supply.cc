@@ -18,24 +18,21 @@ constexpr std::string_view kTpmFile = "tpm:";
 constexpr std::string_view kSecretQuestion =
     "\r\nMaster secret, disk key or passphrase, then Enter (nothing is shown): ";
 
-Result<Secret> Parse(SecretBytes text, const SecretSources& sources) {
-  return sources.any_text ? ParseAnySecret(std::move(text)) : ParseSecret(std::move(text));
-}
-
-Result<Secret> FromCredential(const SecretSources& sources) {
-  if (sources.credentials.empty()) {
+// Of every word but those for a TPM.
+Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sources) {
+  if (word == "prompt") {
+    return AskOnTerminals(sources.terminals, kSecretQuestion, AnswerForm::kSecretText);
+  }
+  if (word == "credential" && sources.credentials.empty()) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
                 "read the secret: there are no credentials here",
                 "name a file with --secret, or let it be typed with --secret prompt");
   }
-  ASSIGN_OR_RETURN(auto text, ReadSecretFile(sources.credentials + "/" + kSecretCredential));
-  return Parse(std::move(text), sources);
-}
-
-Result<Secret> FromPrompt(const SecretSources& sources) {
-  ASSIGN_OR_RETURN(auto text,
-                   AskOnTerminals(sources.terminals, kSecretQuestion, AnswerForm::kSecretText));
-  return Parse(std::move(text), sources);
+  if (word == "credential") return ReadSecretFile(sources.credentials + "/" + kSecretCredential);
+  auto text = word == "-" ? ReadSecretFd(STDIN_FILENO, "standard input") : ReadSecretFile(word);
+  // A machine's UUID, which its hypervisor shows to everybody, may stand there itself.
+  if (!text && sources.any_text && ParseUuid(word)) return SecretBytes::CopyOf(AsBytes(word));
+  return text;
 }
 
 Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
@@ -95,19 +92,12 @@ SecretSources DefaultSources() {
 Result<SecretBytes> ReadPin(const SecretSources& sources, const std::string& question) {
   if (sources.pin_file.empty())
     return AskOnTerminals(sources.terminals, question, AnswerForm::kLine);
-  ASSIGN_OR_RETURN(SecretBytes pin, ReadSecretFile(sources.pin_file));
-  return FirstLine(std::move(pin));
+  return ReadSecretFile(sources.pin_file).transform(FirstLine);
 }
 
 Result<Secret> Obtain(const std::string& word, const SecretSources& sources) {
-  if (word == "credential") return FromCredential(sources);
-  if (word == "prompt") return FromPrompt(sources);
   if (const auto blob_file = BlobFileIn(word)) return FromTpm(*blob_file, sources);
-  auto text = word == "-" ? ReadSecretFd(STDIN_FILENO, "standard input") : ReadSecretFile(word);
-  // A machine's UUID, which its hypervisor shows to everybody, may stand there itself.
-  if (!text && sources.any_text && ParseUuid(word)) text = SecretBytes::CopyOf(AsBytes(word));
-  if (!text) return Fail(std::move(text).error());
-  return Parse(*std::move(text), sources);
+  return ReadText(word, sources).and_then(sources.any_text ? ParseAnySecret : ParseSecret);
 }
 
 Result<SecretBytes> ReadSecretFd(int fd, const std::string& name, std::size_t limit) {

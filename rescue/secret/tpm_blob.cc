@@ -8,7 +8,6 @@ constexpr std::uint16_t kBlobVersion = 1;
 constexpr std::uint8_t kFlagPin = 1;
 constexpr std::uint8_t kFlagImage = 2;
 constexpr std::uint8_t kFlagIdentity = 4;
-constexpr std::size_t kMaxLabel = 64;
 constexpr std::size_t kMaxArea = 768;
 constexpr unsigned kPcrCount = 24;
 
@@ -25,8 +24,7 @@ static_assert(sizeof(Header) == 18);
 
 std::unexpected<Error> BadBlob(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-tpm-blob",
-              fmt::format("read the sealed secret: {}", why),
-              "seal the secret again with seal-secret, or supply it in another way");
+              fmt::format("read the sealed secret: {}", why), kSealAgain);
 }
 
 void AppendSized(Bytes& to, ByteView field) {
@@ -49,8 +47,7 @@ struct FieldReader {
 
   ByteView Sized(std::size_t limit) {
     const auto size = reader.Read<ub16>();
-    const auto bytes =
-        size && *size <= limit ? reader.Take(*size) : std::optional<ByteView>(std::nullopt);
+    const auto bytes = size && *size <= limit ? reader.Take(*size) : std::nullopt;
     ok = ok && bytes.has_value();
     return bytes.value_or(ByteView{});
   }
@@ -107,7 +104,7 @@ Parts PartsOf(const Secret& secret) {
 std::unexpected<Error> BadPayload() {
   return Fail(ErrorKind::kCannotUnlock, "bad-tpm-blob",
               "unseal the secret: the TPM gave bytes that are no secret of this program",
-              "seal the secret again with seal-secret, or supply it in another way");
+              kSealAgain);
 }
 
 }  // namespace

@@ -29,6 +29,9 @@ struct SealedBlob {
 
 // Longer ones do not exist; an NV index holds at most 2048 bytes in most TPMs.
 inline constexpr std::size_t kMaxBlob = 2048;
+inline constexpr std::size_t kMaxLabel = 64;  // bytes
+inline constexpr std::string_view kSealAgain =
+    "seal the secret again with seal-secret, or supply it in another way";
 
 Bytes EncodeBlob(const SealedBlob& blob);
 // Errors: kCannotUnlock "bad-tpm-blob" (another format, or damaged).

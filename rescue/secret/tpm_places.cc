@@ -68,7 +68,7 @@ constexpr std::size_t kPiece = 512;
 // The library's own number of an index, until the conversation ends.
 Result<std::optional<ESYS_TR>> Find(const Tpm& tpm, TPM2_HANDLE index) {
   ASSIGN_OR_RETURN(const auto handles, tpm.Handles(index));
-  if (std::find(handles.begin(), handles.end(), index) == handles.end()) return std::nullopt;
+  if (!std::ranges::contains(handles, index)) return std::nullopt;
   ESYS_TR handle = ESYS_TR_NONE;
   const TSS2_RC code =
       Esys_TR_FromTPMPublic(tpm.esys(), index, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE, &handle);
@@ -155,18 +155,17 @@ Result<FoundBlob> FindBlob(const Tpm& tpm, const std::string& file,
     looked = place;
   }
   if (file.empty()) {
+    const std::string on_esp = std::string(kBlobOnEsp) + " on the ESP";
+    const std::string in_nv = fmt::format("the TPM's NV index 0x{:08x}", kBlobIndex);
     const auto esp = FindEsp();
     if (esp) {
       ASSIGN_OR_RETURN(const auto content, ReadFromEsp(*esp, kBlobOnEsp, kMaxBlobText));
-      if (content) return FoundBlob{std::string(kBlobOnEsp) + " on the ESP", UnarmorBlob(*content)};
+      if (content) return FoundBlob{on_esp, UnarmorBlob(*content)};
     }
     ASSIGN_OR_RETURN(const auto content, ReadFromNv(tpm));
-    if (content)
-      return FoundBlob{fmt::format("the TPM's NV index 0x{:08x}", kBlobIndex),
-                       UnarmorBlob(*content)};
-    looked += fmt::format("{}{}, the TPM's NV index 0x{:08x}", looked.empty() ? "" : ", ",
-                          esp ? std::string(kBlobOnEsp) + " on the ESP" : "(no ESP was found)",
-                          kBlobIndex);
+    if (content) return FoundBlob{in_nv, UnarmorBlob(*content)};
+    looked += fmt::format("{}{}, {}", looked.empty() ? "" : ", ",
+                          esp ? on_esp : "(no ESP was found)", in_nv);
   }
   return Fail(ErrorKind::kCannotUnlock, "no-tpm-blob",
               fmt::format("find a sealed secret: there is none in {}", Printable(looked, 300)),

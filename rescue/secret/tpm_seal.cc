@@ -8,7 +8,6 @@ namespace rescue::secret {
 namespace {
 
 constexpr std::size_t kMaxPin = 256;
-constexpr std::size_t kMaxLabelBytes = 64;
 // PCRs may be extended while we work; then everything is done again.
 constexpr int kPcrRaces = 3;
 
@@ -177,12 +176,13 @@ std::string ForgetText(const LockoutState& state) {
   return fmt::format("wait: the TPM forgets one wrong try every {} s", state.seconds_per_try);
 }
 
+std::unexpected<Error> Locked(const LockoutState& state) {
+  return Refused("tpm-lockout", fmt::format("the TPM is locked after {} wrong PINs", state.failed),
+                 ForgetText(state));
+}
+
 Status CheckLockout(const LockoutState& state, bool spend_last_try) {
-  if (state.locked || state.tries_left() == 0) {
-    return Refused("tpm-lockout",
-                   fmt::format("the TPM is locked after {} wrong PINs", state.failed),
-                   ForgetText(state));
-  }
+  if (state.locked || state.tries_left() == 0) return Locked(state);
   if (state.tries_left() > 1 || spend_last_try) return {};
   return Refused("tpm-last-try",
                  fmt::format("one more wrong PIN locks the TPM ({} of {} tries are spent)",
@@ -237,40 +237,32 @@ Status UsePcrs(const Tpm& tpm, ESYS_TR session, const std::vector<unsigned>& num
   return {};
 }
 
-struct Unsealer {
-  const Tpm& tpm;
-  const SealedBlob& blob;
-  const ImageKey& key;
-  const PcrSignature& signature;
-  ESYS_TR storage_key;
-  ESYS_TR object;
-
-  // TSS2_RC_SUCCESS, or the TPM's answer to the last step.
-  Result<TSS2_RC> Once(EsysPtr<TPM2B_SENSITIVE_DATA>& data) const {
-    ASSIGN_OR_RETURN(const TpmHandle session, StartSession(tpm, storage_key, TPM2_SE_POLICY));
-    RETURN_IF_ERROR(UsePcrs(tpm, session.get(), {kPcrImage}));
-    RETURN_IF_ERROR(AuthorizeImage(tpm, session.get(), key, signature));
-    RETURN_IF_ERROR(UsePcrs(tpm, session.get(), NumbersOf(blob.literal)));
-    if (blob.pin) {
-      const TSS2_RC code =
-          Esys_PolicyAuthValue(tpm.esys(), session.get(), ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE);
-      if (code != TSS2_RC_SUCCESS) return FailTpm("use the PIN", code);
-    }
-    TPM2B_SENSITIVE_DATA* raw = nullptr;
+// TSS2_RC_SUCCESS, or the TPM's answer to the last step.
+Result<TSS2_RC> UnsealOnce(const Tpm& tpm, ESYS_TR storage_key, ESYS_TR object,
+                           const SealedBlob& blob, const ImageKey& key,
+                           const PcrSignature& signature, EsysPtr<TPM2B_SENSITIVE_DATA>& data) {
+  ASSIGN_OR_RETURN(const TpmHandle session, StartSession(tpm, storage_key, TPM2_SE_POLICY));
+  RETURN_IF_ERROR(UsePcrs(tpm, session.get(), {kPcrImage}));
+  RETURN_IF_ERROR(AuthorizeImage(tpm, session.get(), key, signature));
+  RETURN_IF_ERROR(UsePcrs(tpm, session.get(), NumbersOf(blob.literal)));
+  if (blob.pin) {
     const TSS2_RC code =
-        Esys_Unseal(tpm.esys(), object, session.get(), ESYS_TR_NONE, ESYS_TR_NONE, &raw);
-    data.reset(raw);
-    return code;
+        Esys_PolicyAuthValue(tpm.esys(), session.get(), ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE);
+    if (code != TSS2_RC_SUCCESS) return FailTpm("use the PIN", code);
   }
-};
+  TPM2B_SENSITIVE_DATA* raw = nullptr;
+  const TSS2_RC code =
+      Esys_Unseal(tpm.esys(), object, session.get(), ESYS_TR_NONE, ESYS_TR_NONE, &raw);
+  data.reset(raw);
+  return code;
+}
 
 std::unexpected<Error> WrongPin(const Tpm& tpm) {
-  const auto state = tpm.ReadLockout();
-  if (!state) return Fail(Error(state.error()));
+  ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
   return Refused("tpm-wrong-pin",
                  fmt::format("the PIN is wrong; {} of {} tries are left until the TPM locks",
-                             state->tries_left(), state->allowed),
-                 ForgetText(*state));
+                             state.tries_left(), state.allowed),
+                 ForgetText(state));
 }
 
 // What a refusal of TPM2_Unseal means after all that was checked before.
@@ -280,16 +272,14 @@ std::unexpected<Error> ExplainUnseal(const Tpm& tpm, TSS2_RC code) {
     case TPM2_RC_BAD_AUTH:
       return WrongPin(tpm);
     case TPM2_RC_LOCKOUT: {
-      const auto state = tpm.ReadLockout();
-      if (!state) return Fail(Error(state.error()));
-      return Fail(CheckLockout({true, state->failed, state->allowed, state->seconds_per_try}, true)
-                      .error());
+      ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
+      return Locked(state);
     }
     case TPM2_RC_POLICY_FAIL:
     case TPM2_RC_POLICY:
       return Refused("bad-tpm-blob",
                      "the TPM holds it to another policy than the blob says: it was changed",
-                     "seal the secret again with seal-secret, or supply it in another way");
+                     kSealAgain);
     default:
       return FailTpm("unseal the secret", code);
   }
@@ -299,8 +289,7 @@ Result<TpmHandle> LoadObject(const Tpm& tpm, ESYS_TR storage_key, const SealedBl
   TPM2B_PUBLIC public_area{};
   TPM2B_PRIVATE private_area{};
   const auto changed = [] {
-    return Refused("bad-tpm-blob", "the TPM did not make it like this: it was changed",
-                   "seal the secret again with seal-secret, or supply it in another way");
+    return Refused("bad-tpm-blob", "the TPM did not make it like this: it was changed", kSealAgain);
   };
   if (!Unmarshalled(Tss2_MU_TPM2B_PUBLIC_Unmarshal, blob.public_area, public_area) ||
       !Unmarshalled(Tss2_MU_TPM2B_PRIVATE_Unmarshal, blob.private_area, private_area)) {
@@ -342,11 +331,10 @@ Result<Secret> UnsealBlob(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob&
   RETURN_IF_ERROR(CheckLiteralPcrs(now, blob.literal));
   ASSIGN_OR_RETURN(const TpmHandle object, LoadObject(tpm, storage_key, blob));
   if (blob.pin) RETURN_IF_ERROR(SetPin(tpm, object.get(), options));
-  const Unsealer unsealer{tpm, blob, key, signature, storage_key, object.get()};
   EsysPtr<TPM2B_SENSITIVE_DATA> data;
   TSS2_RC code = TPM2_RC_PCR_CHANGED;
   for (int race = 0; race < kPcrRaces && BareCode(code) == TPM2_RC_PCR_CHANGED; ++race) {
-    ASSIGN_OR_RETURN(code, unsealer.Once(data));
+    ASSIGN_OR_RETURN(code, UnsealOnce(tpm, storage_key, object.get(), blob, key, signature, data));
   }
   if (code != TSS2_RC_SUCCESS) return ExplainUnseal(tpm, code);
   const auto bytes = std::as_writable_bytes(std::span(data->buffer, data->size));
@@ -379,9 +367,9 @@ Status CheckOptions(const SealOptions& options) {
     return Fail(ErrorKind::kUsage, "bad-pin",
                 fmt::format("seal the secret: the PIN is longer than {} bytes", kMaxPin));
   }
-  if (options.label.size() > kMaxLabelBytes) {
+  if (options.label.size() > kMaxLabel) {
     return Fail(ErrorKind::kUsage, "bad-label",
-                fmt::format("seal the secret: the label is longer than {} bytes", kMaxLabelBytes));
+                fmt::format("seal the secret: the label is longer than {} bytes", kMaxLabel));
   }
   return {};
 }
@@ -416,9 +404,7 @@ Status TryNow(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob,
               const SealOptions& options) {
   UnsealOptions unseal;
   unseal.signatures = options.signatures;
-  unseal.pin = [&](const LockoutState&) -> Result<SecretBytes> {
-    return SecretBytes::CopyOf(options.pin.Reveal());
-  };
+  unseal.pin = [&](const LockoutState&) -> Result<SecretBytes> { return options.pin.Copy(); };
   // The PIN is right: no try is spent.
   unseal.spend_last_try = true;
   auto secret = UnsealBlob(tpm, storage_key, blob, options.key, unseal);
