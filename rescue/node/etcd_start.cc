@@ -44,13 +44,19 @@ void TakeFile(const NodeFiles& files, std::string_view node_path, ManifestForm f
 
 // The value of an option in a command, or in a file that has the same.
 std::string ValueOf(const std::vector<std::string>& command, std::string_view flag,
-                    std::string_view letter) {
+                    std::string_view letter = {}) {
   for (std::size_t i = 0; i < command.size(); ++i) {
     const std::string& word = command[i];
     if (word.starts_with(fmt::format("{}=", flag))) return word.substr(flag.size() + 1);
     if ((word == flag || word == letter) && i + 1 < command.size()) return command[i + 1];
   }
   return {};
+}
+
+// Of a YAML or JSON file of settings, as the option "--NAME"; "" where nothing says it.
+std::string SettingIn(const NodeFiles& files, const std::string& node_path, std::string_view flag) {
+  const auto settings = Read(files, node_path, ManifestForm::kYaml);
+  return settings ? ValueOf(settings->flags, flag) : "";
 }
 
 // Two etcds on one host have a port each; a copy of a manifest has the same one.
@@ -92,8 +98,7 @@ void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
   std::map<std::string, std::string> named;  // data directories, and who names them
   for (const std::string_view folder : kMovedTo) {
     for (const std::string& place : files.PathsOf(folder)) {
-      const auto entries = files.view().List(place);
-      for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+      for (const DirectoryEntry& entry : EntriesOf(files.view(), place)) {
         const std::string path = JoinPath(place, entry.name);
         if (entry.type != FileType::kRegular || !entry.name.contains("etcd")) continue;
         auto manifest = ReadManifest(files.view(), path, kind.form, files.Shown(path));
@@ -169,15 +174,11 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
 }
 
 void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
-  const auto kubelet = ReadUnit(files, "kubelet");
-  const auto told = [&](std::string_view flag) {
-    return kubelet ? ValueOf(kubelet->command, flag, "") : "";
-  };
-  const std::string named = told("--config");
-  const auto config =
-      Read(files, named.empty() ? "/var/lib/kubelet/config.yaml" : named, ManifestForm::kYaml);
-  std::string folder = config ? ValueOf(config->flags, "--staticPodPath", "") : "";
-  if (folder.empty()) folder = told("--pod-manifest-path");
+  const Unit kubelet = ReadUnit(files, "kubelet").value_or(Unit());
+  const std::string named = ValueOf(kubelet.command, "--config");
+  std::string folder =
+      SettingIn(files, named.empty() ? "/var/lib/kubelet/config.yaml" : named, "--staticPodPath");
+  if (folder.empty()) folder = ValueOf(kubelet.command, "--pod-manifest-path");
   const NodeKind& kind =
       WithPath(row, ParentPath(row.manifest), folder.empty() ? folder : NormalPath(folder));
   said.kind = &kind;
@@ -245,8 +246,7 @@ class Containers {
   Containers(const NodeFiles& files, std::string_view named) : files_(files), named_(named) {}
 
   void TakeDocker(bool all) {
-    const auto settings = Read(files_, "/etc/docker/daemon.json", ManifestForm::kYaml);
-    const std::string moved = settings ? ValueOf(settings->flags, "--data-root", "") : "";
+    const std::string moved = SettingIn(files_, "/etc/docker/daemon.json", "--data-root");
     for (const std::string& root : {moved.empty() ? std::string("/var/lib/docker") : moved,
                                     std::string("/var/snap/docker/common/var-lib-docker")}) {
       for (const std::string& id : files_.Names(root + "/containers")) {
@@ -327,8 +327,7 @@ class Containers {
 
   // A volume may stand for a directory elsewhere, which is seen in it only while it is in use.
   std::string PlaceOf(const std::string& volume) const {
-    const auto options = Read(files_, volume + "/opts.json", ManifestForm::kYaml);
-    const std::string device = options ? ValueOf(options->flags, "--MountDevice", "") : "";
+    const std::string device = SettingIn(files_, volume + "/opts.json", "--MountDevice");
     return device.starts_with('/') ? device : volume + "/_data";
   }
 
@@ -379,18 +378,16 @@ class Containers {
 class ToldProgram {
  public:
   ToldProgram(const NodeFiles& files, const NodeKind& kind)
-      : files_(files), home_(kind.home), unit_(ReadUnit(files, kind.unit)) {}
+      : files_(files), home_(kind.home), unit_(ReadUnit(files, kind.unit).value_or(Unit())) {}
 
   std::string Find(std::string_view flag, std::string_view letter,
                    std::string_view variable) const {
-    std::string found = unit_ ? ValueOf(unit_->command, flag, letter) : "";
-    for (const std::string& path : found.empty() ? Settings() : std::vector<std::string>()) {
-      const auto read = Read(files_, path, ManifestForm::kYaml);
-      if (const auto said = read ? ValueOf(read->flags, flag, "") : ""; !said.empty()) found = said;
+    std::string found = ValueOf(unit_.command, flag, letter);
+    if (!found.empty()) return found;
+    for (const std::string& path : Settings()) {
+      if (const std::string said = SettingIn(files_, path, flag); !said.empty()) found = said;
     }
-    if (!found.empty() || !unit_) return found;
-    const auto set = unit_->environment.find(std::string(variable));
-    return set == unit_->environment.end() ? "" : set->second;
+    return found.empty() ? Variable(std::string(variable)) : found;
   }
 
   // The file in which a switch is on; "" where it is off.
@@ -399,7 +396,7 @@ class ToldProgram {
       return std::ranges::contains(words, flag) ||
              std::ranges::contains(words, fmt::format("{}=true", flag));
     };
-    if (unit_ && is_on(unit_->command)) return unit_->path;
+    if (is_on(unit_.command)) return unit_.path;
     for (const std::string& path : Settings()) {
       const auto read = Read(files_, path, ManifestForm::kYaml);
       if (read && is_on(read->flags)) return path;
@@ -419,15 +416,17 @@ class ToldProgram {
 
   // "" where it has the usual one.
   std::string Config() const {
-    std::string named = unit_ ? ValueOf(unit_->command, "--config", "-c") : "";
-    if (!named.empty() || !unit_) return named;
+    const std::string named = ValueOf(unit_.command, "--config", "-c");
     // K3S_DATA_DIR has K3S_CONFIG_FILE beside it.
     const std::string_view program = home_.variable.substr(0, home_.variable.find('_'));
-    const auto set = unit_->environment.find(fmt::format("{}_CONFIG_FILE", program));
-    return set == unit_->environment.end() ? "" : set->second;
+    return named.empty() ? Variable(fmt::format("{}_CONFIG_FILE", program)) : named;
   }
 
  private:
+  std::string Variable(const std::string& name) const {
+    return unit_.environment.contains(name) ? unit_.environment.at(name) : "";
+  }
+
   std::vector<std::string> Settings() const {
     if (home_.settings.empty()) return {};
     const std::string named = Config();
@@ -442,7 +441,7 @@ class ToldProgram {
 
   const NodeFiles& files_;
   const Home& home_;
-  std::optional<Unit> unit_;
+  Unit unit_;  // empty where there is none
 };
 
 // What the distribution's etcd gets beside its own configuration, which is written at each start.
@@ -462,9 +461,7 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Told
   std::string address = kind.home.settings.empty() ? "" : told.Find("--node-ip", "-i", "");
   address = address.substr(0, address.find(','));
   if (address.empty()) return;
-  const bool is_v6 = address.find(':') != std::string::npos;
-  manifest.initial_advertise_peer_urls = {
-      fmt::format("https://{}:2380", is_v6 ? "[" + address + "]" : address)};
+  manifest.initial_advertise_peer_urls = {UsualPeerUrl(address)};
   manifest.listen_peer_urls = manifest.initial_advertise_peer_urls;
   manifest.where["initial-advertise-peer-urls"] = "node-ip";
 }

@@ -1,6 +1,7 @@
 #include "rescue/node/flags.h"
 
 #include <cctype>
+#include <ranges>
 
 #include "rescue/base/file.h"
 
@@ -91,8 +92,7 @@ std::string ExpandVariables(std::string_view text, const Variables& variables) {
       continue;
     }
     if (text[i + 1] == '$') {
-      expanded.push_back('$');
-      ++i;
+      expanded.push_back(text[++i]);
       continue;
     }
     const std::size_t close = text[i + 1] == '(' ? text.find(')', i) : std::string_view::npos;
@@ -111,12 +111,8 @@ std::string ExpandVariables(std::string_view text, const Variables& variables) {
 
 std::vector<std::string> SplitList(std::string_view text) {
   std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::size_t comma = text.find(',');
-    const std::string_view part = text.substr(0, comma);
-    if (!part.empty()) parts.emplace_back(part);
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
+  for (const auto part : std::views::split(text, ',')) {
+    if (!part.empty()) parts.emplace_back(std::string_view(part));
   }
   return parts;
 }
@@ -241,24 +237,6 @@ bool IsShell(std::string_view program) {
   return name == "sh" || name == "bash" || name == "ash" || name == "dash";
 }
 
-}  // namespace
-
-std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
-                                                    const Variables& variables) {
-  return Splitter(text, variables).Split();
-}
-
-std::size_t FindRunner(const std::vector<std::string>& command) {
-  constexpr std::string_view kRunners[] = {"docker", "podman", "nerdctl", "ctr"};
-  const auto runner = std::ranges::find_if(command, [&](const std::string& word) {
-    return std::ranges::contains(kRunners, LastName(word));
-  });
-  const auto run = std::find(runner, command.end(), "run");
-  return static_cast<std::size_t>(run - command.begin());
-}
-
-namespace {
-
 // A script may start itself: `shells` is how many more are looked into.
 Start LookInShells(const std::vector<std::string>& command, const Variables& variables,
                    int& shells) {
@@ -277,6 +255,20 @@ Start LookInShells(const std::vector<std::string>& command, const Variables& var
 }
 
 }  // namespace
+
+std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
+                                                    const Variables& variables) {
+  return Splitter(text, variables).Split();
+}
+
+std::size_t FindRunner(const std::vector<std::string>& command) {
+  constexpr std::string_view kRunners[] = {"docker", "podman", "nerdctl", "ctr"};
+  const auto runner = std::ranges::find_if(command, [&](const std::string& word) {
+    return std::ranges::contains(kRunners, LastName(word));
+  });
+  const auto run = std::find(runner, command.end(), "run");
+  return static_cast<std::size_t>(run - command.begin());
+}
 
 Start WithoutShell(const std::vector<std::string>& command, const Variables& variables) {
   int shells = 16;

@@ -40,10 +40,6 @@ bool HasOneOf(const NodeFiles& files, std::span<const std::string_view> signs) {
   });
 }
 
-bool HasService(const NodeFiles& files, const NodeKind& kind) {
-  return !kind.unit.empty() && ReadUnit(files, kind.unit).has_value();
-}
-
 // A part of a view as a whole one: a node's volume that is mounted on this machine.
 class Below final : public FileView {
  public:
@@ -127,9 +123,6 @@ class Search {
   Search(const FileView& view, std::optional<std::string> above)
       : view_(view), above_(std::move(above)) {
     mounted = NodeFiles(view, KindOf("kubeadm"), above_).ReadMounted();
-  }
-
-  void Look() {
     for (const NodeKind& row : NodeKinds()) LookFor(row);
     LookForOthers();
     Settle();
@@ -191,7 +184,7 @@ class Search {
     for (const std::string& path : places) {
       if (!HoldsMember(view_, path)) {
         empty.push_back(LayoutAt(path, files, kind, found));
-        if (!awaited && (has_sign || HasService(files, kind))) awaited = empty.back();
+        if (!awaited && (has_sign || ReadUnit(files, kind.unit))) awaited = empty.back();
         if (has_sign) AddAbsent(nullptr, kind.data_directory, files, kind, found);
         continue;
       }
@@ -268,8 +261,7 @@ class Search {
     if (NodeFiles(view_, KindOf("kubeadm")).Find("/var/lib/etcd")) return;
     std::vector<std::string> folders = {""};
     for (std::size_t i = 0; i < folders.size() && i < kMostFolders; ++i) {
-      const auto entries = view_.List(folders[i]);
-      for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+      for (const DirectoryEntry& entry : EntriesOf(view_, folders[i])) {
         // Nothing that changes lies in /usr, which has most folders; in /tmp are copies.
         const bool is_passed_over = entry.name == "usr" || entry.name == "tmp";
         if (entry.type != FileType::kDirectory || is_passed_over) continue;
@@ -369,9 +361,7 @@ class Search {
                  const std::string& path) {
     if (found.manifest || kind.data_directory.find('*') != std::string_view::npos) return;
     const std::string above = ParentPath(path);
-    const auto entries = view_.List(above);
-    if (!entries) return;
-    for (const DirectoryEntry& entry : *entries) {
+    for (const DirectoryEntry& entry : EntriesOf(view_, above)) {
       const std::string name = LastName(path);
       const bool is_copy = entry.name.size() > name.size() && entry.name.starts_with(name) &&
                            std::ispunct(static_cast<unsigned char>(entry.name[name.size()])) != 0;
@@ -426,7 +416,6 @@ void TakeUnread(const Search& search, Layout& layout) {
 
 Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
   Search search(volume, std::nullopt);
-  search.Look();
   if (!named.empty()) {
     if (!HoldsMember(volume, named)) return Fail(NoDataDirectory(Shown(named)));
     Layout layout = Named(search, volume, named);
@@ -464,16 +453,13 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
 
 Result<std::vector<Layout>> FindLayouts(const FileView& volume) {
   Search search(volume, std::nullopt);
-  search.Look();
   std::ranges::move(search.usual, std::back_inserter(search.said));
   if (search.said.empty() && search.elsewhere) return Fail(*std::move(search.elsewhere));
   return std::move(search.said);
 }
 
 std::vector<Layout> FindAbsent(const FileView& volume) {
-  Search search(volume, std::nullopt);
-  search.Look();
-  return std::move(search.absent);
+  return Search(volume, std::nullopt).absent;
 }
 
 Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
@@ -486,7 +472,6 @@ Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
   std::optional<Error> elsewhere;
   for (const std::string_view above : {std::string_view(), kHost}) {
     Search search(root, std::string(above));
-    search.Look();
     for (const Layout& layout : search.said) add(layout.data_directory);
     // A running etcd says which one is in use.
     for (const Layout& layout : search.usual) {
@@ -511,7 +496,6 @@ std::vector<std::string> FindCopies(const FileView& root) {
 std::optional<Layout> FindPlaceForData(const FileView& root) {
   for (const std::string_view above : {std::string_view(), kHost}) {
     Search search(root, std::string(above));
-    search.Look();
     if (search.awaited) return std::move(search.awaited);
   }
   return std::nullopt;
@@ -562,7 +546,6 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   bool is_said = false;
   for (const std::string& above : roots) {
     Search search(root, above);
-    search.Look();
     Layout found = Named(search, root, path);
     if (found.kind->data_directory.empty() && found.covered_by.empty()) {
       TakeUnread(search, unread);

@@ -3,7 +3,6 @@
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
-#include <cctype>
 #include <exception>
 #include <sstream>
 
@@ -206,15 +205,8 @@ std::string VersionOf(std::string_view image) {
     return {};
   std::string_view tag = image.substr(colon + 1);
   if (tag.starts_with('v')) tag.remove_prefix(1);
-  std::size_t end = 0;
-  std::size_t dots = 0;
-  while (end < tag.size() &&
-         (std::isdigit(static_cast<unsigned char>(tag[end])) || tag[end] == '.')) {
-    dots += tag[end] == '.' ? 1 : 0;
-    ++end;
-  }
-  tag = tag.substr(0, end);
-  const bool usable = dots == 2 && tag.find("..") == std::string_view::npos &&
+  tag = tag.substr(0, tag.find_first_not_of("0123456789."));
+  const bool usable = std::ranges::count(tag, '.') == 2 && !tag.contains("..") &&
                       !tag.starts_with('.') && !tag.ends_with('.');
   return usable ? std::string(tag) : std::string();
 }
@@ -329,10 +321,8 @@ Settings ReadK0s(const YAML::Node& config, std::string_view path) {
   Settings settings;
   const std::string address = Text(Field(etcd, "peerAddress"));
   if (!address.empty()) {
-    const bool is_v6 = address.find(':') != std::string::npos;
-    settings["initial-advertise-peer-urls"] = {
-        fmt::format("https://{}:2380", is_v6 ? "[" + address + "]" : address),
-        fmt::format("peerAddress in {}", path)};
+    settings["initial-advertise-peer-urls"] = {UsualPeerUrl(address),
+                                               fmt::format("peerAddress in {}", path)};
     settings["listen-peer-urls"] = settings["initial-advertise-peer-urls"];
   }
   const YAML::Node extra = Field(etcd, "extraArgs");
@@ -451,10 +441,39 @@ std::vector<Mount> MountsOf(const std::vector<std::string>& command) {
   return mounts;
 }
 
+Result<Manifest> ParseText(const std::string& text, std::string_view path, ManifestForm form) {
+  if (form == ManifestForm::kVariables) return ManifestOf({}, ReadVariableLines(text), path);
+  if (form == ManifestForm::kArguments) {
+    std::vector<std::string> command = {"etcd"};
+    for (const auto& line : SplitCommands(text, {})) {
+      std::ranges::copy(line, std::back_inserter(command));
+    }
+    return ManifestOf(command, {}, path);
+  }
+  auto read = FromText(text, path, form);
+  if (read) return read;
+  for (const bool as_above : {true, false}) {
+    std::string mended = text;
+    const std::size_t line = MendBlanks(mended, as_above);
+    auto again = line == 0 ? read : FromText(mended, path, form);
+    if (!again) continue;
+    again->notes.push_back(
+        fmt::format("line {} has a tab, or a blank of a word processor, where YAML wants plain "
+                    "blanks: nothing starts from this file",
+                    line));
+    return again;
+  }
+  return read;
+}
+
 }  // namespace
 
 std::string UsualDirectory(const Manifest& etcd) {
   return fmt::format("{}.etcd", etcd.name.empty() ? "default" : etcd.name);
+}
+
+std::string UsualPeerUrl(const std::string& address) {
+  return fmt::format("https://{}:2380", address.contains(':') ? "[" + address + "]" : address);
 }
 
 std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,
@@ -490,35 +509,6 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
   TakeValues(manifest, settings);
   return manifest;
 }
-
-namespace {
-
-Result<Manifest> ParseText(const std::string& text, std::string_view path, ManifestForm form) {
-  if (form == ManifestForm::kVariables) return ManifestOf({}, ReadVariableLines(text), path);
-  if (form == ManifestForm::kArguments) {
-    std::vector<std::string> command = {"etcd"};
-    for (const auto& line : SplitCommands(text, {})) {
-      std::ranges::copy(line, std::back_inserter(command));
-    }
-    return ManifestOf(command, {}, path);
-  }
-  auto read = FromText(text, path, form);
-  for (const bool as_above : {true, false}) {
-    if (read) break;
-    std::string mended = text;
-    const std::size_t line = MendBlanks(mended, as_above);
-    auto again = line == 0 ? read : FromText(mended, path, form);
-    if (!again) continue;
-    again->notes.push_back(
-        fmt::format("line {} has a tab, or a blank of a word processor, where YAML wants plain "
-                    "blanks: nothing starts from this file",
-                    line));
-    read = std::move(again);
-  }
-  return read;
-}
-
-}  // namespace
 
 Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, ManifestForm form) {
   if (bytes.size() > kMaxManifestBytes) return Damaged(path, "it is larger than 1 MiB");

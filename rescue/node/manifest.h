@@ -65,6 +65,8 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
 // Where etcd has its data when nobody tells it, below the directory that it is started in
 // (server/etcdmain/etcd.go).
 std::string UsualDirectory(const Manifest& etcd);
+// What distributions make of a node's IP address.
+std::string UsualPeerUrl(const std::string& address);
 
 // The values of an option of `docker run`, podman, nerdctl or ctr in a command ("-v", "--volume").
 std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,

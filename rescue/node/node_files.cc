@@ -1,5 +1,6 @@
 #include "rescue/node/node_files.h"
 
+#include <ranges>
 #include <sstream>
 
 #include "rescue/base/text_encoding.h"
@@ -62,9 +63,7 @@ std::vector<std::string> Matches(const FileView& view, const std::string& patter
   std::vector<std::string> found;
   const std::string above = ParentPath(pattern.substr(0, star));
   const std::string start = LastName(pattern.substr(0, star));  // "pod_*"
-  const auto entries = view.List(above);
-  if (!entries) return found;
-  for (const DirectoryEntry& entry : *entries) {
+  for (const DirectoryEntry& entry : EntriesOf(view, above)) {
     if (entry.type != FileType::kDirectory || !entry.name.starts_with(start)) continue;
     for (auto& path : Matches(view, JoinPath(above, entry.name) + pattern.substr(star + 1))) {
       if (Exists(view, path).value_or(false)) found.push_back(std::move(path));
@@ -77,12 +76,9 @@ std::vector<std::string> Matches(const FileView& view, const std::string& patter
 
 std::string NormalPath(std::string_view path) {
   std::string normal;
-  while (!path.empty()) {
-    const std::size_t slash = path.find('/');
-    const std::string_view part = path.substr(0, slash);
+  for (const auto each : std::views::split(path, '/')) {
+    const std::string_view part(each);
     if (!part.empty() && part != ".") normal += fmt::format("/{}", part);
-    if (slash == std::string_view::npos) break;
-    path.remove_prefix(slash + 1);
   }
   return normal.empty() ? "/" : normal;
 }
@@ -164,23 +160,21 @@ std::vector<std::string> NodeFiles::PathsOf(std::string_view node_path) const {
   if (!node_path.starts_with('/')) return {};
   std::string path = NormalPath(node_path);
   const NodeMount* const mount = Follow(path);
-  std::vector<std::string> candidates;
+  std::optional<std::string> pattern;
   if (mount != nullptr) {
     if (mount->from != NodeMount::From::kSubvolume) return {};
-    candidates.push_back(JoinPath(mount->what.substr(1), *After(path, mount->at)));
+    pattern = JoinPath(mount->what.substr(1), *After(path, mount->at));
   } else if (above_) {
-    candidates.push_back(JoinPath(*above_, std::string_view(path).substr(1)));
+    pattern = JoinPath(*above_, std::string_view(path).substr(1));
   } else if (!kind_->data_directory.empty()) {
     for (const Place& place : Places()) {
       const auto rest = After(path, place.node);
-      if (!rest) continue;
-      candidates.push_back(JoinPath(place.volume, *rest));
-      break;
+      if (rest && !pattern) pattern = JoinPath(place.volume, *rest);
     }
   }
   // A hostile manifest may say "/var/../..".
-  std::erase_if(candidates, [](const std::string& candidate) { return !IsCleanPath(candidate); });
-  return candidates.empty() ? candidates : Matches(*view_, candidates.front());
+  if (!pattern || !IsCleanPath(*pattern)) return {};
+  return Matches(*view_, *pattern);
 }
 
 std::optional<std::string> NodeFiles::PathOf(std::string_view node_path) const {
@@ -208,9 +202,8 @@ std::optional<std::string> NodeFiles::Text(std::string_view node_path) const {
 std::vector<std::string> NodeFiles::Names(std::string_view node_path) const {
   std::vector<std::string> names;
   const auto path = PathOf(node_path);
-  const auto entries = path ? view_->List(*path) : Result<std::vector<DirectoryEntry>>();
-  if (!path || !entries) return names;
-  for (const DirectoryEntry& entry : *entries) names.push_back(entry.name);
+  if (!path) return names;
+  for (const DirectoryEntry& entry : EntriesOf(*view_, *path)) names.push_back(entry.name);
   return names;
 }
 

@@ -50,7 +50,6 @@ class NodeFiles {
   }
 
   const FileView& view() const { return *view_; }
-  const std::optional<std::string>& above() const { return above_; }
 
  private:
   std::span<const Place> Places() const;
@@ -68,6 +67,11 @@ std::string NormalPath(std::string_view path);
 
 // What follows a directory in a path; nothing for a path outside of it.
 std::optional<std::string_view> After(std::string_view path, std::string_view directory);
+
+// None when the directory cannot be listed.
+inline std::vector<DirectoryEntry> EntriesOf(const FileView& view, std::string_view path) {
+  return view.List(path).value_or(std::vector<DirectoryEntry>());
+}
 
 // True when the directory holds member/; a link out of the view does not count.
 bool HoldsMember(const FileView& view, std::string_view path);

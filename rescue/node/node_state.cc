@@ -12,29 +12,22 @@ constexpr std::string_view kPath = "constellation/node_state.json";
 constexpr std::string_view kConsequence =
     "the node stops while it boots and will not rejoin; put the file back from a backup";
 
-// Go's encoding/json finds fields without regard to case.
-const json* FindField(const json& object, std::string_view lower_name) {
+// Go's encoding/json finds fields without regard to case. Null: there is none.
+json FindField(const json& object, std::string_view lower_name) {
   for (const auto& [name, value] : object.items()) {
-    if (LowerCase(name) == lower_name) return &value;
+    if (LowerCase(name) == lower_name) return value;
   }
   return nullptr;
 }
 
 std::string SaltProblem(const json& state) {
-  const json* salt = FindField(state, "measurementsalt");
-  if (salt == nullptr || salt->is_null()) return "has no measurement salt";
-  const auto bytes =
-      salt->is_string() ? ParseBase64(salt->get_ref<const std::string&>()) : std::nullopt;
+  const json salt = FindField(state, "measurementsalt");
+  if (salt.is_null()) return "has no measurement salt";
+  const auto bytes = salt.is_string() ? ParseBase64(salt.get<std::string>()) : std::nullopt;
   if (!bytes) return "has a measurement salt that is not base64";
   if (bytes->size() == kMeasurementSaltBytes) return {};
   return fmt::format("has a measurement salt of {} bytes, {} are needed", bytes->size(),
                      kMeasurementSaltBytes);
-}
-
-std::string RoleOf(const json& state) {
-  const json* role = FindField(state, "role");
-  return role != nullptr && role->is_string() ? Printable(role->get_ref<const std::string&>(), 40)
-                                              : std::string();
 }
 
 bool IsControlPlane(const std::string& role) {
@@ -47,14 +40,13 @@ bool IsControlPlane(const std::string& role) {
 Result<NodeState> ReadNodeState(const FileView& volume, const Layout& layout) {
   NodeState state;
   if (!layout.kind->checks_disk) return state;
-  const std::string path(kPath);
   const auto complain = [&](std::string_view problem) {
-    state.problems.push_back(fmt::format("{} {}: {}", Printable(path), problem, kConsequence));
+    state.problems.push_back(fmt::format("{} {}: {}", kPath, problem, kConsequence));
     state.stops_boot = true;
     return state;
   };
 
-  const auto bytes = ReadWhole(volume, path, kMaxStateBytes);
+  const auto bytes = ReadWhole(volume, kPath, kMaxStateBytes);
   if (!bytes && IsNotFound(bytes.error())) return complain("is missing");
   state.present = true;
   if (!bytes && bytes.error().kind == ErrorKind::kDataDamaged) {
@@ -66,11 +58,11 @@ Result<NodeState> ReadNodeState(const FileView& volume, const Layout& layout) {
   const json& value = *parsed;
   if (const std::string problem = SaltProblem(value); !problem.empty()) return complain(problem);
 
-  state.role = RoleOf(value);
+  state.role = Printable(TextAt(FindField(value, "role"), ""), 40);
   if (!IsControlPlane(state.role)) {
     state.problems.push_back(fmt::format(
         "{} says that this node is \"{}\", not a control plane node: is this the right disk?",
-        Printable(path), state.role));
+        kPath, state.role));
   }
   return state;
 }

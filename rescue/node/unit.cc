@@ -71,39 +71,36 @@ class Reader {
   }
 
   Unit Finish(std::string path) {
-    Unit unit;
-    unit.path = std::move(path);
+    unit_.path = std::move(path);
     // Files of variables win over Environment=, wherever they stand.
-    unit.environment = environment_;
-    for (const std::string& file : variable_files_) TakeFiles(file, unit);
+    for (const std::string& file : variable_files_) TakeFiles(file);
     if (!image_.empty()) start_ = fmt::format("podman run{} {} {}", volumes_, image_, start_);
     const std::string_view start =
         std::string_view(start_).substr(std::min(start_.find_first_not_of("@-:+!"), start_.size()));
-    if (auto commands = SplitCommands(start, unit.environment); !commands.empty()) {
-      unit.command = std::move(commands.front());
+    if (auto commands = SplitCommands(start, unit_.environment); !commands.empty()) {
+      unit_.command = std::move(commands.front());
       // A variable that nothing sets is no word.
-      std::erase_if(unit.command, [](const std::string& word) {
+      std::erase_if(unit_.command, [](const std::string& word) {
         return word.size() > 1 && word[0] == '$' && std::isalpha(word[1]) != 0;
       });
     }
-    for (const std::string& file : ContainerOptions(unit.command, "", "--env-file")) {
-      TakeFiles(file, unit);
+    for (const std::string& file : ContainerOptions(unit_.command, "", "--env-file")) {
+      TakeFiles(file);
     }
-    unit.directory = directory_;
-    return unit;
+    return std::move(unit_);
   }
 
  private:
   // "-/etc/default/etcd", "/etc/etcd/*.env"
-  void TakeFiles(std::string_view pattern, Unit& unit) const {
+  void TakeFiles(std::string_view pattern) {
     if (pattern.starts_with('-')) pattern.remove_prefix(1);
     const std::string folder = ParentPath(pattern);
     for (const std::string& name : files_.Names(folder)) {
       const std::string file = fmt::format("{}/{}", folder, name);
       if (::fnmatch(std::string(pattern).c_str(), file.c_str(), FNM_PATHNAME) != 0) continue;
       for (auto& [variable, value] : ReadVariableLines(files_.Text(file).value_or(""))) {
-        unit.environment[variable] = value;
-        unit.places[variable] = file;
+        unit_.environment[variable] = value;
+        unit_.places[variable] = file;
       }
     }
   }
@@ -132,17 +129,18 @@ class Reader {
     } else if (key == "Volume") {
       volumes_ += " -v " + VolumeOf(value);
     } else if (key == "WorkingDirectory") {
-      directory_ = value.substr(value.starts_with('-') ? 1 : 0);
+      unit_.directory = value.substr(value.starts_with('-') ? 1 : 0);
     } else if (key == "StateDirectory") {
-      environment_["STATE_DIRECTORY"] = "/var/lib/" + value.substr(0, value.find_first_of(" :"));
+      unit_.environment["STATE_DIRECTORY"] =
+          "/var/lib/" + value.substr(0, value.find_first_of(" :"));
     } else if (key == "EnvironmentFile") {
       value.empty() ? variable_files_.clear() : variable_files_.push_back(value);
     } else if (key == "Environment") {
-      if (value.empty()) environment_.clear();
+      if (value.empty()) unit_.environment.clear();
       for (const auto& command : SplitCommands(value, {})) {
         for (const std::string& word : command) {
           const std::size_t at = std::min(word.find('='), word.size());
-          environment_[word.substr(0, at)] = word.substr(std::min(at + 1, word.size()));
+          unit_.environment[word.substr(0, at)] = word.substr(std::min(at + 1, word.size()));
         }
       }
     }
@@ -150,11 +148,10 @@ class Reader {
 
   const NodeFiles& files_;
   std::string_view service_;
+  Unit unit_;
   std::string start_;
   std::string image_;
   std::string volumes_;
-  std::string directory_;
-  Variables environment_;
   std::vector<std::string> variable_files_;
 };
 
