@@ -54,9 +54,7 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
     state.way = "swapoff " + ShellWord(path);
     return;
   }
-  std::error_code error;
-  for (const auto& entry :
-       fs::directory_iterator(fs::path(system.class_block) / name / "holders", error)) {
+  for (const auto& entry : EntriesOf(fs::path(system.class_block) / name / "holders")) {
     const std::string holder = entry.path().filename();
     const fs::path shown = fs::path(system.class_block) / holder / "dm";
     const std::string mapping = FirstLine(shown / "name");
@@ -85,11 +83,8 @@ Status LookAtBlockDevice(int fd, const std::string& path, const SystemPaths& sys
   int read_only = 0;
   if (::ioctl(fd, BLKROGET, &read_only) != 0) return FailErrno("look at", path, errno);
   state.read_only = read_only != 0;
-  std::error_code error;
   // /dev/disk/by-id/... and /dev/mapper/... lead to the name that the kernel uses.
-  const fs::path name =
-      fs::canonical("/sys/dev/block/" + DeviceWord(state.device), error).filename();
-  FindUser(name, path, system, state);
+  FindUser(SysFolderOf(state.device).filename(), path, system, state);
   return {};
 }
 
@@ -103,8 +98,7 @@ bool Lock(int fd, bool writable) {
 
 // The loop device whose backing file this is ("/dev/loop3"), or "".
 std::string LoopDeviceOver(dev_t file_system, ino_t inode) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator("/sys/block", error)) {
+  for (const auto& entry : EntriesOf("/sys/block")) {
     const std::string name = entry.path().filename();
     if (!name.starts_with("loop") || !fs::exists(entry.path() / "loop")) continue;
     std::string path = "/dev/" + name;
@@ -114,16 +108,6 @@ std::string LoopDeviceOver(dev_t file_system, ino_t inode) {
     if (info.lo_device == file_system && info.lo_inode == inode) return path;
   }
   return {};
-}
-
-Result<UniqueFd> OpenImage(const std::string& path, const DiskState& state, bool writable) {
-  const std::string loop = LoopDeviceOver(state.device, state.inode);
-  if (!loop.empty()) return InUse(path, "bound to " + loop, "losetup -d " + loop);
-  UniqueFd fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC));
-  if (!fd) return FailErrno("open", path, errno);
-  if (!Lock(fd.get(), writable))
-    return InUse(path, "another program has locked it", WayToSee(path));
-  return fd;
 }
 
 constexpr int kAttempts = 64;  // another process may take the free device first
@@ -187,10 +171,15 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
     return InUse(path, writer + " has it open for writing",
                  "end that, or the virtual machine that runs in it");
   }
-  if (state.is_image_file) return OpenImage(path, state, writable);
+  const std::string loop = state.is_image_file ? LoopDeviceOver(state.device, state.inode) : "";
+  if (!loop.empty()) return InUse(path, "bound to " + loop, "losetup -d " + loop);
   const int flags = (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC;
   UniqueFd fd(::open(path.c_str(), flags));
   if (!fd) return FailErrno("open", path, errno);
+  if (state.is_image_file) {
+    if (Lock(fd.get(), writable)) return fd;
+    return InUse(path, "another program has locked it", WayToSee(path));
+  }
   // The kernel's own claim below ends at once, because the mapping needs it.
   if (!Lock(fd.get(), writable)) {
     return InUse(path, "another run of etcd-rescue works on it", "wait for its end");

@@ -120,14 +120,6 @@ std::optional<Unlocked> TryKey(const CheckedHeader& checked, std::span<const Key
   return std::nullopt;
 }
 
-// systemd-cryptenroll's tokens; libcryptsetup loads systemd's plugin for them.
-constexpr const char* kTpm2Token = "systemd-tpm2";
-
-std::unexpected<Error> TokenFailed(std::string_view code, std::string message,
-                                   std::string_view hint) {
-  return Fail(ErrorKind::kCannotUnlock, code, std::move(message), hint);
-}
-
 // One token. The reason why it did not work is left in `trouble`.
 Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Token& token,
                                          std::uint64_t key_size, const SecretBytes* pin,
@@ -135,8 +127,8 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
   const char* type = nullptr;
   const auto status = crypt_token_status(checked.get(), token.number, &type);
   if (status != CRYPT_TOKEN_EXTERNAL) {
-    return TokenFailed(
-        "token-plugin-missing",
+    return Fail(
+        ErrorKind::kCannotUnlock, "token-plugin-missing",
         fmt::format("open with token {} of type {}: libcryptsetup has no plugin for it",
                     token.number, kTpm2Token),
         "install systemd's plugin (Debian 12: package systemd; 13: systemd-cryptsetup), or give a "
@@ -162,21 +154,21 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
     return Unlocked{std::make_shared<SecretBytes>(std::move(volume_key)), code, 1, token.number};
   }
   if (code == -ENOANO) {
-    return TokenFailed("pin-needed",
-                       fmt::format("open with token {}: it needs a PIN{}", token.number,
-                                   pin == nullptr ? "" : ", and this one is wrong"),
-                       "give the PIN with --passphrase-file (every wrong one counts against the "
-                       "TPM's lockout)");
+    return Fail(ErrorKind::kCannotUnlock, "pin-needed",
+                fmt::format("open with token {}: it needs a PIN{}", token.number,
+                            pin == nullptr ? "" : ", and this one is wrong"),
+                "give the PIN with --passphrase-file (every wrong one counts against the "
+                "TPM's lockout)");
   }
   // What systemd's plugin says so that its caller waits for a device to appear.
   if (code == -EAGAIN) {
-    return TokenFailed("no-tpm",
-                       fmt::format("open with token {}: this machine has no TPM", token.number),
-                       "a token opens a disk only on the machine that it was enrolled on; give a "
-                       "passphrase or a recovery key");
+    return Fail(ErrorKind::kCannotUnlock, "no-tpm",
+                fmt::format("open with token {}: this machine has no TPM", token.number),
+                "a token opens a disk only on the machine that it was enrolled on; give a "
+                "passphrase or a recovery key");
   }
   trouble = fmt::format("token {}: {}", token.number, Complaint(code));
-  return std::optional<Unlocked>();
+  return std::nullopt;
 }
 
 long KeyControl(int operation, unsigned long a, unsigned long b, unsigned long c) {
@@ -290,14 +282,14 @@ Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
     if (unlocked) return *std::move(unlocked);
   }
   if (trouble.empty()) {
-    return TokenFailed(
-        "no-token",
-        fmt::format("unlock disk {}: it has no token of type {}", header.uuid, kTpm2Token),
-        "give the passphrase (--passphrase-file) or key file (--key-file)");
+    return Fail(ErrorKind::kCannotUnlock, "no-token",
+                fmt::format("unlock disk {}: it has no token of type {}", header.uuid, kTpm2Token),
+                "give the passphrase (--passphrase-file) or key file (--key-file)");
   }
-  return TokenFailed("token-failed", fmt::format("unlock disk {}: {}", header.uuid, trouble),
-                     "a TPM opens it only on the machine, and with the boot state, that it was "
-                     "enrolled for; give a passphrase or a recovery key instead");
+  return Fail(ErrorKind::kCannotUnlock, "token-failed",
+              fmt::format("unlock disk {}: {}", header.uuid, trouble),
+              "a TPM opens it only on the machine, and with the boot state, that it was "
+              "enrolled for; give a passphrase or a recovery key instead");
 }
 
 Status DropKernelKeys(const std::string& luks_uuid) {

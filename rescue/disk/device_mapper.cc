@@ -118,29 +118,6 @@ Result<Mapping> Read(int type, const std::string& name) {
 constexpr std::uint64_t kMaxStore = 2 * kGiB;
 constexpr std::uint64_t kMinStore = 16 * kMiB;
 
-// "used/total metadata" in sectors, or a word like "Invalid" (Linux, drivers/md/dm-snap.c,
-// snapshot_status).
-std::optional<ViewUsage> ParseUsage(const std::string& words) {
-  std::uint64_t used = 0;
-  std::uint64_t total = 0;
-  char slash = 0;
-  std::istringstream(words) >> used >> slash >> total;
-  if (slash != '/' || used > total) return std::nullopt;
-  return ViewUsage{used * kSector, total * kSector};
-}
-
-Result<std::uint64_t> StoreSize(std::uint64_t origin_size) {
-  ASSIGN_OR_RETURN(const std::uint64_t available, AvailableMemory());
-  // All chunks of the origin fit in its size and a little bookkeeping.
-  const std::uint64_t wanted = std::min(kMaxStore, origin_size + origin_size / 64 + kMinStore);
-  const std::uint64_t size = std::min(wanted, available / 2) / kMiB * kMiB;
-  if (size >= kMinStore) return size;
-  return Fail(ErrorKind::kRefused, "not-enough-memory",
-              fmt::format("make a view of the disk: {} of memory are free, at least {} are needed",
-                          FormatSize(available), FormatSize(2 * kMinStore)),
-              "start the machine with more memory");
-}
-
 }  // namespace
 
 Status CheckDeviceMapper() {
@@ -196,10 +173,20 @@ Result<std::vector<std::string>> ListMappings() {
 
 std::string MappingPath(const std::string& name) { return fmt::format("{}/{}", dm_dir(), name); }
 
-Result<LoopDevice> MakeStore(std::uint64_t size) {
-  ASSIGN_OR_RETURN(const std::uint64_t store_size, StoreSize(size));
+Result<LoopDevice> MakeStore(std::uint64_t origin_size) {
+  ASSIGN_OR_RETURN(const std::uint64_t available, AvailableMemory());
+  // All chunks of the origin fit in its size and a little bookkeeping.
+  const std::uint64_t wanted = std::min(kMaxStore, origin_size + origin_size / 64 + kMinStore);
+  const std::uint64_t size = std::min(wanted, available / 2) / kMiB * kMiB;
+  if (size < kMinStore) {
+    return Fail(
+        ErrorKind::kRefused, "not-enough-memory",
+        fmt::format("make a view of the disk: {} of memory are free, at least {} are needed",
+                    FormatSize(available), FormatSize(2 * kMinStore)),
+        "start the machine with more memory");
+  }
   const UniqueFd file(::memfd_create("view-store", MFD_CLOEXEC));
-  if (!file || ::ftruncate(file.get(), static_cast<off_t>(store_size)) != 0) {
+  if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0) {
     return FailErrno("create", "the view's store in memory", errno);
   }
   return LoopDevice::Attach(file.get(), /*read_only=*/false, "the view's store");
@@ -213,10 +200,15 @@ Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint6
               fmt::format("{} {} N {}", DeviceWord(origin), DeviceWord(store), kChunkSectors)}});
 }
 
-Result<ViewUsage> UsageOf(const std::string& view) {
+Result<std::uint64_t> UsageOf(const std::string& view) {
   ASSIGN_OR_RETURN(const Mapping status, ReadStatus(view));
-  const auto usage = status.lines.size() == 1 ? ParseUsage(status.lines[0].words) : std::nullopt;
-  if (usage) return *usage;
+  // "used/total metadata" in sectors, or a word like "Invalid" (Linux, drivers/md/dm-snap.c,
+  // snapshot_status).
+  std::uint64_t used = 0;
+  std::uint64_t total = 0;
+  char slash = 0;
+  if (status.lines.size() == 1) std::istringstream(status.lines[0].words) >> used >> slash >> total;
+  if (slash == '/' && used <= total) return used * kSector;
   return Fail(ErrorKind::kRefused, "view-full",
               "look at the disk through the view: its store in memory is full",
               "start the machine with more memory; the disk itself is unchanged");

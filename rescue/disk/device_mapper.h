@@ -44,13 +44,13 @@ std::string MappingPath(const std::string& name);
 // ext4) may replay its journals without a byte of the disk changing; a plain read-only mapping
 // cannot show a crashed disk at all.
 
-// The store of its changes, for a disk of `size` bytes. Errors: kRefused "not-enough-memory",
+// The store of its changes, for a disk of so many bytes. Errors: kRefused "not-enough-memory",
 // "no-loop-device".
-Result<LoopDevice> MakeStore(std::uint64_t size);
+Result<LoopDevice> MakeStore(std::uint64_t origin_size);
 // Maps the view of `origin`; gives its path. Errors: kOther "device-mapper".
 Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint64_t size,
                                dev_t store);
-// Errors: kRefused "view-full".
-Result<ViewUsage> UsageOf(const std::string& view);
+// Bytes of its store that are in use. Errors: kRefused "view-full".
+Result<std::uint64_t> UsageOf(const std::string& view);
 
 }  // namespace rescue::disk

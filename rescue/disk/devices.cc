@@ -29,10 +29,7 @@ std::string Attribute(const fs::path& path) { return DriveText(FirstLine(path));
 
 std::vector<std::string> NamesIn(const fs::path& folder) {
   std::vector<std::string> names;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(folder, error)) {
-    names.push_back(entry.path().filename());
-  }
+  for (const auto& entry : EntriesOf(folder)) names.push_back(entry.path().filename());
   return names;
 }
 
@@ -84,8 +81,7 @@ std::string SerialPage(const fs::path& path) {
 }  // namespace
 
 Devices::Devices(const SystemPaths& system) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(system.class_block, error)) {
+  for (const auto& entry : EntriesOf(system.class_block)) {
     if (!IsNoPlace(entry.path())) all_.push_back(Read(entry.path(), system));
   }
   std::ranges::sort(all_, {}, &Device::name);
@@ -128,8 +124,7 @@ const Device* Devices::At(const std::string& path) const {
   // /dev/disk/by-id/... and /dev/VG/LV lead to it.
   struct stat st{};
   if (::stat(path.c_str(), &st) != 0 || !S_ISBLK(st.st_mode)) return nullptr;
-  std::error_code error;
-  return Named(fs::canonical("/sys/dev/block/" + DeviceWord(st.st_rdev), error).filename());
+  return Named(SysFolderOf(st.st_rdev).filename());
 }
 
 const Device* Devices::Showing(const std::string& image) const {

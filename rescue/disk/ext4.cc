@@ -63,7 +63,7 @@ Status MendExt4(const std::string& view) {
   if ((block->compatible & kHasJournal) != 0) {
     block->incompatible = block->incompatible | kNeedsRecovery;
   }
-  const ByteView bytes = std::as_bytes(std::span(&*block, 1));
+  const ByteView bytes = BytesOf(*block);
   if ((block->read_only & kHasChecksum) != 0) {
     block->checksum = ~Crc32c(0, bytes.first(offsetof(Superblock, checksum)));
   }

@@ -282,12 +282,11 @@ Result<std::vector<FoundDisk>> FindBeside(const FoundDisk& disk, const SystemPat
 std::optional<Error> RefuseSuspended(std::span<const FoundDisk> disks) {
   const auto memory = std::ranges::find(disks, "swsuspend", &FoundDisk::content);
   if (memory == disks.end() || memory->in_use) return std::nullopt;
-  Error error = RefuseDisk("suspended",
-                           fmt::format("this machine was suspended to disk ({}): when it resumes, "
-                                       "it goes on with the file systems that it remembers, and "
-                                       "breaks what was written since",
-                                       memory->path))
-                    .error();
+  Error error =
+      ErrorFor("suspended", fmt::format("this machine was suspended to disk ({}): when it resumes, "
+                                        "it goes on with the file systems that it remembers, and "
+                                        "breaks what was written since",
+                                        memory->path));
   const Content& swap = memory->inside;
   if (!swap.uuid.empty()) FillIn(error.hint, " DEVICE", fmt::format(" -U {} DEVICE", swap.uuid));
   if (!swap.label.empty()) {
@@ -306,13 +305,10 @@ Result<FoundDisk> ExamineDisk(const std::string& selector, const SystemPaths& sy
     ASSIGN_OR_RETURN(auto found, FindOnDisk(selector, system));
     if (found) return *std::move(found);
   }
-  ASSIGN_OR_RETURN(const auto disks, FindDisks(system));
-  std::vector<FoundDisk> matching;
-  for (const FoundDisk& disk : disks) {
-    if (IsCalled(disk, selector)) matching.push_back(disk);
-  }
+  ASSIGN_OR_RETURN(auto matching, FindDisks(system));
+  std::erase_if(matching, [&](const FoundDisk& disk) { return !IsCalled(disk, selector); });
   // This machine may have a group of the same name.
-  if (std::ranges::any_of(matching, [](const FoundDisk& disk) { return !disk.in_use; })) {
+  if (!std::ranges::all_of(matching, &FoundDisk::in_use)) {
     std::erase_if(matching, [](const FoundDisk& disk) { return disk.in_use; });
   }
   if (matching.empty() && selector.contains('/')) return ExaminePath(selector, system);

@@ -17,7 +17,8 @@ struct Found {
   bool is_cut = false;
 };
 
-std::string Text(const char* field, std::size_t size) { return {field, ::strnlen(field, size)}; }
+// Up to the first zero byte.
+std::string_view Text(ByteView field) { return AsText(field).substr(0, AsText(field).find('\0')); }
 
 Sha256Digest ChecksumOf(ByteView whole) {
   static constexpr std::array<std::byte, sizeof(BinaryHeader::checksum)> kZero{};
@@ -45,7 +46,7 @@ std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Fou
   const auto whole = Slice(area, offset, binary.metadata_size);
   found.is_cut = !whole;
   if (!whole) return "it goes on after the end";
-  if (Text(binary.checksum_alg, sizeof(binary.checksum_alg)) != "sha256") {
+  if (Text(BytesOf(binary.checksum_alg)) != "sha256") {
     return "its checksum is not sha256";
   }
   const Sha256Digest checksum = ChecksumOf(*whole);
@@ -55,9 +56,9 @@ std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Fou
   found.whole = *whole;
   found.facts = {.damage = "",
                  .sequence = binary.sequence,
-                 .uuid = Printable(Text(binary.uuid, sizeof(binary.uuid))),
-                 .label = Printable(Text(binary.label, sizeof(binary.label))),
-                 .subsystem = Printable(Text(binary.subsystem, sizeof(binary.subsystem))),
+                 .uuid = Printable(Text(BytesOf(binary.uuid))),
+                 .label = Printable(Text(BytesOf(binary.label))),
+                 .subsystem = Printable(Text(BytesOf(binary.subsystem))),
                  .checksum = ToHex(checksum)};
   return "";
 }
@@ -128,9 +129,7 @@ std::string Differences(const Found& primary, const Found& secondary) {
   const ByteView first = primary.whole.subspan(kBinaryHeaderSize);
   const ByteView second = secondary.whole.subspan(kBinaryHeaderSize);
   if (!Equal(first, second)) {
-    const auto differing =
-        DifferingFields(AsText(first).substr(0, AsText(first).find('\0')),
-                        AsText(second).substr(0, AsText(second).find('\0')), kMaxDifferences);
+    const auto differing = DifferingFields(Text(first), Text(second), kMaxDifferences);
     for (const auto& field : differing) fields.push_back(Printable(field, 80));
     if (differing.empty()) fields.emplace_back("the JSON text");
   }
@@ -222,8 +221,9 @@ std::uint64_t EndOfKeySlots(const Header& header) {
   return end;
 }
 
-// ParseHeader without area and area_digest: nothing is copied, and only the metadata is hashed.
-Result<Header> ParseMetadata(ByteView area) {
+}  // namespace
+
+Result<Header> ParseHeader(ByteView area) {
   const Found primary = LookAt(area, 0, kPrimaryMagic);
   const Found secondary = LookForSecondary(area, primary);
   const bool has_first = !primary.whole.empty();
@@ -247,23 +247,14 @@ Result<Header> ParseMetadata(ByteView area) {
   return header;
 }
 
-}  // namespace
-
-Result<Header> ParseHeader(ByteView area) {
-  ASSIGN_OR_RETURN(Header header, ParseMetadata(area));
-  header.area = ToBytes(area);
-  header.area_digest = Sha256(area);
-  return header;
-}
-
 Result<Header> ReadMetadata(int fd, const std::string& device, Bytes& area) {
   // Nearly every header has two whole copies of the smallest size.
   RETURN_IF_ERROR(ReadFromStart(fd, device, area, 2 * kMetadataSizes.front()));
-  auto header = ParseMetadata(area);
+  auto header = ParseHeader(area);
   if (header && header->findings.empty()) return header;
   if (!header && !HasAnyMagic(fd)) return header;
   RETURN_IF_ERROR(ReadFromStart(fd, device, area, kMetadataReach));
-  return ParseMetadata(area);
+  return ParseHeader(area);
 }
 
 Result<std::uint64_t> HashUpTo(int fd, const std::string& device, std::uint64_t from,

@@ -137,8 +137,8 @@ struct Header {
 Result<Header> ReadHeader(const std::string& device);
 Result<Header> ReadHeader(int fd, const std::string& device);
 
-// The same from the first bytes of a device: `area` may be shorter than the
-// whole header area as long as the metadata of one copy is in it.
+// The same without area and area_digest, from the first bytes of a device: `area` may be shorter
+// than the whole header area as long as the metadata of one copy is in it.
 Result<Header> ParseHeader(ByteView area);
 
 // Which disks are expected. Both refuse null ciphers, re-encryption, and anything that lies outside

@@ -112,11 +112,7 @@ Status ReadObject(const Json& object, const std::string& path, std::vector<std::
 }
 
 // What an object says that it is. Others have other members; the allow-list refuses them by this.
-std::string TypeOf(const Json& object) {
-  return object.is_object() && object.contains("type") && object["type"].is_string()
-             ? object["type"].get<std::string>()
-             : std::string();
-}
+std::string TypeOf(const Json& object) { return TextAt(object, "/type"); }
 
 // Calls `decode` for every numbered object of a section, in the order of the numbers.
 template <typename Decode>

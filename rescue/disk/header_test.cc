@@ -200,8 +200,9 @@ TEST_CASE("TheCheckedAreaHoldsTheChosenCopyTwice") {
   Bytes area = RealMetadata();
   Break(area, 0);
   area.resize(HeaderAreaSize(*ParseHeader(area)), std::byte{0x5a});
-  const auto header = ParseHeader(area);
+  auto header = ParseHeader(area);
   REQUIRE(header);
+  header->area = area;
   const Bytes checked = CheckedArea(*header);
   CHECK(checked.size() == area.size());
   const auto again = ParseHeader(checked);

@@ -62,22 +62,20 @@ Mentions Read(const fs::path& path) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   const Bytes head = ReadSome(file.get(), 0, kKiB);
   const std::string_view start = AsText(head);
+  const auto text_at = [&](std::uint64_t offset, std::uint64_t size) {
+    return std::string(AsText(ReadSome(file.get(), offset, size)));
+  };
   if (start.starts_with("QFI\xfb")) {
     const auto header = ByteReader(head).Read<Qcow2>();
     if (!header || header->name_at == 0) return {};
-    return {std::string(AsText(ReadSome(file.get(), header->name_at,
-                                        std::min<std::uint64_t>(header->name_size, kKiB)))),
-            ""};
+    return {text_at(header->name_at, std::min<std::uint64_t>(header->name_size, kKiB)), ""};
   }
-  if (start.starts_with("# Disk DescriptorFile")) {
-    return OfDescriptor(std::string(AsText(ReadSome(file.get(), 0, kMostText))));
-  }
+  if (start.starts_with("# Disk DescriptorFile")) return OfDescriptor(text_at(0, kMostText));
   if (start.starts_with("KDMV")) {
     const auto header = ByteReader(head).Read<Vmdk>();
     if (!header || header->text_at > kMostText) return {};
-    return OfDescriptor(std::string(
-        AsText(ReadSome(file.get(), header->text_at * kSector,
-                        std::min<std::uint64_t>(header->text_size * kSector, kMostText)))));
+    return OfDescriptor(text_at(header->text_at * kSector,
+                                std::min<std::uint64_t>(header->text_size * kSector, kMostText)));
   }
   // A VHD's second header, and the region of a VHDX that says what it is.
   if (start.starts_with("conectix")) return {WithoutZeros(ReadSome(file.get(), 512, kKiB)), ""};

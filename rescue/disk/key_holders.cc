@@ -16,7 +16,6 @@ struct KeyHolder {
   std::string_view next;  // DEVICE and SLOT are filled in
 };
 
-constexpr std::string_view kTpm = "systemd-tpm2";
 constexpr std::string_view kOnTalos =
     "boot the node; then, from where talosctl works: talosctl -n NODE debug etcd-rescue-*.oci.tar "
     "--args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
@@ -34,7 +33,7 @@ constexpr KeyHolder kHolders[] = {
      "plan --disk DEVICE --passphrase-file -"},
     {"systemd-fido2", "hardware-token", "a FIDO2 key opens it", kWithToken},
     {"systemd-pkcs11", "hardware-token", "a smart card opens it", kWithToken},
-    {kTpm, "", "", ""}};
+    {kTpm2Token, "", "", ""}};
 
 struct Holding {
   const KeyHolder* holder = nullptr;
@@ -82,23 +81,20 @@ struct Opener {
 };
 
 std::optional<Opener> OpenerOf(const Header& header) {
-  Holding first;
-  int slot_number = 0;
-  for (const KeySlot* slot : UsableKeySlots(header)) {
-    const Holding holding = HolderOf(header, *slot);
-    if (holding.holder == nullptr || holding.holder->code.empty()) return std::nullopt;
-    if (first.holder != nullptr) continue;
-    first = holding;
-    slot_number = slot->number;
-  }
-  if (first.holder == nullptr) return std::nullopt;
+  const auto slots = UsableKeySlots(header);
+  const auto needs_other = [&](const KeySlot* slot) {
+    const KeyHolder* const holder = HolderOf(header, *slot).holder;
+    return holder != nullptr && !holder->code.empty();
+  };
+  if (slots.empty() || !std::ranges::all_of(slots, needs_other)) return std::nullopt;
+  const Holding first = HolderOf(header, *slots.front());
   std::string what(first.holder->what);
   if (first.token->type == "clevis") {
     what += fmt::format(
         " ({})", PinsOf(TextAt(ParseJson(header.json).value_or(json()),
                                fmt::format("/tokens/{}/jwe/protected", first.token->number))));
   }
-  return Opener{first.holder, slot_number, std::move(what)};
+  return Opener{first.holder, slots.front()->number, std::move(what)};
 }
 
 }  // namespace
@@ -124,14 +120,14 @@ std::string WhatOpens(const FoundDisk& disk) {
 }
 
 bool HasTpmToken(const Header& header) {
-  return std::ranges::contains(header.tokens, kTpm, &Token::type);
+  return std::ranges::contains(header.tokens, kTpm2Token, &Token::type);
 }
 
 bool OpensOnlyWithTpm(const Header& header) {
   const auto slots = UsableKeySlots(header);
   return !slots.empty() && std::ranges::all_of(slots, [&](const KeySlot* slot) {
     const Holding holding = HolderOf(header, *slot);
-    return holding.holder != nullptr && holding.holder->token == kTpm;
+    return holding.holder != nullptr && holding.holder->token == kTpm2Token;
   });
 }
 

@@ -33,15 +33,13 @@ void ForgetCache(const FoundDisk& disk) {
 
 Status CompareTables(const Header& header, const std::string& name, const std::string& device,
                      std::uint64_t size) {
-  ExpectedMapping expected;
-  ASSIGN_OR_RETURN(expected.data_device, DeviceNumber(device));
-  expected.data_device_size = size;
+  ASSIGN_OR_RETURN(const dev_t number, DeviceNumber(device));
   ASSIGN_OR_RETURN(const Mapping table, ReadTable(name));
   std::optional<Mapping> integrity;
   if (!header.segments.front().integrity.empty()) {
     ASSIGN_OR_RETURN(integrity, ReadTable(IntegrityName(name)));
   }
-  return CheckTables(header, expected, table, integrity);
+  return CheckTables(header, {number, size}, table, integrity);
 }
 
 }  // namespace
@@ -59,8 +57,7 @@ Result<std::string> Layers::Open(const FoundDisk& disk, const LuksKeys& keys) {
   if (disk.below.empty()) return OpenDisk(disk);
   std::vector<std::string> devices;
   for (const FoundDisk& below : disk.below) {
-    ASSIGN_OR_RETURN(std::string device, Open(below, keys));
-    devices.push_back(std::move(device));
+    ASSIGN_OR_RETURN(devices.emplace_back(), Open(below, keys));
   }
   if (disk.stretches.empty()) return OpenLuks(disk.below.front(), devices.front(), keys);
   return Map(disk, devices);
@@ -70,8 +67,7 @@ Result<std::string> Layers::OpenDisk(const FoundDisk& disk) {
   // Two parts of a volume may lie on one disk.
   const auto known = std::ranges::find(disks_, disk.path, &Disk::path);
   if (known != disks_.end()) return known->device;
-  ASSIGN_OR_RETURN(UniqueFd lock, OpenUnused(disk.path, writable_));
-  locks_.push_back(std::move(lock));
+  ASSIGN_OR_RETURN(locks_.emplace_back(), OpenUnused(disk.path, writable_));
   std::string device = disk.path;
   if (disk.is_image_file) {
     ASSIGN_OR_RETURN(LoopDevice loop,
@@ -147,12 +143,11 @@ Result<std::string> Layers::Map(const FoundDisk& disk, const std::vector<std::st
   return device;
 }
 
-Result<ViewUsage> Layers::Usage() const {
-  ViewUsage sum;
+Result<std::uint64_t> Layers::Usage() const {
+  std::uint64_t sum = 0;
   for (const std::string& view : views_) {
-    ASSIGN_OR_RETURN(const ViewUsage usage, UsageOf(view));
-    sum.used += usage.used;
-    sum.size += usage.size;
+    ASSIGN_OR_RETURN(const std::uint64_t used, UsageOf(view));
+    sum += used;
   }
   return sum;
 }

@@ -20,8 +20,8 @@ class Layers {
   Result<std::string> Open(const FoundDisk& disk, const LuksKeys& keys);
   bool empty() const { return locks_.empty(); }
 
-  // Of all views. Errors: kRefused "view-full".
-  Result<ViewUsage> Usage() const;
+  // Bytes that all views keep in memory. Errors: kRefused "view-full".
+  Result<std::uint64_t> Usage() const;
 
   // Whether all that was written is on every half of a RAID 1. Errors: kOther "flush-failed".
   Status CheckMirrors() const;

@@ -6,12 +6,12 @@
 #include <atomic>
 #include <cctype>
 #include <charconv>
-#include <filesystem>
 
 #include "rescue/base/file.h"
 #include "rescue/disk/device_mapper.h"
 #include "rescue/disk/devices.h"
 #include "rescue/disk/mounting.h"
+#include "rescue/disk/processes.h"
 
 namespace rescue::disk {
 namespace {
@@ -44,8 +44,7 @@ pid_t OwnerOf(std::string_view name) {
 
 void CloseLeftovers() {
   if (kIsOneFile) return;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(kMountPoints, error)) {
+  for (const auto& entry : EntriesOf(kMountPoints)) {
     if (IsLeft(entry.path().filename().string())) (void)Unmount(entry.path());
   }
   // From the top down: a mapping that another one lies on cannot be removed.

@@ -41,6 +41,9 @@ inline constexpr std::uint64_t kMetadataReach = 2 * kMetadataSizes.back();
 // lib/luks2/luks2.h, LUKS2_MAX_KEYSLOTS_SIZE.
 inline constexpr std::uint64_t kMaxKeySlotsSize = 128 * kMiB;
 
+// systemd-cryptenroll's tokens; libcryptsetup loads systemd's plugin for them.
+inline constexpr const char* kTpm2Token = "systemd-tpm2";
+
 // What lies in one area of the device: both copies of the metadata, then the key slots.
 inline std::uint64_t HeaderAreaSize(const Header& header) {
   return 2 * header.metadata_size + header.key_slots_size;

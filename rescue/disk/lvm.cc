@@ -223,12 +223,8 @@ class GroupReader {
   }
 
   Status ReadVolume(const std::string& name, const json& section) {
-    const auto in = [&](const std::map<std::string, std::string>& names) {
-      const auto found = names.find(name);
-      return found == names.end() ? std::string() : found->second;
-    };
-    LvmVolume volume{name,        TextAt(section, "/id"), {}, {}, in(origins_),
-                     in(merges_), in(snapshots_)};
+    LvmVolume volume{name,          TextAt(section, "/id"), {}, {}, origins_[name],
+                     merges_[name], snapshots_[name]};
     if (Lists(section, "status", "LOCKED") || Lists(section, "status", "PVMOVE")) {
       volume.kind = "pvmove";
     } else if (!volume.older_state_of.empty()) {
@@ -239,12 +235,11 @@ class GroupReader {
       const std::string type = TextAt(*segment, "/type");
       if (type == "snapshot") return {};
       if (type == "striped") {
-        auto read = ReadSegment(name, *segment, next);
-        if (!read) return Fail(std::move(read).error());
-        next = read->start + read->length;
+        ASSIGN_OR_RETURN(Stretch read, ReadSegment(name, *segment, next));
+        next = read.start + read.length;
         // An area that is no disk, but another volume.
-        if (read->areas.empty() && volume.kind.empty()) volume.kind = "stacked";
-        volume.segments.push_back(*std::move(read));
+        if (read.areas.empty() && volume.kind.empty()) volume.kind = "stacked";
+        volume.segments.push_back(std::move(read));
         continue;
       }
       if (volume.kind.empty()) volume.kind = type.empty() ? "unknown" : Printable(type, 40);
@@ -329,8 +324,8 @@ Result<LvmMember> ReadLvmMember(const ReadAt& read, std::uint64_t size) {
   ASSIGN_OR_RETURN(const Bytes label, FindLabel(read));
   ByteReader reader(label);
   const auto header = reader.Read<MemberHeader>();
-  if (!header || !ReadPlaces(reader)) return Damaged("its label is cut off");
-  const auto areas = ReadPlaces(reader);
+  // The first list is of the areas with data.
+  const auto areas = header && ReadPlaces(reader) ? ReadPlaces(reader) : std::nullopt;
   if (!areas) return Damaged("its label is cut off");
   LvmMember member;
   member.id = WithDashes(AsText(BytesOf(header->id)));

@@ -80,16 +80,15 @@ std::unexpected<Error> BadTable(std::string_view why) {
 // The copy at this sector; nothing when it is damaged.
 Result<std::optional<std::vector<Partition>>> ReadGpt(const ReadAt& read, std::uint64_t sector,
                                                       std::uint64_t sector_size) {
-  using Nothing = std::optional<std::vector<Partition>>;
   ASSIGN_OR_RETURN(Bytes block, read(sector * sector_size, kSector));
   const auto header = ByteReader(block).Read<GptHeader>();
   if (!header || AsText(BytesOf(header->signature)) != "EFI PART" ||
       header->header_size < sizeof(GptHeader) || header->header_size > block.size() ||
       header->own_sector != sector) {
-    return Nothing();
+    return std::nullopt;
   }
   std::fill_n(block.begin() + offsetof(GptHeader, header_crc), 4, std::byte{0});
-  if (Crc32(ByteView(block).first(header->header_size)) != header->header_crc) return Nothing();
+  if (Crc32(ByteView(block).first(header->header_size)) != header->header_crc) return std::nullopt;
   const std::uint64_t entry_size = header->entry_size;
   const std::uint64_t table_size = header->entries * entry_size;
   if (entry_size < sizeof(GptEntry) || entry_size > 4 * kKiB || table_size > kMaxGptTable ||
@@ -98,7 +97,7 @@ Result<std::optional<std::vector<Partition>>> ReadGpt(const ReadAt& read, std::u
         fmt::format("it has {} entries of {} bytes", header->entries.Get(), entry_size));
   }
   ASSIGN_OR_RETURN(const Bytes table, read(header->table_sector * sector_size, table_size));
-  if (table.size() != table_size || Crc32(table) != header->table_crc) return Nothing();
+  if (table.size() != table_size || Crc32(table) != header->table_crc) return std::nullopt;
   std::vector<Partition> partitions;
   for (std::uint64_t i = 0; i < header->entries; ++i) {
     const auto entry = ByteReader(ByteView(table).subspan(i * entry_size)).Read<GptEntry>();
@@ -244,9 +243,7 @@ Result<std::vector<Partition>> ReadPartitions(const ReadAt& read, std::uint64_t 
 std::optional<Partition> EntryOf(int partition) {
   struct stat st{};
   if (::fstat(partition, &st) != 0 || !S_ISBLK(st.st_mode)) return std::nullopt;
-  std::error_code error;
-  const std::filesystem::path shown =
-      std::filesystem::canonical("/sys/dev/block/" + DeviceWord(st.st_rdev), error);
+  const std::filesystem::path shown = SysFolderOf(st.st_rdev);
   const auto bytes = [](const std::filesystem::path& path) {
     return std::strtoull(FirstLine(path).c_str(), nullptr, 10) * kSector;
   };

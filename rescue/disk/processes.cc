@@ -30,8 +30,7 @@ std::string Shown(const fs::path& link) {
 }
 
 void ForEachProcess(const std::function<void(const fs::path&)>& look) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator("/proc", error)) {
+  for (const auto& entry : EntriesOf("/proc")) {
     const std::string name = entry.path().filename();
     if (name.find_first_not_of("0123456789") == std::string::npos) look(entry.path());
   }
@@ -49,8 +48,7 @@ Holds IsFile(dev_t device, ino_t inode) {
 // Those below /proc/PID/fd, or map_files, that lead to such a file, whatever became of its name.
 std::vector<fs::path> LinksIn(const fs::path& folder, const Holds& holds) {
   std::vector<fs::path> found;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(folder, error)) {
+  for (const auto& entry : EntriesOf(folder)) {
     struct stat st{};
     if (::stat(entry.path().c_str(), &st) == 0 && holds(st)) found.push_back(entry.path());
   }
@@ -105,8 +103,7 @@ pid_t FindOwner(const Holds& holds, const std::function<bool(const fs::path& des
 
 void AddLoops(const std::function<bool(const std::string&)>& over,
               std::vector<std::string>& holders) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator("/sys/block", error)) {
+  for (const auto& entry : EntriesOf("/sys/block")) {
     const std::string file = FirstLine(entry.path() / "loop/backing_file");
     if (file.empty() || !over(file)) continue;
     holders.push_back(
@@ -155,6 +152,16 @@ std::vector<MountedPlace> ReadMounts(const fs::path& mountinfo) {
   return places;
 }
 
+fs::directory_iterator EntriesOf(const fs::path& folder) {
+  std::error_code error;
+  return {folder, error};
+}
+
+fs::path SysFolderOf(dev_t device) {
+  std::error_code error;
+  return fs::canonical("/sys/dev/block/" + DeviceWord(device), error);
+}
+
 std::string FirstLine(const fs::path& path) {
   std::ifstream file(path);
   std::string line;
@@ -183,15 +190,13 @@ std::vector<std::string> HoldersOfDevice(dev_t device) {
   auto holders =
       HeldByAll([&](const struct stat& st) { return S_ISBLK(st.st_mode) && st.st_rdev == device; });
   AddMounts(device, holders);
-  const fs::path sys = "/sys/dev/block/" + DeviceWord(device);
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(sys / "holders", error)) {
+  for (const auto& entry : EntriesOf("/sys/dev/block/" + DeviceWord(device) + "/holders")) {
     const std::string name = FirstLine(entry.path() / "dm/name");
     holders.push_back(fmt::format("mapping {} lies over it", name.empty()
                                                                  ? entry.path().filename().string()
                                                                  : Printable(name, 60)));
   }
-  const std::string node = "/dev/" + fs::canonical(sys, error).filename().string();
+  const std::string node = "/dev/" + SysFolderOf(device).filename().string();
   AddLoops([&](const std::string& file) { return file == node; }, holders);
   return Cut(std::move(holders));
 }
@@ -208,7 +213,7 @@ std::string ProcessName(pid_t process) {
 std::string WriterOf(dev_t device, ino_t inode) {
   // Of a partition, the whole disk may be open.
   std::error_code none;
-  const fs::path shown = fs::canonical("/sys/dev/block/" + DeviceWord(device), none);
+  const fs::path shown = SysFolderOf(device);
   const std::string whole = inode == 0 && fs::exists(shown / "partition", none)
                                 ? FirstLine(shown.parent_path() / "dev")
                                 : "";

@@ -45,6 +45,10 @@ struct MountedPlace {
 std::vector<MountedPlace> ReadMounts(const std::filesystem::path& mountinfo);
 std::string DeviceWord(dev_t device);  // "8:1"
 
+// What is in a folder; nothing when it cannot be read.
+std::filesystem::directory_iterator EntriesOf(const std::filesystem::path& folder);
+// A block device's folder below /sys, which has the kernel's name for it; empty when there is none.
+std::filesystem::path SysFolderOf(dev_t device);
 // Of a file below /sys or /proc; empty when it cannot be read.
 std::string FirstLine(const std::filesystem::path& path);
 

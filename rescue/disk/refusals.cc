@@ -6,12 +6,16 @@
 
 namespace rescue::disk {
 
-std::unexpected<Error> RefuseDisk(Reason reason, std::string message) {
+Error ErrorFor(Reason reason, std::string message) {
   const Refusal& row = reason.row();
   std::string hint(row.next);
   if (!row.acceptable.empty())
     hint += fmt::format(". To accept this: --accept header:{}", row.code);
-  return Fail(ErrorKind::kVolumeRefused, row.code, std::move(message), hint);
+  return {ErrorKind::kVolumeRefused, row.code, std::move(message), hint};
+}
+
+std::unexpected<Error> RefuseDisk(Reason reason, std::string message) {
+  return Fail(ErrorFor(reason, std::move(message)));
 }
 
 const Refusal* RefusalOfFormat(std::string_view word) {

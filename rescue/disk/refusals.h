@@ -211,6 +211,7 @@ class Reason {
 };
 
 // kVolumeRefused; `message` says what was done to which disk, and what stood in the way.
+Error ErrorFor(Reason reason, std::string message);
 std::unexpected<Error> RefuseDisk(Reason reason, std::string message);
 // The row that libblkid's word belongs to; nullptr for none.
 const Refusal* RefusalOfFormat(std::string_view word);

@@ -261,15 +261,13 @@ class Volumes {
     disk.uuids = {volume.id, group.text.id};
     if (auto refusal = RefuseWriting(group.text, volume)) disk.unwritable = std::move(refusal);
     for (const Stretch& stretch : stretches) disk.size += stretch.length * kSector;
-    if (!word.empty()) {
-      if (disk.unwritable && !volume.kind.empty()) {
-        Refuse(disk, "LVM2_merging", disk.unwritable->message, disk.unwritable->hint);
-      } else {
-        Refuse(disk, std::move(word), std::move(why));
-      }
-      return disk;
+    if (word.empty()) {
+      disk.stretches = std::move(stretches);
+    } else if (disk.unwritable && !volume.kind.empty()) {
+      Refuse(disk, "LVM2_merging", disk.unwritable->message, disk.unwritable->hint);
+    } else {
+      Refuse(disk, std::move(word), std::move(why));
     }
-    disk.stretches = std::move(stretches);
     return disk;
   }
 
@@ -383,8 +381,7 @@ void Judge(Content inside, const std::string& in_use, FoundDisk& disk) {
   disk.is_candidate = !disk.in_use && disk.inside.header;
   if (disk.inside.kind == ContentKind::kFileSystem && !disk.inside.next.empty()) {
     disk.unwritable =
-        RefuseDisk("file-system-damaged", fmt::format("{}: {}", disk.path, disk.inside.why))
-            .error();
+        ErrorFor("file-system-damaged", fmt::format("{}: {}", disk.path, disk.inside.why));
     disk.unwritable->hint = disk.inside.next;
     NameVolume(disk.path, disk.unwritable->hint);
   }

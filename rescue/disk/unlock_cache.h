@@ -19,7 +19,6 @@ class UnlockCache {
     keys_.insert_or_assign({header.uuid, header.area_digest}, unlocked);
   }
   void Clear() { keys_.clear(); }
-  bool empty() const { return keys_.empty(); }
 
  private:
   std::map<std::pair<std::string, Sha256Digest>, Unlocked> keys_;

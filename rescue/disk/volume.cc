@@ -68,11 +68,7 @@ struct Volume::Parts {
 
   // Opens everything, or closes what is open already and proves that, too.
   Status Open(const LuksKeys& keys) {
-    const auto open = [&]() -> Status {
-      ASSIGN_OR_RETURN(device, layers.Open(VolumeOf(disk), keys));
-      return Mount();
-    };
-    Status opened = open();
+    Status opened = Mount(keys);
     if (opened || layers.empty()) return opened;
     std::vector<std::string> closed;
     const Status left = CloseAndProve(closed);
@@ -80,7 +76,8 @@ struct Volume::Parts {
     return opened;
   }
 
-  Status Mount() {
+  Status Mount(const LuksKeys& keys) {
+    ASSIGN_OR_RETURN(device, layers.Open(VolumeOf(disk), keys));
     const bool is_view = access != Access::kReadWrite;
     const bool is_damaged =
         disk.inside.kind == ContentKind::kFileSystem && !disk.inside.next.empty();
@@ -91,12 +88,12 @@ struct Volume::Parts {
     ASSIGN_OR_RETURN(files, RealFileSystem::OpenRoot(mount_point));
     if (access != Access::kView) return {};
     // Opening a cleanly closed disk and mounting it read-only writes nothing.
-    ASSIGN_OR_RETURN(const ViewUsage usage, layers.Usage());
-    if (usage.used > 0) {
+    ASSIGN_OR_RETURN(const std::uint64_t used, layers.Usage());
+    if (used > 0) {
       notes.push_back(
           fmt::format("the node was not shut down cleanly: {} of journals were replayed, in "
                       "memory only",
-                      FormatSize(usage.used)));
+                      FormatSize(used)));
     }
     return {};
   }
@@ -137,7 +134,7 @@ struct Volume::Parts {
   // Asks the kernel, not our own memory of what was opened.
   Status ProveClosed() const {
     for (const Header& header : headers) RETURN_IF_ERROR(DropKernelKeys(header.uuid));
-    const std::string place = "/run/etcd-rescue/" + name;
+    const std::string place = JoinPath(kMountPoints, name);
     ASSIGN_OR_RETURN(const bool mounted, IsMounted(place));
     if (mounted) {
       return Fail(ErrorKind::kOther, "not-sealed", "still there: mount " + place,
@@ -167,18 +164,16 @@ const std::string& Volume::mount_point() const { return parts_->mount_point; }
 RealFileSystem& Volume::files() { return *parts_->files; }
 const std::vector<std::string>& Volume::notes() const { return parts_->notes; }
 
-Result<ViewUsage> Volume::CheckView() const { return parts_->layers.Usage(); }
+Status Volume::CheckView() const {
+  RETURN_IF_ERROR(parts_->layers.Usage());
+  return {};
+}
 
 Result<CloseReport> Volume::Close() && {
   const std::unique_ptr<Parts> parts = std::move(parts_);
   CloseReport report;
   // A full view must be heard of, but it is no reason to leave the disk open.
-  Status view_state;
-  if (const auto usage = parts->layers.Usage()) {
-    report.view = *usage;
-  } else {
-    view_state = Fail(usage.error());
-  }
+  const auto view_state = parts->layers.Usage();
   RETURN_IF_ERROR(parts->CloseAndProve(report.closed));
   report.used_by = parts->layers.UsedBy();
   if (const auto& seen = parts->recognised) {
@@ -193,11 +188,10 @@ Result<CloseReport> Volume::Close() && {
     ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOfHeader(disk, header));
     if (!report.header_digest) report.header_digest = digest;
     if (digest != header.area_digest) {
-      Error error = RefuseDisk("header-changed",
-                               fmt::format("read the header of {} again: it is not the one that "
-                                           "was there before",
-                                           disk.path))
-                        .error();
+      Error error = ErrorFor(
+          "header-changed",
+          fmt::format("read the header of {} again: it is not the one that was there before",
+                      disk.path));
       error.kind = ErrorKind::kOther;
       return Fail(std::move(error));
     }

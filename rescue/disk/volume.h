@@ -53,11 +53,6 @@ enum class Access {
   kReadWrite,    // the disk itself
 };
 
-struct ViewUsage {
-  std::uint64_t used = 0;  // bytes of the store in memory
-  std::uint64_t size = 0;
-};
-
 struct CloseReport {
   std::vector<std::string> closed;  // what was closed, in order: "/run/...", "etcd-rescue-...", ...
   // Of the header area, read again from the disk, and what it was before; nothing: not encrypted.
@@ -65,7 +60,6 @@ struct CloseReport {
   // What libblkid saw on the volume after it was unmounted; "" when it does not know it any more.
   std::string file_system;
   std::string unreadable;  // why that is not known; "" when it is
-  ViewUsage view;          // zero without a view
   // Who has opened the disk since, and must end before it is detached; "" when nobody has.
   std::string used_by;
 };
@@ -85,7 +79,7 @@ class Volume {
 
   // Fails (kRefused, "view-full") when the store in memory overflowed: what was read since then is
   // not to be trusted. Always well for kReadWrite.
-  Result<ViewUsage> CheckView() const;
+  Status CheckView() const;
 
   // Flushes, unmounts, closes, and proves it: no mapping, mount or loop device of ours is left, no
   // key in the kernel's keyring, the header area has the same SHA-256 as before. Errors (kOther):

@@ -58,7 +58,7 @@ void CheckCopyInMemory(const Header& header) {
 }
 
 void Check(ByteView area) {
-  const auto header = ParseHeader(area);
+  auto header = ParseHeader(area);
   if (!header) {
     PROMISE(header.error().kind == ErrorKind::kVolumeRefused);
     PROMISE(IsOneLine(header.error().message) && !header.error().hint.empty());
@@ -76,6 +76,7 @@ void Check(ByteView area) {
       PROMISE(!taken.error().code.empty() && IsOneLine(taken.error().message));
     }
   }
+  header->area = ToBytes(area);
   CheckCopyInMemory(*header);
 }
 
