@@ -52,16 +52,9 @@ std::unexpected<Error> IsDataDirectory(std::string_view shown, const std::string
 // A name of a file within a data directory.
 bool IsOfMember(std::string_view name) { return name.ends_with("member/snap/db"); }
 
-Result<Bytes> FirstBytes(ByteSource& source) {
-  Bytes first(kFirstBytes);
-  ASSIGN_OR_RETURN(const std::size_t count, source.Read(first));
-  first.resize(count);
-  return first;
-}
-
-std::unexpected<Error> Nothing(std::string_view shown, std::string_view what) {
+std::unexpected<Error> Nothing(std::string_view shown) {
   return Fail(ErrorKind::kUsage, "no-backup",
-              fmt::format("restore from {}: this {} holds no snapshot of etcd", shown, what),
+              fmt::format("restore from {}: this archive holds no snapshot of etcd", shown),
               "name the file that etcdctl or the cluster's backup made");
 }
 
@@ -145,7 +138,7 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
       continue;
     }
     if (packed.size == 0) continue;
-    const auto first = FirstBytes(*OpenObject(file, options));
+    const auto first = OpenObject(file, options)->ReadUpTo(kFirstBytes);
     if (!first || !StartsAsBackend(*first)) continue;
     if (IsOfMember(AsText(*called))) {
       return IsDataDirectory(shown, unpack +
@@ -154,7 +147,7 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     }
     return options;
   }
-  return Nothing(shown, "archive");
+  return Nothing(shown);
 }
 
 // ---- .tar ----
@@ -185,10 +178,8 @@ Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options,
   const auto source = OpenObject(file, whole);
   std::uint64_t at = 0;
   const auto read = [&](std::uint64_t count) -> Result<Bytes> {
-    Bytes bytes(count);
-    ASSIGN_OR_RETURN(const std::size_t got, source->Read(bytes));
-    bytes.resize(got);
-    at += got;
+    ASSIGN_OR_RETURN(Bytes bytes, source->ReadUpTo(count));
+    at += bytes.size();
     return bytes;
   };
   for (std::size_t entries = 0; entries < kMostEntries; ++entries) {
@@ -215,10 +206,10 @@ Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options,
     const std::uint64_t end = begin + (size + kTarBlock - 1) / kTarBlock * kTarBlock;
     while (at < end) {
       ASSIGN_OR_RETURN(const Bytes skipped, read(std::min<std::uint64_t>(end - at, kMiB)));
-      if (skipped.empty()) return Nothing(shown, "archive");
+      if (skipped.empty()) return Nothing(shown);
     }
   }
-  return Nothing(shown, "archive");
+  return Nothing(shown);
 }
 
 }  // namespace
@@ -233,7 +224,7 @@ bool StartsAsBackend(ByteView first_bytes) {
 Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& name,
                                  std::string_view shown) {
   OpenOptions options{Compression::kNone, file.size(), name};
-  ASSIGN_OR_RETURN(Bytes first, FirstBytes(*OpenObject(file, options)));
+  ASSIGN_OR_RETURN(Bytes first, OpenObject(file, options)->ReadUpTo(kFirstBytes));
   if (StartsAsBackend(first)) return options;
   std::string_view start = AsText(first);
   if (start.starts_with("PK\x03\x04")) return FindInZip(file, name, shown);
@@ -251,7 +242,7 @@ Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& na
   if (options.compression != Compression::kNone) {
     OpenOptions beginning = options;
     beginning.limit = kFirstBytes + 1;
-    const auto plain = FirstBytes(*OpenObject(file, beginning));
+    const auto plain = OpenObject(file, beginning)->ReadUpTo(kFirstBytes);
     if (plain) first = *plain;
   }
   if (StartsAsTar(first)) return FindInTar(file, options, shown);

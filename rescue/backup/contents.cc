@@ -60,8 +60,7 @@ Result<Kinship> CompareDeltas(const FileView& files, const StoreObject& one,
 
 class Snapshots {
  public:
-  Snapshots(const FileView& files, std::string root, std::string named)
-      : files_(files), root_(std::move(root)), named_(std::move(named)) {}
+  explicit Snapshots(const FileView& files) : files_(files) {}
 
   Result<std::uint64_t> Held(const StoreObject& full) {
     ASSIGN_OR_RETURN(const auto snapshot, Open(full));
@@ -80,10 +79,6 @@ class Snapshots {
     ASSIGN_OR_RETURN(const auto ours, Open(one));
     ASSIGN_OR_RETURN(const auto theirs, Open(other));
     return Ask(*ours, *theirs, [&] { return backup::Compare(*ours->database, *theirs->database); });
-  }
-
-  std::string Name(const StoreObject& object) const {
-    return NameBelow(named_, root_, object.path);
   }
 
  private:
@@ -149,20 +144,19 @@ class Snapshots {
   }
 
   const FileView& files_;
-  std::string root_;
-  std::string named_;
   std::array<Shared, 2> last_;
 };
 
 }  // namespace
 
 Contents ReadContents(const FileView& files, std::string root, std::string named) {
-  const auto snapshots = std::make_shared<Snapshots>(files, std::move(root), std::move(named));
+  const auto snapshots = std::make_shared<Snapshots>(files);
   return {
       .held = [snapshots](const StoreObject& full) { return snapshots->Held(full); },
       .compare = [snapshots](const StoreObject& one,
                              const StoreObject& other) { return snapshots->Compare(one, other); },
-      .name = [snapshots](const StoreObject& object) { return snapshots->Name(object); }};
+      .name = [root = std::move(root), named = std::move(named)](
+                  const StoreObject& object) { return NameBelow(named, root, object.path); }};
 }
 
 }  // namespace rescue::backup

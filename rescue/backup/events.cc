@@ -288,22 +288,21 @@ class Delta {
   Delta(ByteSource& source, const ObjectName& name, const std::string& label)
       : source_(source), order_(name, label), label_(label) {}
 
-  // The next event, good until the next call; nullptr after the last one, when all is proven.
-  Result<const Event*> Next() {
-    bool list_ends = false;
-    RETURN_IF_ERROR(TakeElement(list_ends));
-    if (list_ends) {
-      RETURN_IF_ERROR(TakeDigest());
-      RETURN_IF_ERROR(order_.Finish());
-      return nullptr;
+  Status ForEach(const std::function<Status(const Event&)>& visit,
+                 const std::function<void(std::uint64_t)>& progress) {
+    while (true) {
+      bool list_ends = false;
+      RETURN_IF_ERROR(TakeElement(list_ends));
+      if (list_ends) break;
+      RETURN_IF_ERROR(Decode());
+      RETURN_IF_ERROR(order_.Take(event_));
+      RETURN_IF_ERROR(visit(event_));
+      ++events_;
+      if (progress && events_ % 1024 == 0) progress(source_.stored_position());
     }
-    RETURN_IF_ERROR(Decode());
-    RETURN_IF_ERROR(order_.Take(event_));
-    ++events_;
-    return &event_;
+    RETURN_IF_ERROR(TakeDigest());
+    return order_.Finish();
   }
-
-  std::uint64_t events() const { return events_; }
 
  private:
   std::unexpected<Error> Refuse(std::string_view code, const std::string& reason) const {
@@ -345,8 +344,7 @@ class Delta {
       JsonCursor cursor(AsText(unparsed()));
       event_ = {};
       type_ = 0;
-      if (cursor.TakeElement(!started_, event_, type_, list_ends)) {
-        started_ = true;
+      if (cursor.TakeElement(events_ == 0, event_, type_, list_ends)) {
         begin_ += cursor.position();
         return {};
       }
@@ -424,7 +422,6 @@ class Delta {
   Event event_;
   std::uint64_t type_ = 0;
   std::uint64_t events_ = 0;
-  bool started_ = false;
 };
 
 }  // namespace
@@ -432,13 +429,7 @@ class Delta {
 Status ForEachEvent(ByteSource& source, const ObjectName& name, const std::string& label,
                     const std::function<Status(const Event&)>& visit,
                     const std::function<void(std::uint64_t)>& progress) {
-  Delta delta(source, name, label);
-  while (true) {
-    ASSIGN_OR_RETURN(const Event* event, delta.Next());
-    if (event == nullptr) return {};
-    RETURN_IF_ERROR(visit(*event));
-    if (progress && delta.events() % 1024 == 0) progress(source.stored_position());
-  }
+  return Delta(source, name, label).ForEach(visit, progress);
 }
 
 Status ForEachEvent(const FileView& files, const StoreObject& delta,

@@ -18,21 +18,19 @@ void EncodeKeyRecord(const Event& event, std::string& into) {
 
 Result<KeyspaceWriter> KeyspaceWriter::Open(FileSystem& files, std::string path) {
   ASSIGN_OR_RETURN(auto file, files.Open(path));
-  FileSystem* const target = &files;
-  auto appender = bolt::BucketAppender::Open(
-      *file, std::string(etcd::kKeyBucket),
-      [target, path = std::move(path)](std::uint64_t offset, ByteView bytes) -> Status {
-        RETURN_IF_ERROR(target->WriteAt(path, offset, bytes));
-        target->StartWriting(path, offset, bytes.size());
-        return {};
-      });
-  if (!appender) return Fail(std::move(appender).error());
+  auto write = [&files, path = std::move(path)](std::uint64_t offset, ByteView bytes) -> Status {
+    RETURN_IF_ERROR(files.WriteAt(path, offset, bytes));
+    files.StartWriting(path, offset, bytes.size());
+    return {};
+  };
+  ASSIGN_OR_RETURN(auto appender, bolt::BucketAppender::Open(*file, std::string(etcd::kKeyBucket),
+                                                             std::move(write)));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
   ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
-  auto last = etcd::DecodeRevision(appender->last_key()).value_or(etcd::Revision{});
+  auto last = etcd::DecodeRevision(appender.last_key()).value_or(etcd::Revision{});
   // The newest writes may have been compacted away: their revisions count all the same.
   if (bounds.latest > last.main) last = {bounds.latest, ~std::uint64_t{0}};
-  return KeyspaceWriter(std::move(file), *std::move(appender), last);
+  return KeyspaceWriter(std::move(file), std::move(appender), last);
 }
 
 Status KeyspaceWriter::Apply(const Event& event) {
@@ -51,7 +49,5 @@ Status KeyspaceWriter::Apply(const Event& event) {
   reached_ = revision;
   return {};
 }
-
-Status KeyspaceWriter::Finish() { return appender_.Finish(); }
 
 }  // namespace rescue::backup

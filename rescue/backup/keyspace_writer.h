@@ -25,7 +25,7 @@ class KeyspaceWriter {
   // after the one before it, or after what the backend holds.
   Status Apply(const Event& event);
   // The new root; the file is to be synced afterwards. Once.
-  Status Finish();
+  Status Finish() { return appender_.Finish(); }
 
   std::uint64_t applied() const { return appender_.appended(); }
   std::uint64_t bytes_written() const { return appender_.bytes_written(); }

@@ -96,11 +96,7 @@ std::string DescribeSource(const Source& source) {
     text += fmt::format(" and {} deltas, revisions {} to {}", source.deltas.size(),
                         source.deltas.front().name.start, source.deltas.back().name.last);
   }
-  if (source.target != 0) {
-    text += fmt::format("; ends with revision {}", source.target);
-  } else if (source.base_revision) {
-    text += fmt::format("; ends with revision {}", *source.base_revision);
-  }
+  if (source.reached() != 0) text += fmt::format("; ends with revision {}", source.reached());
   return text;
 }
 
@@ -130,8 +126,7 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
   }
   plan.revision_before = old->backend->latest.main;
   const std::uint64_t most = plan.revision_before + old->tail.may_write;
-  const std::uint64_t reached =
-      source.target != 0 ? source.target : source.base_revision.value_or(0);
+  const std::uint64_t reached = source.reached();
   // A compressed backup is read once more for it: not where something is lost in any case.
   if (source.base.is_bare() || reached == 0 || reached >= most) {
     ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, source));
@@ -215,8 +210,7 @@ void ChooseBump(bool recommend, RestorePlan& restore) {
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.kept.push_back(DescribeSource(source));
-  plan.revision_after =
-      (source.target != 0 ? source.target : source.base_revision.value_or(0)) + options.bump();
+  plan.revision_after = source.reached() + options.bump();
   plan.lists_again = options.bump() > 0 && options.mark_compacted;
   plan.misleads_clients = !plan.lists_again;
   if (options.bump() > 0) {

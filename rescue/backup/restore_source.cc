@@ -61,7 +61,7 @@ Result<Chain> Choose(const Source& source, const Store& store) {
 }
 
 // What else lies there, of a folder of snapshots.
-Status NoteOthers(const Catalogue& catalogue, const Chain& chain, Source& source) {
+Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, Source& source) {
   const auto count = std::ranges::count(source.store->objects, ObjectKind::kFull,
                                         [](const auto& object) { return object.name.kind; });
   if (chain.full.is_loose && count > 1) {
@@ -69,8 +69,7 @@ Status NoteOthers(const Catalogue& catalogue, const Chain& chain, Source& source
         fmt::format("{} has the newest state of {} snapshots there", chain.full.path, count));
   }
   std::vector<PassedOver> passed_over = chain.passed_over;
-  if (chain.full.is_loose)
-    std::ranges::copy(catalogue.passed_over, std::back_inserter(passed_over));
+  if (chain.full.is_loose) std::ranges::copy(unlisted, std::back_inserter(passed_over));
   for (const auto& [object, reason] : passed_over) {
     if (object.name.created <= chain.full.name.created) continue;
     if (IsReadError(reason)) return Fail(reason);
@@ -82,18 +81,17 @@ Status NoteOthers(const Catalogue& catalogue, const Chain& chain, Source& source
 
 Status OpenStore(const std::string& path, Source& source) {
   ASSIGN_OR_RETURN(Catalogue catalogue, ListStore(*source.beside, path, source.label));
-  Catalogue others;
-  others.passed_over = catalogue.passed_over;
+  const std::vector<PassedOver> unlisted = catalogue.passed_over;
   ASSIGN_OR_RETURN(Store store, OnlyStore(std::move(catalogue)));
   source.root = path;
   source.store = std::make_shared<const Store>(std::move(store));
   ASSIGN_OR_RETURN(const Chain chain, Choose(source, *source.store));
   RETURN_IF_ERROR(TakeChain(chain, source));
-  return NoteOthers(others, chain, source);
+  return NoteOthers(unlisted, chain, source);
 }
 
 // A copy of the data directory that was saved together with a snapshot.
-Status NoteMember(const std::string& path, Source& source) {
+void NoteMember(const std::string& path, Source& source) {
   const std::string backend = JoinPath(path, "member/snap/db");
   const auto latest = ReadAll(*source.beside, [&](const FileView& files) -> Result<std::uint64_t> {
     ASSIGN_OR_RETURN(const auto file, files.Open(backend));
@@ -106,12 +104,11 @@ Status NoteMember(const std::string& path, Source& source) {
                            latest.error().message);
   }
   const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
-  if (!latest || *latest <= taken || source.base_path == backend) return {};
+  if (!latest || *latest <= taken || source.base_path == backend) return;
   source.notes.push_back(
       fmt::format("member/ beside it is newer, revision {} and what its log has: to keep that, "
                   "take it as the survivor: etcd-rescue plan {}",
                   *latest, ShellWord(source.label)));
-  return {};
 }
 
 Status OpenPath(const std::string& path, Source& source) {
@@ -120,7 +117,8 @@ Status OpenPath(const std::string& path, Source& source) {
   if (status && status->type == FileType::kDirectory) {
     RETURN_IF_ERROR(RefuseDataDirectory(*source.files, path, source.label));
     RETURN_IF_ERROR(OpenStore(path, source));
-    return NoteMember(path, source);
+    NoteMember(path, source);
+    return {};
   }
   if (!status || status->type != FileType::kRegular) {
     return Fail(ErrorKind::kUsage, "not-found",

@@ -49,6 +49,8 @@ struct Source {
   std::uint64_t stored_bytes() const;  // of all that has to be read
   // Bytes of storage that the restored backend takes at most.
   std::uint64_t restored_bytes() const;
+  // The revision that a restore ends with; 0: not known before it is read.
+  std::uint64_t reached() const { return target != 0 ? target : base_revision.value_or(0); }
 };
 
 // `path` is a file or a folder in `files`, which must outlive the source. Errors: those of

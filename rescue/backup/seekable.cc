@@ -19,7 +19,7 @@ class Seekable final : public ReadableFile {
     const auto source = OpenObject(*stored_, std::move(options));
     marks_[0] = source->Clone();
     for (;;) {
-      ASSIGN_OR_RETURN(Bytes block, ReadBlock(*source));
+      ASSIGN_OR_RETURN(Bytes block, source->ReadUpTo(kBlock));
       size_ += block.size();
       const bool at_end = block.size() < kBlock;
       if (!block.empty()) Keep(marked_until_, std::move(block));
@@ -46,13 +46,6 @@ class Seekable final : public ReadableFile {
   }
 
  private:
-  static Result<Bytes> ReadBlock(ByteSource& source) {
-    Bytes block(kBlock);
-    ASSIGN_OR_RETURN(const std::size_t count, source.Read(block));
-    block.resize(count);
-    return block;
-  }
-
   void AddMark(const ByteSource& source) {
     if (marks_.size() == kMaxMarks) {
       spacing_ *= 2;
@@ -85,7 +78,7 @@ class Seekable final : public ReadableFile {
       current_block_ = mark->first;
     }
     while (current_block_ <= number) {
-      auto block = ReadBlock(*current_);
+      auto block = current_->ReadUpTo(kBlock);
       if (!block) {
         current_ = nullptr;
         return Fail(std::move(block).error());

@@ -21,7 +21,7 @@ constexpr std::uint64_t kWalkMemory = 192 * kMiB;
 constexpr std::string_view kNameAnother =
     "name a snapshot of etcdctl, a copy of member/snap/db, or a backup store";
 
-Status ReadDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
+Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
   EncryptionFinder encryption;
   auto digests = etcd::ReadDigests(file, [&](ByteView piece, std::uint64_t done) {
     encryption.Look(piece);
@@ -36,10 +36,6 @@ Status ReadDigest(const ReadableFile& file, const JudgeOptions& options, Snapsho
   found.stored_digest = digests->stored;
   found.digest = digests->computed;
   found.encryption = encryption.provider();
-  return {};
-}
-
-void JudgeDigest(SnapshotFile& found) {
   found.verdict = VerdictOf(found.stored_digest, found.digest);
   if (found.verdict == Verdict::kTrailerZero) {
     found.reason = "the SHA-256 at its end is 32 zero bytes";
@@ -47,6 +43,7 @@ void JudgeDigest(SnapshotFile& found) {
     found.reason = fmt::format("its SHA-256 is {}, the one at its end is {}", ToHex(*found.digest),
                                ToHex(*found.stored_digest));
   }
+  return {};
 }
 
 void SetDamaged(SnapshotFile& found, std::string reason) {
@@ -176,8 +173,7 @@ Result<SnapshotFile> JudgeSnapshot(const ReadableFile& file, const JudgeOptions&
       found.has_trailer ? "its SHA-256 was not looked at" : "it has no SHA-256 at its end";
   if (found.has_trailer && options.read) {
     found.reason.clear();
-    RETURN_IF_ERROR(ReadDigest(file, options, found));
-    JudgeDigest(found);
+    RETURN_IF_ERROR(JudgeDigest(file, options, found));
   }
   // Where the digest does not say what it is worth, the tree does.
   if (options.read && found.verdict != Verdict::kTrailerMatches) {
@@ -224,9 +220,8 @@ Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::s
 
 Result<std::uint64_t> DeclaredBackendSize(const ReadableFile& file, OpenOptions options) {
   options.limit = ~std::uint64_t{0};  // no more than the first bytes are read
-  Bytes first_bytes(kDeclaredSizeNeeds);
-  ASSIGN_OR_RETURN(const std::size_t got, OpenObject(file, options)->Read(first_bytes));
-  first_bytes.resize(got);
+  ASSIGN_OR_RETURN(const Bytes first_bytes,
+                   OpenObject(file, options)->ReadUpTo(kDeclaredSizeNeeds));
   class FirstBytes final : public ReadableFile {
    public:
     explicit FirstBytes(ByteView bytes) : bytes_(bytes) {}

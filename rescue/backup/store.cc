@@ -68,9 +68,7 @@ Result<Start> ReadStart(const FileView& files, const std::string& path, const st
   ASSIGN_OR_RETURN(const auto file, files.Open(path));
   Start start;
   ASSIGN_OR_RETURN(start.options, FindSnapshot(*file, path, named));
-  start.bytes.resize(kEnoughBytes);
-  ASSIGN_OR_RETURN(const std::size_t count, OpenObject(*file, start.options)->Read(start.bytes));
-  start.bytes.resize(count);
+  ASSIGN_OR_RETURN(start.bytes, OpenObject(*file, start.options)->ReadUpTo(kEnoughBytes));
   return start;
 }
 

@@ -298,16 +298,14 @@ class Decoded final : public ByteSource {
     const std::size_t got = static_cast<std::size_t>(room) - output.size();
     produced_ += got;
     into = into.subspan(got);
-    switch (step) {
-      case Step::kEnd:
-        ended_ = true;
-        return ExpectNothingBehind();
-      case Step::kCorrupt:
-        return Fail(Broken("object-corrupt", options_.name,
-                           fmt::format("no valid {} data near byte {}", Name(options_.compression),
-                                       stored_position())));
-      case Step::kMore:
-        break;
+    if (step == Step::kEnd) {
+      ended_ = true;
+      return ExpectNothingBehind();
+    }
+    if (step == Step::kCorrupt) {
+      return Fail(Broken("object-corrupt", options_.name,
+                         fmt::format("no valid {} data near byte {}", Name(options_.compression),
+                                     stored_position())));
     }
     if (got == 0 && had_input == input_.size() && input_.empty()) {
       return Fail(Broken("object-truncated", options_.name,
@@ -463,6 +461,13 @@ std::optional<ObjectName> FindObjectName(std::string_view file_name) {
 Compression CompressionOf(std::string_view file_name) {
   TakeEnding(file_name, kFinal);
   return TakeCompression(file_name);
+}
+
+Result<Bytes> ByteSource::ReadUpTo(std::size_t count) {
+  Bytes bytes(count);
+  ASSIGN_OR_RETURN(const std::size_t got, Read(bytes));
+  bytes.resize(got);
+  return bytes;
 }
 
 std::unique_ptr<ByteSource> OpenObject(const ReadableFile& file, OpenOptions options) {

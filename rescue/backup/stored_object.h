@@ -60,6 +60,8 @@ class ByteSource {
   virtual ~ByteSource() = default;
   // Fills `into`; the count is short only at the end, where every further call gives 0.
   virtual Result<std::size_t> Read(std::span<std::byte> into) = 0;
+  // The same into memory of its own.
+  Result<Bytes> ReadUpTo(std::size_t count);
   // Bytes of the stored object that were read so far, for progress.
   virtual std::uint64_t stored_position() const = 0;
   // A second stream that goes on from the same place; nullptr where that is not possible.

@@ -7,73 +7,47 @@
 namespace rescue::backup {
 namespace {
 
-class Surveyor {
- public:
-  Surveyor(const FileView& view, const JudgeOptions& options, std::uint64_t total)
-      : view_(view), options_(options), total_(total) {}
+// How many stored bytes of an object were read.
+using ObjectProgress = std::function<void(std::uint64_t)>;
 
-  void Look(SurveyedObject& found) {
-    path_ = found.object.path;
-    found.read = true;
-    Status read = ReadAll(view_, [&](const FileView& files) {
-      return found.object.name.kind == ObjectKind::kFull ? ReadFull(files, found)
-                                                         : ReadDelta(files, found);
-    });
-    if (!read) found.problem = std::move(read).error();
-    done_ += found.object.size;
-    Report(0);
-  }
-
- private:
-  void Report(std::uint64_t more) const {
-    if (options_.progress) options_.progress(std::min(done_ + more, total_), total_);
-  }
-
-  Status ReadFull(const FileView& files, SurveyedObject& found) {
-    ASSIGN_OR_RETURN(const auto file, OpenFull(files, found.object.path));
-    JudgeOptions judge;
-    judge.progress = [&](std::uint64_t done, std::uint64_t size) {
-      // The digest, then perhaps the pages: no more than what is stored.
-      Report(size == 0 ? 0
-                       : static_cast<std::uint64_t>(static_cast<double>(found.object.size) *
+Status SurveyFull(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
+  const StoreObject& full = found.object;
+  ASSIGN_OR_RETURN(const auto file, OpenFull(files, full.path));
+  JudgeOptions judge;
+  judge.progress = [&](std::uint64_t done, std::uint64_t size) {
+    // The digest, then perhaps the pages: no more than what is stored.
+    progress(size == 0 ? 0
+                       : static_cast<std::uint64_t>(static_cast<double>(full.size) *
                                                     static_cast<double>(done) /
                                                     static_cast<double>(size)));
-    };
-    ASSIGN_OR_RETURN(found.snapshot, JudgeSnapshot(*file, judge));
-    RETURN_IF_ERROR(Accept(*found.snapshot,
-                           {.hash_mismatch = false, .in_store = !found.object.is_loose}, path_));
-    if (found.snapshot->revision >= found.object.name.last) return {};
-    return Fail(ErrorKind::kDataDamaged, "full-short",
-                fmt::format("check {}: it ends at revision {}, its name promises {}", path_,
-                            found.snapshot->revision, found.object.name.last),
-                "fetch it again; if it is the same, its name is wrong: use an earlier full");
-  }
+  };
+  ASSIGN_OR_RETURN(found.snapshot, JudgeSnapshot(*file, judge));
+  RETURN_IF_ERROR(
+      Accept(*found.snapshot, {.hash_mismatch = false, .in_store = !full.is_loose}, full.path));
+  if (found.snapshot->revision >= full.name.last) return {};
+  return Fail(ErrorKind::kDataDamaged, "full-short",
+              fmt::format("check {}: it ends at revision {}, its name promises {}", full.path,
+                          found.snapshot->revision, full.name.last),
+              "fetch it again; if it is the same, its name is wrong: use an earlier full");
+}
 
-  Status ReadDelta(const FileView& files, SurveyedObject& found) {
-    const auto count = [&](const Event& event) -> Status {
-      ++found.events;
-      if (event.tombstone) ++found.deletions;
-      return {};
-    };
-    return ForEachEvent(files, found.object, count, [&](std::uint64_t read) { Report(read); });
-  }
-
-  const FileView& view_;
-  const JudgeOptions& options_;
-  std::uint64_t total_;
-  std::uint64_t done_ = 0;
-  std::string path_;
-};
+Status SurveyDelta(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
+  const auto count = [&](const Event& event) -> Status {
+    ++found.events;
+    if (event.tombstone) ++found.deletions;
+    return {};
+  };
+  return ForEachEvent(files, found.object, count, progress);
+}
 
 // What ends the way to where the names lead, if they lead further than what is whole.
-std::optional<Error> FindObstacle(const StoreSurvey& survey, const Contents& contents) {
+std::optional<Error> FindObstacle(const StoreSurvey& survey) {
   const auto problem_of = [&](const StoreObject& object) {
     const auto found = std::ranges::find(survey.objects, object, &SurveyedObject::object);
     return found == survey.objects.end() ? std::nullopt : found->problem;
   };
   // Names alone, for damaged fulls cannot be asked.
-  const auto promised =
-      NewestChain(survey.store, {.held = {}, .compare = {}, .name = contents.name});
+  const auto promised = NewestChain(survey.store);
   if (!promised) return promised.error();
   if (promised->reachable > survey.reachable || !survey.chain) {
     if (auto problem = problem_of(promised->full)) return problem;
@@ -95,7 +69,7 @@ void FollowChain(const Contents& contents, StoreSurvey& survey) {
     survey.reachable = chain->reachable;
     survey.chain = *chain;
   }
-  survey.obstacle = FindObstacle(survey, contents);
+  survey.obstacle = FindObstacle(survey);
   if (survey.obstacle) return;
   if (!chain) {
     survey.obstacle = chain.error();
@@ -128,13 +102,20 @@ Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const 
   StoreSurvey survey;
   survey.store = store;
   std::uint64_t total = 0;
+  for (const auto& object : store.objects) total += object.size;
+  std::uint64_t done = 0;
+  const ObjectProgress progress = [&](std::uint64_t more) {
+    if (options.progress) options.progress(std::min(done + more, total), total);
+  };
   for (const auto& object : store.objects) {
-    total += object.size;
-    survey.objects.push_back({object, false, {}, {}, 0, 0});
-  }
-  if (options.read) {
-    Surveyor surveyor(view, options, total);
-    for (auto& object : survey.objects) surveyor.Look(object);
+    SurveyedObject& found = survey.objects.emplace_back(object, options.read);
+    if (!found.read) continue;
+    const auto look = object.name.kind == ObjectKind::kFull ? SurveyFull : SurveyDelta;
+    Status read =
+        ReadAll(view, [&](const FileView& files) { return look(files, found, progress); });
+    if (!read) found.problem = std::move(read).error();
+    done += object.size;
+    progress(0);
   }
   FollowChain(options.read ? contents : Contents(), survey);
   return survey;
