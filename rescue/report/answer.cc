@@ -45,11 +45,8 @@ void SayBoot(const Outcome& outcome, Lines& lines) {
   if (!outcome.disk) return;
   const BootSafety& boot = outcome.disk->boot;
   if (boot.answer == BootSafety::Answer::kYes) lines.push_back({"boot", "safe to boot: yes"});
-  for (const auto& reason : boot.because) {
-    if (boot.answer == BootSafety::Answer::kNo) {
-      lines.push_back({"WARNING", "NOT SAFE TO BOOT: " + reason});
-    }
-  }
+  if (boot.answer != BootSafety::Answer::kNo) return;
+  for (const auto& why : boot.because) lines.push_back({"WARNING", "NOT SAFE TO BOOT: " + why});
 }
 
 void SayRefusal(const Outcome& outcome, Lines& lines) {

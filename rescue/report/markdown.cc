@@ -1,8 +1,11 @@
 #include "rescue/report/markdown.h"
 
+#include <ranges>
+
 #include "rescue/backup/moment.h"
 #include "rescue/base/json.h"
 #include "rescue/report/answer.h"
+#include "rescue/report/lines.h"
 
 namespace rescue::report {
 namespace {
@@ -63,37 +66,26 @@ std::string PlaceOf(const json& document) {
   return place;
 }
 
-class Markdown {
- public:
-  void Heading(std::string_view text) { text_ += fmt::format("{}## {}\n", Gap(), text); }
-  void Paragraph(const std::string& text) {
-    text_ += Gap();
-    for (const std::string& line : Wrapped(text, kPageWidth)) text_ += line + "\n";
-  }
-  // What follows its first line is to be typed, and stays as it is.
-  void Step(std::size_t number, std::string_view step) {
-    if (number == 1) text_ += Gap();
-    const std::size_t end = std::min(step.find('\n'), step.size());
-    std::string mark = fmt::format("{}. ", number);
-    for (const std::string& line : Wrapped(std::string(step.substr(0, end)), kPageWidth - 3)) {
-      text_ += std::exchange(mark, "   ") + line + "\n";
-    }
-    if (end == step.size()) return;
-    text_ += "\n   ```\n";
-    for (std::size_t at = end + 1; at <= step.size();) {
-      const std::size_t next = std::min(step.find('\n', at), step.size());
-      text_ += fmt::format("   {}\n", step.substr(at, next - at));
-      at = next + 1;
-    }
-    text_ += "   ```\n\n";
-  }
-  std::string Take() { return std::move(text_); }
+void AddParagraph(TextLines& page, std::string_view text) {
+  Gap(page);
+  std::ranges::move(Wrapped(text, kPageWidth), std::back_inserter(page));
+}
 
- private:
-  const char* Gap() const { return text_.empty() || text_.ends_with("\n\n") ? "" : "\n"; }
-
-  std::string text_;
-};
+// What follows its first line is to be typed, and stays as it is.
+void AddStep(TextLines& page, std::size_t number, std::string_view step) {
+  if (number == 1) Gap(page);
+  const std::size_t end = std::min(step.find('\n'), step.size());
+  std::string mark = fmt::format("{}. ", number);
+  for (const std::string& line : Wrapped(step.substr(0, end), kPageWidth - 3)) {
+    page.push_back(std::exchange(mark, "   ") + line);
+  }
+  if (end == step.size()) return;
+  page.insert(page.end(), {"", "   ```"});
+  for (const auto line : std::views::split(step.substr(end), '\n') | std::views::drop(1)) {
+    page.push_back(fmt::format("   {}", std::string_view(line)));
+  }
+  page.insert(page.end(), {"   ```", ""});
+}
 
 std::string WhatChanged(const KeptReport& report, bool runs) {
   const json& document = report.document;
@@ -166,30 +158,30 @@ std::string Page(const KeptReport& report, bool runs) {
   }
   if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};
   const std::string survivor = Survivor(document);
-  Markdown page;
-  page.Paragraph(fmt::format("# etcd was rescued on {}", survivor));
-  page.Paragraph(
+  TextLines page;
+  AddParagraph(page, fmt::format("# etcd was rescued on {}", survivor));
+  AddParagraph(
+      page,
       fmt::format("{}: {}{} leads alone again, with {}.",
                   FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"), Lost(document), survivor,
                   At(document, "/restored").is_object() ? "a backup's data" : "its data"));
-  page.Heading("What was lost");
+  AddParagraph(page, "## What was lost");
   for (std::string text : TextsAt(document, "/plan/lost")) {
     if (!text.empty())
       text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
     if (!text.ends_with('.')) text += '.';
-    page.Paragraph(text);
+    AddParagraph(page, text);
   }
-  page.Paragraph(fmt::format(
-      "How that is known: everything that {} had on its disk was read and checked, the change and "
-      "etcd's next start were rehearsed before the first byte was written, and the result was "
-      "verified.",
-      survivor));
-  page.Heading("What was changed");
-  page.Paragraph(WhatChanged(report, runs));
-  page.Heading("What is left to do");
+  AddParagraph(page, fmt::format("How that is known: everything that {} had on its disk was read "
+                                 "and checked, the change and etcd's next start were rehearsed "
+                                 "before the first byte was written, and the result was verified.",
+                                 survivor));
+  AddParagraph(page, "## What was changed");
+  AddParagraph(page, WhatChanged(report, runs));
+  AddParagraph(page, "## What is left to do");
   std::size_t number = 0;
-  for (const std::string& step : StepsOf(report, runs)) page.Step(++number, step);
-  std::string text = page.Take();
+  for (const std::string& step : StepsOf(report, runs)) AddStep(page, ++number, step);
+  std::string text = Joined(page);
   for (const json& other : At(document, "/others")) {
     text += "\n" + Page({other, report.written_at}, runs);
   }
