@@ -71,8 +71,6 @@ Result<std::string> ChoosePort(const PortFacts& facts) {
               "add the port to the machine, or name a line with --port");
 }
 
-Line::Line() = default;
-
 Line::~Line() { Close(); }
 
 Status Line::Open() {

@@ -29,9 +29,7 @@ Result<std::string> ChoosePort(const PortFacts& facts);
 // One open line, which nobody waits for.
 class Line {
  public:
-  // Standard input and output.
-  Line();
-  // A device; Open() opens it.
+  // A device, which Open() opens; empty: standard input and output.
   explicit Line(std::string path) : path_(std::move(path)) {}
   ~Line();
   Line(const Line&) = delete;

@@ -17,8 +17,7 @@ void RecordReader::Start() {
 void RecordReader::Add(ByteView bytes) {
   if (too_long_ || bytes.empty()) return;
   if (bytes.size() > kMaxRecord - size_) {
-    Reset();
-    inside_ = true;
+    Start();
     too_long_ = true;
     return;
   }
@@ -37,34 +36,22 @@ void RecordReader::Finish(const Take& take) {
 
 void RecordReader::Feed(ByteView piece, const Take& take) {
   while (!piece.empty()) {
-    if (!inside_) {
-      const auto start = std::find(piece.begin(), piece.end(), kRecordStart);
-      if (start == piece.end()) return;
-      Start();
-      piece = piece.subspan(static_cast<std::size_t>(start - piece.begin()) + 1);
-      continue;
-    }
     const auto end = std::find_if(piece.begin(), piece.end(),
                                   [](std::byte b) { return b == kRecordStart || b == kRecordEnd; });
     const auto count = static_cast<std::size_t>(end - piece.begin());
-    Add(piece.first(count));
+    if (inside_) Add(piece.first(count));
     if (end == piece.end()) return;
     piece = piece.subspan(count + 1);
     if (*end == kRecordStart) {
       Start();
-    } else {
+    } else if (inside_) {
       Finish(take);
     }
   }
 }
 
 std::string ToRecord(std::string_view text) {
-  std::string record;
-  record.reserve(text.size() + 2);
-  record += static_cast<char>(kRecordStart);
-  record += text;
-  record += static_cast<char>(kRecordEnd);
-  return record;
+  return static_cast<char>(kRecordStart) + std::string(text) + static_cast<char>(kRecordEnd);
 }
 
 void Outbox::Put(std::string record, Kind kind) {
