@@ -109,34 +109,6 @@ std::optional<DirectoryState> StateOf(const Error& error) {
   return std::nullopt;
 }
 
-}  // namespace
-
-Result<DirectoryVerdict> JudgeDirectory(const FileView& files, Validation validation,
-                                        std::uint64_t backup_revision, Observer& observer) {
-  return ReadAll(files, [&](const FileView& data) -> Result<DirectoryVerdict> {
-    for (const std::string_view folder :
-         {std::string_view("member"), etcd::kSnapDirectory, etcd::kLogDirectory}) {
-      const auto status = data.Stat(folder);
-      if (!status && !IsNotFound(status.error())) return Fail(status.error());
-      if (!status || status->type != FileType::kDirectory) {
-        return Verdict(DirectoryState::kBadStructure, fmt::format("{} is no folder", folder));
-      }
-    }
-    etcd::InspectOptions options;
-    options.check_backend = validation == Validation::kFull;
-    options.progress = [&](std::uint64_t done, std::uint64_t total) {
-      observer.Progress(Stage::kLook, done, total);
-    };
-    ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(data, options));
-    if (const Error* unknown = findings.Unknown()) return Fail(*unknown);
-    auto verdict = JudgeFindings(findings, validation, backup_revision);
-    if (findings.backend) verdict.survivor = report::RevisionsOf(findings);
-    return verdict;
-  });
-}
-
-namespace {
-
 // Fails only when it cannot even be asked (usage, unlocking, the backups, an unfinished journal).
 Result<DirectoryVerdict> Validate(const Request& request, const InitializeRequest& wanted,
                                   Observer& observer, Outcome& outcome) {
@@ -202,27 +174,31 @@ Status RefuseVolume(const Request& request) {
       "name the disk with the backups (LABEL=NAME:/PATH), or restore with apply --from");
 }
 
-Request RestoreRequest(const Request& request, Command command, DirectoryState found) {
-  Request restore = request;
-  restore.command = command;
-  // Only its revision speaks against that member.
-  restore.change.same_past = found == DirectoryState::kBehindBackup;
-  restore.change.options.strategy = etcd::Strategy::kRestore;
-  return restore;
-}
-
-// Says what would be done, and that it was not.
-Status PlanOnly(const Request& request, Observer& observer, Initialized& done) {
-  done.restore.emplace();
-  RETURN_IF_ERROR(
-      Run(RestoreRequest(request, Command::kPlan, done.found.state), observer, *done.restore));
-  return Fail(ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
-              fmt::format("run the same command with --yes: it restores revision {} from {}; "
-                          "nothing was changed",
-                          done.found.backup.revision, request.change.backup.from));
-}
-
 }  // namespace
+
+Result<DirectoryVerdict> JudgeDirectory(const FileView& files, Validation validation,
+                                        std::uint64_t backup_revision, Observer& observer) {
+  return ReadAll(files, [&](const FileView& data) -> Result<DirectoryVerdict> {
+    for (const std::string_view folder :
+         {std::string_view("member"), etcd::kSnapDirectory, etcd::kLogDirectory}) {
+      const auto status = data.Stat(folder);
+      if (!status && !IsNotFound(status.error())) return Fail(status.error());
+      if (!status || status->type != FileType::kDirectory) {
+        return Verdict(DirectoryState::kBadStructure, fmt::format("{} is no folder", folder));
+      }
+    }
+    etcd::InspectOptions options;
+    options.check_backend = validation == Validation::kFull;
+    options.progress = [&](std::uint64_t done, std::uint64_t total) {
+      observer.Progress(Stage::kLook, done, total);
+    };
+    ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(data, options));
+    if (const Error* unknown = findings.Unknown()) return Fail(*unknown);
+    auto verdict = JudgeFindings(findings, validation, backup_revision);
+    if (findings.backend) verdict.survivor = report::RevisionsOf(findings);
+    return verdict;
+  });
+}
 
 Status Initialize(const Request& request, const InitializeRequest& wanted, Observer& observer,
                   Initialized& done) {
@@ -241,12 +217,17 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
                 "(plan says what would be lost)");
   }
   // 3. Restore, or say what that would do.
-  if (!wanted.may_restore) return PlanOnly(place, observer, done);
-  done.restore.emplace();
-  RETURN_IF_ERROR(
-      Run(RestoreRequest(place, Command::kApply, done.found.state), observer, *done.restore));
-  done.restored = true;
-  return {};
+  place.command = wanted.may_restore ? Command::kApply : Command::kPlan;
+  // Only its revision speaks against that member.
+  place.change.same_past = done.found.state == DirectoryState::kBehindBackup;
+  place.change.options.strategy = etcd::Strategy::kRestore;
+  RETURN_IF_ERROR(Run(place, observer, done.restore.emplace()));
+  done.restored = wanted.may_restore;
+  if (done.restored) return {};
+  return Fail(ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
+              fmt::format("run the same command with --yes: it restores revision {} from {}; "
+                          "nothing was changed",
+                          done.found.backup.revision, request.change.backup.from));
 }
 
 }  // namespace rescue::unattended
