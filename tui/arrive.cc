@@ -111,19 +111,6 @@ Effects ArriveAtLook(Model& model, Finished finished) {
   return {};
 }
 
-Effects ArriveAtReview(Model& model, Finished finished) {
-  if (!finished.status) {
-    model.notice = ErrorLines(finished.status.error());
-    return {};
-  }
-  model.plan = std::move(finished.outcome);
-  model.review_undo = false;
-  model.typed_confirmation.clear();
-  model.spots.erase(Screen::kReview);
-  GoTo(model, Screen::kReview);
-  return {};
-}
-
 Effects ArriveAtReport(Model& model, Finished finished, bool undo) {
   if (undo && !finished.status && finished.status.error().kind == ErrorKind::kCannotUnlock) {
     return Refused(model, finished.status.error());
@@ -136,7 +123,6 @@ Effects ArriveAtReport(Model& model, Finished finished, bool undo) {
   model.review_undo = false;
   model.report_saved = false;
   if (model.report_path.empty()) model.report_path = model.setup.report_path;
-  model.spots.erase(Screen::kReport);
   GoTo(model, Screen::kReport);
   model.spots.erase(Screen::kReport);
   return With(ForgetKeys{});
@@ -153,17 +139,21 @@ Effects Arrive(Model& model, Finished finished) {
     case TaskKind::kLook:
       return ArriveAtLook(model, std::move(finished));
     case TaskKind::kPlan:
-      return ArriveAtReview(model, std::move(finished));
+      if (!finished.status) break;
+      model.plan = std::move(finished.outcome);
+      GoToReview(model, /*undo=*/false);
+      return {};
     case TaskKind::kApply:
       return ArriveAtReport(model, std::move(finished), false);
     case TaskKind::kUndo:
       return ArriveAtReport(model, std::move(finished), true);
     case TaskKind::kSave:
-      break;
+      model.report_saved = finished.status.has_value();
+      if (!finished.status) break;
+      model.notice = {Text("The report was saved.", Style::kGood)};
+      return {};
   }
-  model.report_saved = finished.status.has_value();
-  model.notice = finished.status ? std::vector<Line>{Text("The report was saved.", Style::kGood)}
-                                 : ErrorLines(finished.status.error());
+  model.notice = ErrorLines(finished.status.error());
   return {};
 }
 

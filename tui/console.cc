@@ -31,19 +31,13 @@ std::string NameOf(const std::string& path) {
   return LastName(path);
 }
 
-bool IsSerial(const std::string& name) {
-  for (const char* part : {"ttyS", "ttyAMA", "hvc", "ttyUSB", "xvc"}) {
-    if (name.starts_with(part)) return true;
-  }
-  return false;
+bool StartsWithOneOf(std::string_view name, std::initializer_list<std::string_view> starts) {
+  return std::ranges::any_of(starts, [&](auto start) { return name.starts_with(start); });
 }
 
 // Bracketed paste is xterm's; older terminals might show the sequence.
 bool KnowsPaste(const std::string& type) {
-  for (const char* family : {"xterm", "screen", "tmux", "rxvt", "alacritty", "foot"}) {
-    if (type.starts_with(family)) return true;
-  }
-  return false;
+  return StartsWithOneOf(type, {"xterm", "screen", "tmux", "rxvt", "alacritty", "foot"});
 }
 
 // In bits a second.
@@ -61,7 +55,7 @@ unsigned SpeedOf(const termios& mode) {
 
 Console::Console(ConsoleOptions options) : options_(std::move(options)) {
   name_ = NameOf(options_.path);
-  serial_ = IsSerial(name_);
+  serial_ = StartsWithOneOf(name_, {"ttyS", "ttyAMA", "hvc", "ttyUSB", "xvc"});
 }
 
 Console::~Console() { Restore(); }
@@ -91,7 +85,7 @@ bool Console::Open() {
   size_known_ = false;
   size_ = Size{};
   (void)CheckSize();
-  const bool screen = is_terminal_ && KindOfTerminal(options_.type) == TerminalKind::kScreen;
+  const bool screen = is_terminal_ && CanMoveCursor(options_.type);
   lines_ = options_.lines || !screen;
   Raw();
   AskSize();
@@ -197,7 +191,7 @@ void Console::FitFace() {
 
 void Console::SetLines(bool lines) {
   if (lines == lines_) return;
-  if (!lines && (!is_terminal_ || KindOfTerminal(options_.type) != TerminalKind::kScreen)) return;
+  if (!lines && (!is_terminal_ || !CanMoveCursor(options_.type))) return;
   if (lines && terminal_) {
     Send(terminal_->Close() + "\r\n");
     terminal_.reset();
@@ -217,12 +211,8 @@ void Console::ShowView(const View& view, Model* in_charge, bool everything) {
     return;
   }
   if (!terminal_) {
-    auto opened = Terminal::Open(options_.type, size_, options_.colours);
-    if (!opened) {
-      SetLines(true);
-      return;
-    }
-    terminal_ = *std::move(opened);
+    terminal_ = Terminal::Open(options_.type, size_, options_.colours);
+    if (!terminal_) return SetLines(true);
     everything = true;
   }
   Frame frame = Draw(view, size_, Product());
@@ -232,10 +222,6 @@ void Console::ShowView(const View& view, Model* in_charge, bool everything) {
     in_charge->body_rows = frame.body_rows;
   }
   Send(terminal_->Show(frame.cells, everything));
-}
-
-void Console::Print(std::string_view text) {
-  if (!text.empty()) Send(std::string(text));
 }
 
 void Console::Send(std::string bytes) {

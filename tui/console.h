@@ -65,7 +65,7 @@ class Console {
 
   // `in_charge`: the model hears how much of the text is in sight.
   void ShowView(const View& view, Model* in_charge, bool everything);
-  void Print(std::string_view text);
+  void Send(std::string bytes);
   // Sends what the line takes now. False when the line is gone.
   bool Flush();
 
@@ -81,7 +81,6 @@ class Console {
 
  private:
   void Raw();
-  void Send(std::string bytes);
 
   ConsoleOptions options_;
   std::string name_;

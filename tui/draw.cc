@@ -9,9 +9,9 @@ constexpr int kWidestText = 110;  // longer lines are hard to read
 
 // A row of wrapped text, in up to two styles.
 struct Row {
-  std::u32string label;
+  std::u32string label = {};
   Style label_style = Style::kLabel;
-  std::u32string text;
+  std::u32string text = {};
   Style style = Style::kPlain;
   int indent = 0;   // of the text
   int item = -1;    // the choice or field that it belongs to
@@ -24,35 +24,22 @@ int Columns(Size size) { return std::min(size.columns - 2 * kMargin, kWidestText
 // needs several rows has all of them, with marks that make them one line again when they are
 // pasted.
 void AddCommand(const Line& line, int width, std::vector<Row>& rows) {
-  Row row;
-  row.style = line.style;
-  if (!line.label.empty()) {
-    row.label = ToCells(line.label);
-    rows.push_back(row);
-    row.label.clear();
-  }
+  if (!line.label.empty()) rows.push_back({.label = ToCells(line.label), .style = line.style});
   const std::u32string text = ToCells(line.text);
   const bool whole = text.size() <= static_cast<std::size_t>(width);
-  row.indent = whole ? 0 : -kMargin;
   const int room = width + (whole ? 0 : 2 * kMargin);
   for (auto& part : FoldCommand(text, static_cast<std::size_t>(room))) {
-    row.text = std::move(part);
-    rows.push_back(row);
+    rows.push_back({.text = std::move(part), .style = line.style, .indent = whole ? 0 : -kMargin});
   }
 }
 
 void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
   const int text_indent = indent + (line.labelled ? kLabelColumn : 0);
-  bool first = true;
+  std::u32string label = line.labelled ? ToCells(line.label) : U"";
+  const Style label_style = line.style == Style::kPlain ? Style::kLabel : line.style;
   for (auto& text : Wrap(ToCells(line.text), static_cast<std::size_t>(width - text_indent))) {
-    Row row;
-    if (first && line.labelled) row.label = ToCells(line.label);
-    if (line.style != Style::kPlain) row.label_style = line.style;
-    row.text = std::move(text);
-    row.style = line.style;
-    row.indent = text_indent;
-    rows.push_back(std::move(row));
-    first = false;
+    rows.push_back(
+        {std::exchange(label, {}), label_style, std::move(text), line.style, text_indent});
   }
 }
 
@@ -60,17 +47,13 @@ std::vector<Row> Lay(const std::vector<Line>& lines, int width) {
   std::vector<Row> rows;
   bool at_margin = false;  // commands that follow each other stand in one column
   for (auto line = lines.begin(); line != lines.end(); ++line) {
-    if (!line->to_type) {
-      AddLine(*line, width, 0, rows);
-      continue;
-    }
-    if (line == lines.begin() || !std::prev(line)->to_type) {
+    if (line->to_type && (line == lines.begin() || !std::prev(line)->to_type)) {
       const auto end = std::find_if(line, lines.end(), [](const Line& l) { return !l.to_type; });
       at_margin = std::any_of(line, end, [&](const Line& command) {
         return command.text.size() > static_cast<std::size_t>(width - kLabelColumn);
       });
     }
-    if (at_margin) {
+    if (line->to_type && at_margin) {
       AddCommand(*line, width, rows);
     } else {
       AddLine(*line, width, 0, rows);
@@ -141,10 +124,7 @@ void AddField(const Field& field, int item, bool focused, int width, std::vector
   Row row = FieldRow(field.label, ShownValue(field), focused, width);
   // A label that has no room beside the field stands above it.
   if (row.label.size() >= static_cast<std::size_t>(kFieldIndent)) {
-    Row above;
-    above.label = std::exchange(row.label, {});
-    above.label_style = row.label_style;
-    rows.push_back(std::move(above));
+    rows.push_back({std::exchange(row.label, {}), row.label_style});
   }
   if (field.kind == Field::Kind::kToggle) {
     row.text = ShownValue(field);
@@ -153,9 +133,9 @@ void AddField(const Field& field, int item, bool focused, int width, std::vector
   }
   rows.push_back(std::move(row));
   if (!field.error.empty()) {
-    AddLine({"", field.error, Style::kBad, false}, width, kFieldIndent, rows);
+    AddLine(Text(field.error, Style::kBad), width, kFieldIndent, rows);
   } else if (!field.note.empty()) {
-    AddLine({"", field.note, Style::kDim, false}, width, kFieldIndent, rows);
+    AddLine(Text(field.note, Style::kDim), width, kFieldIndent, rows);
   }
   for (std::size_t i = begin; i < rows.size(); ++i) rows[i].item = item;
 }
@@ -182,13 +162,15 @@ std::vector<Row> LayGauge(const Gauge& gauge, int width) {
     const double part =
         std::min(1.0, static_cast<double>(gauge.done) / static_cast<double>(gauge.total));
     const auto full = static_cast<std::size_t>(part * static_cast<double>(bar));
-    Row row;
-    row.text = std::u32string(full, U'█') + std::u32string(bar - full, U'░') +
-               ToCells(fmt::format(" {:>3.0f} %", part * 100));
-    rows.push_back(std::move(row));
+    rows.push_back({.text = std::u32string(full, U'█') + std::u32string(bar - full, U'░') +
+                            ToCells(fmt::format(" {:>3.0f} %", part * 100))});
   }
-  AddLine({"", gauge.text, Style::kPlain, false}, width, 0, rows);
+  AddLine(Text(gauge.text), width, 0, rows);
   return rows;
+}
+
+std::u32string Repeated(char32_t glyph, int count) {
+  return std::u32string(static_cast<std::size_t>(count), glyph);
 }
 
 class Painter {
@@ -230,7 +212,7 @@ class Painter {
   }
 
   void Bar(int row, const std::string& left, const std::string& right, const std::string& middle) {
-    frame_.cells.Fill(row, 0, size_.columns, U' ', Style::kBar);
+    frame_.cells.Put(row, 0, Repeated(U' ', size_.columns), Style::kBar);
     frame_.cells.Put(row, 1, ToCells(left), Style::kBar);
     const std::u32string title = ToCells(middle);
     frame_.cells.Put(row, (size_.columns - static_cast<int>(title.size())) / 2, title, Style::kBar);
@@ -245,12 +227,9 @@ class Painter {
       frame_.cells.Put(row, 0, U"│", Style::kRule);
       frame_.cells.Put(row, right, U"│", Style::kRule);
     }
-    frame_.cells.Fill(1, 0, size_.columns, U'─', Style::kRule);
-    frame_.cells.Fill(bottom, 0, size_.columns, U'─', Style::kRule);
-    frame_.cells.Put(1, 0, U"┌", Style::kRule);
-    frame_.cells.Put(1, right, U"┐", Style::kRule);
-    frame_.cells.Put(bottom, 0, U"└", Style::kRule);
-    frame_.cells.Put(bottom, right, U"┘", Style::kRule);
+    const std::u32string rule = Repeated(U'─', size_.columns - 2);
+    frame_.cells.Put(1, 0, U"┌" + rule + U"┐", Style::kRule);
+    frame_.cells.Put(bottom, 0, U"└" + rule + U"┘", Style::kRule);
   }
 
   // Only what works now; what does not fit is on the help screen.
@@ -272,19 +251,17 @@ class Painter {
       if (!text.empty()) text += U"  ";
       text += word;
     }
-    const int row = size_.rows - 1;
-    frame_.cells.Fill(row, 0, size_.columns, U' ', Style::kBar);
-    frame_.cells.Put(row, 1, text, Style::kBar);
-  }
-
-  void PaintRow(const Row& row, int at) {
-    if (!row.label.empty()) frame_.cells.Put(at, kMargin, row.label, row.label_style);
-    frame_.cells.Put(at, kMargin + row.indent, row.text, row.style);
-    if (row.cursor >= 0) frame_.cells.cursor = Position{at, kMargin + row.indent + row.cursor};
+    Bar(size_.rows - 1, ToUtf8(text), "", "");
   }
 
   void PaintRows(const std::vector<Row>& rows, int first, int count, int top) {
-    for (int i = 0; i < count; ++i) PaintRow(rows[static_cast<std::size_t>(first + i)], top + i);
+    for (int i = 0; i < count; ++i) {
+      const Row& row = rows[static_cast<std::size_t>(first + i)];
+      const int column = kMargin + row.indent;
+      frame_.cells.Put(top + i, kMargin, row.label, row.label_style);
+      frame_.cells.Put(top + i, column, row.text, row.style);
+      if (row.cursor >= 0) frame_.cells.cursor = Position{top + i, column + row.cursor};
+    }
   }
 
   void PaintBody(const std::vector<Row>& rows, int top, int height) {
@@ -304,9 +281,8 @@ class Painter {
     std::string text;
     if (above > 0) text += fmt::format("{} above (PgUp, k)", above);
     if (below > 0) text += fmt::format("{}{} below (PgDn, j)", text.empty() ? "" : ", ", below);
-    text = "lines: " + text;
-    const std::u32string cells = ToCells(" " + text + " ");
-    frame_.cells.Fill(row, kMargin, width_, U'─', Style::kRule);
+    const std::u32string cells = ToCells(" lines: " + text + " ");
+    frame_.cells.Put(row, kMargin, Repeated(U'─', width_), Style::kRule);
     frame_.cells.Put(row, kMargin + width_ - static_cast<int>(cells.size()) - 1, cells,
                      Style::kDim);
   }
@@ -328,11 +304,9 @@ class Painter {
       first = std::min(first, all - height);
     }
     PaintRows(rows, first, std::min(height, all), top);
-    if (all > height) {
-      const int hidden = all - height - first;
-      if (first > 0) frame_.cells.Put(top, size_.columns - 2, U"^", Style::kDim);
-      if (hidden > 0) frame_.cells.Put(top + height - 1, size_.columns - 2, U"v", Style::kDim);
-    }
+    if (first > 0) frame_.cells.Put(top, size_.columns - 2, U"^", Style::kDim);
+    const int hidden = all - height - first;
+    if (hidden > 0) frame_.cells.Put(top + height - 1, size_.columns - 2, U"v", Style::kDim);
   }
 
   const View& view_;

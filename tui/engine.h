@@ -28,7 +28,6 @@ struct Place {
   std::string CommandFor(std::string_view verb) const {
     return fmt::format("etcd-rescue {} {}{}", verb, is_disk() ? "--disk " : "", ShellWord(Name()));
   }
-  bool operator==(const Place&) const = default;
 };
 
 // Which disks are there, and is a secret sealed to the TPM?

@@ -83,10 +83,10 @@ std::optional<Key> KeyDecoder::Push(std::byte byte) {
   const bool follows_return = std::exchange(after_return_, false);
   if (c == static_cast<unsigned char>(kEscape)) {
     // A second ESC: the first one was the key.
-    const bool alone = sequence_.size() == 1;
+    const auto first = Timeout();
     sequence_ = kEscape;
     missing_ = 0;
-    return alone ? std::optional<Key>(Key{Key::Kind::kEscape}) : std::nullopt;
+    return first;
   }
   if (!sequence_.empty()) return PushEscape(static_cast<char>(c));
   // Terminals that send CR LF for Enter mean one Enter.

@@ -13,16 +13,15 @@ constexpr std::uint64_t kProgressParts = 20;  // a line every 5 %
 
 void Print(const Line& line, std::size_t indent, std::size_t width, std::string& out) {
   const std::size_t column = indent + (line.labelled ? kLabelColumn : 0);
-  bool first = true;
+  std::string_view label = line.label;
   // A terminal folds what is too long, and gives it back as one line.
   for (const auto& text :
        line.to_type ? std::vector{ToCells(line.text)} : Wrap(ToCells(line.text), width - column)) {
     std::string row(indent, ' ');
-    if (line.labelled) row += fmt::format("{:<{}}", first ? line.label : "", kLabelColumn);
+    if (line.labelled) row += fmt::format("{:<{}}", std::exchange(label, ""), kLabelColumn);
     row += ToUtf8(ToAscii(text));
     row.erase(row.find_last_not_of(' ') + 1);
     out += row + "\n";
-    first = false;
   }
 }
 
@@ -141,8 +140,8 @@ std::string LineMode::Prompt(const Model& model, const View& view) {
     if (field.kind == Field::Kind::kConfirm || field.kind == Field::Kind::kSecret) {
       return out + view.question + ": ";
     }
-    if (!field.note.empty()) Print({"", field.note, Style::kDim, false}, 0, width_, out);
-    if (!field.error.empty()) Print({"", "! " + field.error, Style::kBad, false}, 0, width_, out);
+    if (!field.note.empty()) Print(Text(field.note), 0, width_, out);
+    if (!field.error.empty()) Print(Text("! " + field.error), 0, width_, out);
     return out + fmt::format("{} [{}] ({}): ", field.label, Value(field),
                              field.kind == Field::Kind::kToggle ? "yes or no, /b back, /q quit"
                                                                 : "Enter keeps it, - empties it, "
@@ -175,14 +174,12 @@ std::string LineMode::PrintWork(const Model& model) {
   for (; stages_ < work.stages.size(); ++stages_) {
     const auto& stage = work.stages[stages_];
     // Continued lines stand below the text.
-    const std::string label = fmt::format("  {:<9} {:<6} {:>9}  ", report::Name(stage.stage),
-                                          stage.ok ? "ok" : "FAILED", FormatSeconds(stage.took));
+    std::string label = fmt::format("  {:<9} {:<6} {:>9}  ", report::Name(stage.stage),
+                                    stage.ok ? "ok" : "FAILED", FormatSeconds(stage.took));
     const std::string margin(label.size(), ' ');
-    bool first = true;
     for (const auto& text :
          Wrap(ToCells(stage.text), width_ - std::min(label.size(), width_ / 2))) {
-      out += (first ? label : margin) + ToUtf8(ToAscii(text)) + "\n";
-      first = false;
+      out += std::exchange(label, margin) + ToUtf8(ToAscii(text)) + "\n";
     }
     progress_ = 0;
     progress_at_ = model.now;
@@ -330,15 +327,13 @@ Effects LineMode::AnswerField(Model& model, const View& view, std::string_view l
   }
   Effects effects;
   const auto before = model.form;
-  if (field.kind == Field::Kind::kToggle) {
-    if (!line.empty()) {
-      const auto answer = YesOrNo(line);
-      if (!answer) {
-        text += "yes or no\n";
-        return {};
-      }
-      effects = Fill(model, field_, *answer ? "yes" : "no");
+  if (!line.empty() && field.kind == Field::Kind::kToggle) {
+    const auto answer = YesOrNo(line);
+    if (!answer) {
+      text += "yes or no\n";
+      return {};
     }
+    effects = Fill(model, field_, *answer ? "yes" : "no");
   } else if (!line.empty()) {
     effects = Fill(model, field_, line == "-" ? "" : line);
     model.hidden_fields.erase({model.screen, field_});
@@ -347,7 +342,7 @@ Effects LineMode::AnswerField(Model& model, const View& view, std::string_view l
   // What is wrong is said at once, and asked for again; Enter means what was there before.
   View now = Show(model);
   if (field_ < now.fields.size() && !now.fields[field_].error.empty() && !line.empty()) {
-    Print({"", "! " + now.fields[field_].error, Style::kBad, false}, 0, width_, text);
+    Print(Text("! " + now.fields[field_].error), 0, width_, text);
     model.form = before;
     return effects;
   }

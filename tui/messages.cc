@@ -31,7 +31,7 @@ UniqueFd HandedOver() {
 LogSource LogSource::Kernel() {
   UniqueFd kernel = HandedOver();
   if (!kernel) kernel = UniqueFd(::open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  if (!kernel || ::lseek(kernel.get(), 0, SEEK_END) < 0) return {};
+  if (kernel && ::lseek(kernel.get(), 0, SEEK_END) < 0) kernel = UniqueFd();
   return {std::move(kernel), true};
 }
 
@@ -58,9 +58,7 @@ void LogSource::Read(Model& model) {
 
 void LogSource::TakeLines(std::string_view text, Model& model) {
   rest_ += text;
-  while (true) {
-    const auto end = rest_.find('\n');
-    if (end == std::string::npos) return;
+  for (auto end = rest_.find('\n'); end != std::string::npos; end = rest_.find('\n')) {
     Log(model, rest_.substr(0, end));
     rest_.erase(0, end + 1);
   }

@@ -13,13 +13,11 @@ namespace rescue::tui {
 // Lines from a descriptor that others write to.
 class LogSource {
  public:
-  LogSource() = default;
   LogSource(UniqueFd fd, bool kernel) : fd_(std::move(fd)), kernel_(kernel) {}
-  // The kernel's log from now on; without one, a source that is false.
+  // The kernel's log from now on; without one, a source without a descriptor.
   static LogSource Kernel();
 
   int fd() const { return fd_.get(); }
-  explicit operator bool() const { return static_cast<bool>(fd_); }
   // Everything that is there.
   void Read(Model& model);
 

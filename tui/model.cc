@@ -19,6 +19,20 @@ bool Offers(const View& view, Action action) {
   return std::ranges::any_of(view.commands, [&](const auto& c) { return c.action == action; });
 }
 
+// The commands of every screen behind its own.
+void AddUsual(View& view) {
+  view.commands.push_back({Action::kHelp, 'h', 1, "Help"});
+  view.commands.push_back({Action::kLog, 'l', 2, "Log"});
+  view.commands.push_back({Action::kQuit, 'q', 10, "Quit"});
+  view.commands.push_back({Action::kLines, 't', 9, "Line mode"});
+  // A focus that is out of range or rests on nothing moves to the first thing that can have it.
+  if (view.CanHaveFocus(view.focus)) return;
+  view.focus = -1;
+  for (int item = 0; item < view.items() && view.focus < 0; ++item) {
+    if (view.CanHaveFocus(item)) view.focus = item;
+  }
+}
+
 void OpenOverlay(Model& model, Overlay overlay) {
   model.overlay = overlay;
   model.overlay_spot = {};
@@ -68,6 +82,7 @@ View Show(const Model& model) {
   if (model.overlay != Overlay::kNone) return ShowOverlay(model);
   if (model.work.running) return ShowWork(model);
   View view = FunctionsOf(model.screen).show(model);
+  AddUsual(view);
   for (std::size_t i = 0; i < view.fields.size(); ++i) {
     Field& field = view.fields[i];
     field.hidden = model.hidden_fields.contains({model.screen, i});
@@ -194,28 +209,11 @@ View Blank(const Model& model) {
   const int step = kSteps[static_cast<std::size_t>(model.screen)];
   view.step = step - (step > 3 ? less : 0);
   view.steps = 7 - less;
-  const auto spot = model.spots.find(model.screen);
-  if (spot != model.spots.end()) {
-    view.focus = spot->second.focus;
-    view.scroll = spot->second.scroll;
-  } else {
-    view.focus = 0;
-  }
+  const Spot spot = model.spots.contains(model.screen) ? model.spots.at(model.screen) : Spot();
+  view.focus = spot.focus;
+  view.scroll = spot.scroll;
   view.notice = model.notice;
   return view;
-}
-
-void AddUsual(View& view) {
-  view.commands.push_back({Action::kHelp, 'h', 1, "Help"});
-  view.commands.push_back({Action::kLog, 'l', 2, "Log"});
-  view.commands.push_back({Action::kQuit, 'q', 10, "Quit"});
-  view.commands.push_back({Action::kLines, 't', 9, "Line mode"});
-  // A focus that is out of range or rests on nothing moves to the first thing that can have it.
-  if (view.CanHaveFocus(view.focus)) return;
-  view.focus = -1;
-  for (int item = 0; item < view.items() && view.focus < 0; ++item) {
-    if (view.CanHaveFocus(item)) view.focus = item;
-  }
 }
 
 void GoTo(Model& model, Screen screen) {

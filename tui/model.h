@@ -145,14 +145,13 @@ struct StartTask {
   Task task;
 };
 struct ForgetKeys {};
-struct Repaint {};
 struct UseLines {};
 struct UseScreen {};
 struct Leave {
   session::AtEnd machine = session::AtEnd::kWait;
   int exit_code = 0;
 };
-using Effect = std::variant<StartTask, ForgetKeys, Repaint, UseLines, UseScreen, Leave>;
+using Effect = std::variant<StartTask, ForgetKeys, UseLines, UseScreen, Leave>;
 using Effects = std::vector<Effect>;
 
 // ---- what happens ----

@@ -11,7 +11,6 @@ View Over(const Model& model, std::string title) {
   view.title = std::move(title);
   view.boxed = true;
   view.scroll = model.overlay_spot.scroll;
-  view.focus = -1;
   view.question = "Enter closes";
   view.commands = {{Action::kContinue, 0, 0, "Close"}, {Action::kBack, 'b', 0, ""}};
   return view;
@@ -118,14 +117,13 @@ View ShowQuit(const Model& model) {
                Text(!written         ? "Nothing was changed. What was typed is forgotten."
                     : CanUndo(model) ? "What was written stays; undo works until etcd runs again."
                                      : "What was written stays.")};
-  view.choices = {{model.setup.appliance ? "Yes, back to the start" : "Yes, leave", {}, true, {}},
-                  {"No, go on", {}, true, {}}};
+  view.choices = {{model.setup.appliance ? "Yes, back to the start" : "Yes, leave"}, {"No, go on"}};
   view.commands = {{Action::kYes, 'y', 0, "Yes"},
                    {Action::kNo, 'n', 0, "No"},
                    {Action::kBack, 0, 0, ""},
                    {Action::kQuit, 0, 0, ""}};
   if (model.setup.appliance) {
-    view.choices.push_back({"Power the machine off", {}, true, {}});
+    view.choices.push_back({"Power the machine off"});
     view.commands.push_back({Action::kPowerOff, 'o', 8, "Power off"});
   }
   view.focus = model.overlay_spot.focus;

@@ -138,7 +138,6 @@ Effects Press(Model& model, const Key& key) {
   const bool in_field = view.TypesText() && !view.takes_secret;
   const int page = std::max(1, model.page - 1);
   const bool in_secret = view.takes_secret && model.step != SecretStep::kSource;
-  if (key.kind == Key::Kind::kControlL) return With(Repaint{});
   if (key.kind == Key::Kind::kControlC) return Do(model, Action::kQuit);
   if (view.takes_secret && IsForSecret(model, key)) return PressInSecret(model, key);
   if (in_field && IsTyping(key)) return Edit(model, view, key);

@@ -8,7 +8,7 @@
 namespace rescue::tui {
 
 struct ScreenFunctions {
-  View (*show)(const Model&) = nullptr;
+  View (*show)(const Model&) = nullptr;  // without the commands that every screen has
   Effects (*choose)(Model&, std::size_t) = nullptr;
   Effects (*mark)(Model&, std::size_t) = nullptr;
   Effects (*fill)(Model&, std::size_t, std::string_view) = nullptr;
@@ -34,8 +34,6 @@ View ShowOverlay(const Model& model);
 
 // A view with title, step and the place where the screen was left.
 View Blank(const Model& model);
-// The commands of every screen behind its own.
-void AddUsual(View& view);
 void GoTo(Model& model, Screen screen);
 Effects Start(Model& model, TaskKind kind, std::string what, Task task);
 // Diagnosis of one place, with the recommended plan; comparison of several.
@@ -66,8 +64,8 @@ void ChooseAlternative(Model& model, std::size_t alternative);
 // Plans and rehearses with the settings; an acceptance that is missing leads to them first.
 Effects MakePlan(Model& model);
 
-// The review screen, for taking the last apply back.
-void AskForUndo(Model& model);
+// The review screen, with nothing typed: for the plan, or for taking the last apply back.
+void GoToReview(Model& model, bool undo);
 // What an undo would take back of what was found; null where there is nothing, or etcd runs on it.
 const edit::JournalInfo* LastRescue(const Model& model);
 // Whether the rescue of this session can be taken back: not once etcd runs on what it wrote.

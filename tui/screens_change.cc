@@ -19,7 +19,7 @@ const etcd::Alternative& Chosen(const Model& model) {
 struct Setting {
   Field field;
   const session::Option* option = nullptr;
-  std::string_view code;  // instead: a refusal that is accepted by name
+  std::string_view code = {};  // instead: a refusal that is accepted by name
 };
 
 // The survivor's name and peer URLs are what the disk says until somebody says otherwise.
@@ -60,10 +60,7 @@ std::vector<Setting> Settings(const Model& model) {
         (option.Is(session::Option::kRestoreOnly) && needed.strategy != etcd::Strategy::kRestore)) {
       continue;
     }
-    Setting setting;
-    setting.option = &option;
-    setting.field.label = option.name;
-    setting.field.note = option.help;
+    Setting setting{{.label = std::string(option.name), .note = std::string(option.help)}, &option};
     const session::Slot slot = option.slot(now);
     setting.field.value = session::OptionText(slot);
     if (std::holds_alternative<bool*>(slot)) {
@@ -90,9 +87,7 @@ std::vector<Setting> Settings(const Model& model) {
   }
   for (const auto& [code, worst_case] : etcd::kAcceptable) {
     if (!needed.accepted.contains(std::string(code))) continue;
-    Setting setting;
-    setting.code = code;
-    setting.field.label = code;
+    Setting setting{.field = {.label = std::string(code)}, .code = code};
     setting.field.on = now.change.options.accepted.contains(std::string(code));
     AddAcceptance(std::move(setting), std::string(worst_case), settings);
   }
@@ -103,12 +98,11 @@ View ShowSettings(const Model& model) {
   View view = Blank(model);
   view.body = {Labelled("way", Chosen(model).flags, Style::kStrong)};
   for (auto& setting : Settings(model)) view.fields.push_back(std::move(setting.field));
-  view.choices = {{"Make the plan and rehearse it; nothing is written", {}, true, std::nullopt}};
+  view.choices = {{"Make the plan and rehearse it; nothing is written"}};
   view.question = "Continue";
   view.commands = {{Action::kContinue, 0, 0, "Next"},
                    {Action::kBack, 'b', 0, "Back"},
                    {Action::kDetails, 'd', 3, "Details"}};
-  AddUsual(view);
   return view;
 }
 
@@ -184,7 +178,7 @@ View ShowReview(const Model& model) {
     view.question = field.label + ", or /b to go back";
     view.fields.push_back(std::move(field));
     // Off the field letters are keys again, for lines that swallow function keys.
-    view.choices = {{"Show all of it first", {}, true, std::nullopt}};
+    view.choices = {{"Show all of it first"}};
   } else {
     view.question = "Continue";
   }
@@ -194,21 +188,17 @@ View ShowReview(const Model& model) {
                                         : "Apply"},
                    {Action::kBack, 'b', 0, "Back"},
                    {Action::kDetails, 'd', 3, "Details"}};
-  AddUsual(view);
   return view;
 }
 
 Effects StartUndo(Model& model) {
-  // After an apply the keys are gone; before one they are still there.
-  if (IsEncrypted(model) && model.applied) {
-    GoTo(model, Screen::kSecret);
-    model.for_undo = true;
-    model.step = SecretStep::kSource;
-    model.tries = 0;
-    return {};
-  }
   model.for_undo = true;
-  return Undo(model, std::nullopt);
+  // After an apply the keys are gone; before one they are still there.
+  if (!IsEncrypted(model) || !model.applied) return Undo(model, std::nullopt);
+  GoTo(model, Screen::kSecret);
+  model.step = SecretStep::kSource;
+  model.tries = 0;
+  return {};
 }
 
 Effects ContinueFromReview(Model& model) {
@@ -255,18 +245,16 @@ Effects ActOnReview(Model& model, Action action) {
   if (action == Action::kContinue) return ContinueFromReview(model);
   if (action != Action::kBack) return {};
   model.typed_confirmation.clear();
-  if (model.review_undo) {
-    model.review_undo = false;
+  if (std::exchange(model.review_undo, false)) {
     GoTo(model, model.applied ? Screen::kReport : Screen::kDiagnosis);
-    return {};
+  } else {
+    GoTo(model, model.by_settings ? Screen::kSettings : Screen::kDiagnosis);
   }
-  GoTo(model, model.by_settings ? Screen::kSettings : Screen::kDiagnosis);
   return {};
 }
 
 // ---- Apply: its screen is the running task's ----
 
-View ShowApply(const Model& model) { return ShowWork(model); }
 Effects ActOnApply(Model&, Action) { return {}; }
 
 // ---- Report ----
@@ -289,27 +277,25 @@ std::vector<report::AnswerLine> Outcome(const Model& model) {
 struct ReportChoice {
   Action action = Action::kQuit;
   std::string label;
-  std::optional<disk::FoundDisk> disk;  // of kSave: another one than this machine's
+  std::optional<disk::FoundDisk> disk = {};  // of kSave: another one than this machine's
 };
 
 std::vector<ReportChoice> ReportChoices(const Model& model) {
   std::vector<ReportChoice> choices;
   if (model.setup.appliance) {
-    choices.push_back({Action::kPowerOff, "Power off", {}});
-    choices.push_back({Action::kReboot, "Reboot", {}});
+    choices.push_back({Action::kPowerOff, "Power off"});
+    choices.push_back({Action::kReboot, "Reboot"});
   } else {
-    choices.push_back({Action::kQuit, "Leave the wizard", {}});
-    choices.push_back(
-        {Action::kSave,
-         model.report_saved ? "Save the report again" : "Save the report to the path above",
-         {}});
+    choices.push_back({Action::kQuit, "Leave the wizard"});
+    choices.push_back({Action::kSave, model.report_saved ? "Save the report again"
+                                                         : "Save the report to the path above"});
   }
   for (const auto& disk : OtherDisks(model)) {
     choices.push_back(
         {Action::kSave, fmt::format("Save the report on {} ({})", disk.path, disk.content), disk});
   }
   if (CanUndo(model)) {
-    choices.push_back({Action::kUndo, "Undo: take the apply back, to the byte", {}});
+    choices.push_back({Action::kUndo, "Undo: take the apply back, to the byte"});
   }
   return choices;
 }
@@ -320,9 +306,7 @@ View ShowReport(const Model& model) {
   view.body.front().style = model.result_status ? Style::kGood : Style::kBad;
   view.body.push_back(Labelled(
       "where", model.place.Name() + (model.result.closed ? ": closed, nothing left open" : "")));
-  Field path;
-  path.label = "report";
-  path.value = model.report_path;
+  Field path{.label = "report", .value = model.report_path};
   path.note = model.report_saved      ? "saved: .txt and .json"
               : model.setup.appliance ? "name on the disk below; .txt and .json are added"
                                       : ".txt and .json are added";
@@ -330,7 +314,7 @@ View ShowReport(const Model& model) {
   const bool can_save = !model.setup.appliance || !OtherDisks(model).empty();
   if (can_save) view.fields.push_back(std::move(path));
   for (const auto& choice : ReportChoices(model)) {
-    view.choices.push_back({choice.label, {}, true, std::nullopt});
+    view.choices.push_back({choice.label});
   }
   // The path is rarely changed; what to do next is.
   if (!model.spots.contains(Screen::kReport)) view.focus = can_save ? 1 : 0;
@@ -345,7 +329,6 @@ View ShowReport(const Model& model) {
   if (model.setup.appliance) {
     view.commands.push_back({Action::kPowerOff, 'o', 8, "Power off"});
   }
-  AddUsual(view);
   return view;
 }
 
@@ -367,7 +350,7 @@ Effects ActOnReport(Model& model, Action action) {
     case Action::kSave:
       return SaveIt(model, std::nullopt);
     case Action::kUndo:
-      AskForUndo(model);
+      GoToReview(model, /*undo=*/true);
       return {};
     case Action::kPowerOff:
       return With(ForgetKeys{}, Leave{session::AtEnd::kPowerOff, 0});
@@ -398,7 +381,7 @@ const ScreenFunctions kSettingsScreen = {ShowSettings, PlanWithSettings, nullptr
                                          ActOnSettings};
 const ScreenFunctions kReviewScreen = {ShowReview, ShowAllOfIt, nullptr, FillConfirmation,
                                        ActOnReview};
-const ScreenFunctions kApplyScreen = {ShowApply, nullptr, nullptr, nullptr, ActOnApply};
+const ScreenFunctions kApplyScreen = {ShowWork, nullptr, nullptr, nullptr, ActOnApply};
 const ScreenFunctions kReportScreen = {ShowReport, ChooseInReport, nullptr, FillReportPath,
                                        ActOnReport};
 
@@ -440,8 +423,8 @@ bool CanUndo(const Model& model) {
   return model.applied && model.result.applied && !model.undone && model.result.leads != true;
 }
 
-void AskForUndo(Model& model) {
-  model.review_undo = true;
+void GoToReview(Model& model, bool undo) {
+  model.review_undo = undo;
   model.spots.erase(Screen::kReview);
   model.typed_confirmation.clear();
   GoTo(model, Screen::kReview);

@@ -36,7 +36,6 @@ View ShowCompare(const Model& model) {
   }
   view.question = "Number";
   view.commands = {{Action::kContinue, 0, 0, "Continue"}, {Action::kBack, 'b', 0, "Back"}};
-  AddUsual(view);
   return view;
 }
 
@@ -65,49 +64,21 @@ std::string WhatItDoes(const etcd::PlanOptions& options) {
 }
 
 // What can be done with the survivor, in the order of the choices.
-struct Way {
-  enum class Kind { kAlternative, kUndo, kOthers };
-  Kind kind = Kind::kOthers;
-  std::size_t alternative = 0;
-};
+enum class Way { kRecommended, kUndo, kOthers };
 
 std::vector<Way> FirstWays(const Model& model) {
   std::vector<Way> ways;
   const auto& advice = model.look.advice;
-  if (advice && advice->recommended)
-    ways.push_back({Way::Kind::kAlternative, *advice->recommended});
-  if (LastRescue(model) != nullptr) ways.push_back({Way::Kind::kUndo});
-  if (advice) ways.push_back({Way::Kind::kOthers});
+  if (advice && advice->recommended) ways.push_back(Way::kRecommended);
+  if (LastRescue(model) != nullptr) ways.push_back(Way::kUndo);
+  if (advice) ways.push_back(Way::kOthers);
   return ways;
 }
 
-std::vector<Way> OtherWays(const Model& model) {
-  std::vector<Way> ways;
-  ways.reserve(model.look.advice->alternatives.size());
-  for (std::size_t i = 0; i < model.look.advice->alternatives.size(); ++i) {
-    ways.push_back({Way::Kind::kAlternative, i});
-  }
-  return ways;
-}
-
-Choice Describe(const Model& model, const Way& way) {
-  Choice choice;
-  if (way.kind == Way::Kind::kOthers) {
-    choice.label = "Other ways and settings";
-    return choice;
-  }
-  if (way.kind == Way::Kind::kUndo) {
-    const auto& journal = *LastRescue(model);
-    choice.label = "Undo the last rescue";
-    choice.details = {Text(fmt::format(
-        "its journal has {}{}", FormatSize(journal.size),
-        journal.state == edit::JournalState::kApplied ? "" : "; it did not come to its end"))};
-    return choice;
-  }
-  const auto& alternative = model.look.advice->alternatives[way.alternative];
-  choice.label = WhatItDoes(alternative.options);
-  if (model.look.advice->recommended == way.alternative) choice.label += "  (recommended)";
-  choice.selectable = alternative.possible();
+Choice DescribeAlternative(const etcd::Advice& advice, std::size_t position) {
+  const auto& alternative = advice.alternatives[position];
+  Choice choice{.label = WhatItDoes(alternative.options), .selectable = alternative.possible()};
+  if (advice.recommended == position) choice.label += "  (recommended)";
   if (alternative.error) {
     choice.details = {Text("not possible: " + alternative.error->message, Style::kDim)};
   } else if (!alternative.loss.none()) {
@@ -116,55 +87,68 @@ Choice Describe(const Model& model, const Way& way) {
   return choice;
 }
 
-View ShowWays(const Model& model, std::vector<Line> body, const std::vector<Way>& ways) {
-  View view = Blank(model);
-  view.body = std::move(body);
-  for (const auto& way : ways) view.choices.push_back(Describe(model, way));
+Choice Describe(const Model& model, Way way) {
+  const auto& advice = model.look.advice;
+  if (way == Way::kRecommended) return DescribeAlternative(*advice, *advice->recommended);
+  if (way == Way::kOthers) return {"Other ways and settings"};
+  const auto& journal = *LastRescue(model);
+  const bool ended = journal.state == edit::JournalState::kApplied;
+  return {"Undo the last rescue",
+          {Text(fmt::format("its journal has {}{}", FormatSize(journal.size),
+                            ended ? "" : "; it did not come to its end"))}};
+}
+
+View AskForWay(View view) {
   view.question = "Number";
   if (std::ranges::any_of(view.choices, &Choice::selectable)) {
     view.commands.push_back({Action::kContinue, 0, 0, "Choose"});
   }
   view.commands.push_back({Action::kBack, 'b', 0, "Back"});
   view.commands.push_back({Action::kDetails, 'd', 3, "Details"});
-  AddUsual(view);
   return view;
 }
 
 View ShowDiagnosis(const Model& model) {
-  std::vector<Line> body = FromAnswer(report::Answer(session::Command::kPlan, model.look));
+  View view = Blank(model);
+  view.body = FromAnswer(report::Answer(session::Command::kPlan, model.look));
   if (!model.look_status) {
-    body.push_back(Text(""));
-    for (auto& line : ErrorLines(model.look_status.error())) body.push_back(std::move(line));
+    view.body.push_back(Text(""));
+    std::ranges::move(ErrorLines(model.look_status.error()), std::back_inserter(view.body));
   }
-  body.push_back(Labelled("where", model.place.Name()));
-  return ShowWays(model, std::move(body), FirstWays(model));
+  view.body.push_back(Labelled("where", model.place.Name()));
+  for (const Way way : FirstWays(model)) view.choices.push_back(Describe(model, way));
+  return AskForWay(std::move(view));
 }
 
 View ShowOtherWays(const Model& model) {
-  std::vector<Line> body;
+  View view = Blank(model);
+  const etcd::Advice& advice = *model.look.advice;
   std::string label = "because";
-  for (const auto& reason : model.look.advice->reasons) {
-    body.push_back(Labelled(std::exchange(label, ""), reason));
+  for (const auto& reason : advice.reasons) {
+    view.body.push_back(Labelled(std::exchange(label, ""), reason));
   }
-  return ShowWays(model, std::move(body), OtherWays(model));
+  for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
+    view.choices.push_back(DescribeAlternative(advice, i));
+  }
+  return AskForWay(std::move(view));
 }
 
 Effects ChooseFirstWay(Model& model, std::size_t choice) {
   const Way way = FirstWays(model)[choice];
   model.by_settings = false;
-  if (way.kind == Way::Kind::kUndo) {
-    AskForUndo(model);
-  } else if (way.kind == Way::Kind::kOthers) {
+  if (way == Way::kUndo) {
+    GoToReview(model, /*undo=*/true);
+  } else if (way == Way::kOthers) {
     GoTo(model, Screen::kWays);
   } else {
-    ChooseAlternative(model, way.alternative);
+    ChooseAlternative(model, *model.look.advice->recommended);
     return MakePlan(model);
   }
   return {};
 }
 
 Effects ChooseOtherWay(Model& model, std::size_t choice) {
-  ChooseAlternative(model, OtherWays(model)[choice].alternative);
+  ChooseAlternative(model, choice);
   GoTo(model, Screen::kSettings);
   return {};
 }

@@ -23,34 +23,12 @@ bool IsConstellation(const disk::FoundDisk* disk) {
   return disk == nullptr || disk->has_state_token || !disk->inside.header;
 }
 
-// What can be chosen, in its order.
-struct Source {
-  enum class Kind { kNothing, kFile, kTpm, kCredential, kTyped, kOtherDisk };
-  Kind kind = Kind::kTyped;
-  std::optional<disk::FoundDisk> disk;
-};
-
-std::vector<Source> Sources(const Model& model) {
-  std::vector<Source> sources;
-  const disk::FoundDisk* const opened = EncryptedDisk(model);
-  if (!IsConstellation(opened) &&
-      (secret::IsTalosVolume(opened->partition) || disk::HasTpmToken(*opened->inside.header))) {
-    sources.push_back({Source::Kind::kNothing, {}});
-  }
-  if (!model.setup.secret_file.empty()) sources.push_back({Source::Kind::kFile, {}});
-  if (!model.setup.credential.empty()) sources.push_back({Source::Kind::kCredential, {}});
-  const bool sealed = !model.sealed || model.sealed->has_value();
-  if (model.setup.tpm && sealed) sources.push_back({Source::Kind::kTpm, {}});
-  sources.push_back({Source::Kind::kTyped, {}});
-  for (const auto& disk : OtherDisks(model)) sources.push_back({Source::Kind::kOtherDisk, disk});
-  // Said, so that nobody looks for it.
-  if (model.setup.tpm && !sealed) sources.push_back({Source::Kind::kTpm, {}});
-  return sources;
+Choice Explained(std::string label, std::string detail) {
+  return {std::move(label), {Text(std::move(detail))}};
 }
 
 Choice DescribeTpm(const Model& model) {
-  Choice choice;
-  choice.label = "the TPM of this machine";
+  Choice choice{"the TPM of this machine"};
   if (model.sealed && !*model.sealed) {
     choice.selectable = false;
     choice.details = {Text("found, but of no use: " + model.sealed->error().message, Style::kDim)};
@@ -62,27 +40,7 @@ Choice DescribeTpm(const Model& model) {
   return choice;
 }
 
-Choice Describe(const Model& model, const Source& source) {
-  const auto choice = [](std::string label, std::string detail) {
-    return Choice{std::move(label), {Text(std::move(detail))}, true, std::nullopt};
-  };
-  switch (source.kind) {
-    case Source::Kind::kNothing:
-      return choice("what this machine and the disk itself have",
-                    "its TPM, its UUID, and a configuration that is not encrypted are tried");
-    case Source::Kind::kFile:
-      return choice("the file " + model.setup.secret_file, "named when the wizard was started");
-    case Source::Kind::kTpm:
-      return DescribeTpm(model);
-    case Source::Kind::kCredential:
-      return choice("the credential etcd-rescue.master-secret", "found: it came with this machine");
-    case Source::Kind::kOtherDisk:
-      return choice("a file on " + source.disk->path,
-                    "a disk with " + source.disk->content + "; it is mounted to read the file");
-    case Source::Kind::kTyped:
-      break;
-  }
-  const disk::FoundDisk* const opened = EncryptedDisk(model);
+Choice DescribeTyping(const disk::FoundDisk* opened) {
   std::string what = "constellation-mastersecret.json, or its key as a kms:// URI, hex or base64";
   if (!IsConstellation(opened)) {
     what = secret::IsTalosVolume(opened->partition)
@@ -90,9 +48,51 @@ Choice Describe(const Model& model, const Source& source) {
                  "configuration"
                : "the disk's passphrase";
   }
-  Choice typed = choice("type or paste it", "nothing of it is shown; " + what);
+  Choice typed = Explained("type or paste it", "nothing of it is shown; " + what);
   typed.takes_secret = true;
   return typed;
+}
+
+// What can be chosen, in its order.
+struct Source {
+  enum class Kind { kNothing, kFile, kTpm, kTyped, kOtherDisk };
+  Kind kind = Kind::kTyped;
+  Choice choice;
+  std::string file = {};
+  std::optional<disk::FoundDisk> disk = {};
+};
+
+std::vector<Source> Sources(const Model& model) {
+  using enum Source::Kind;
+  std::vector<Source> sources;
+  const disk::FoundDisk* const opened = EncryptedDisk(model);
+  if (!IsConstellation(opened) &&
+      (secret::IsTalosVolume(opened->partition) || disk::HasTpmToken(*opened->inside.header))) {
+    sources.push_back(
+        {kNothing,
+         Explained("what this machine and the disk itself have",
+                   "its TPM, its UUID, and a configuration that is not encrypted are tried")});
+  }
+  if (const std::string& file = model.setup.secret_file; !file.empty()) {
+    sources.push_back(
+        {kFile, Explained("the file " + file, "named when the wizard was started"), file});
+  }
+  if (const std::string& file = model.setup.credential; !file.empty()) {
+    sources.push_back(
+        {kFile,
+         Explained("the credential etcd-rescue.master-secret", "found: it came with this machine"),
+         file});
+  }
+  const bool sealed = !model.sealed || model.sealed->has_value();
+  if (model.setup.tpm && sealed) sources.push_back({kTpm, DescribeTpm(model)});
+  sources.push_back({kTyped, DescribeTyping(opened)});
+  for (const auto& disk : OtherDisks(model)) {
+    const std::string detail = "a disk with " + disk.content + "; it is mounted to read the file";
+    sources.push_back({kOtherDisk, Explained("a file on " + disk.path, detail), "", disk});
+  }
+  // Said, so that nobody looks for it.
+  if (model.setup.tpm && !sealed) sources.push_back({kTpm, DescribeTpm(model)});
+  return sources;
 }
 
 std::string PlacesText(const Model& model) {
@@ -105,10 +105,7 @@ std::string PlacesText(const Model& model) {
 // What is typed into it is never shown.
 void AddHiddenField(std::string label, View& view) {
   view.question = label + " (nothing is shown)";
-  Field field;
-  field.label = std::move(label);
-  field.kind = Field::Kind::kSecret;
-  view.fields = {std::move(field)};
+  view.fields = {{.label = std::move(label), .kind = Field::Kind::kSecret}};
   view.focus = 0;
 }
 
@@ -124,12 +121,9 @@ void AskForSecret(const disk::FoundDisk* disk, View& view) {
 }
 
 void AskForPath(const Model& model, View& view) {
-  Field field;
-  field.label = "path";
-  field.value = model.secret_path;
-  field.note = fmt::format("of the file on {}", model.secret_disk->path);
-  view.fields = {std::move(field)};
-  view.choices = {{"Read it and open the disk", {}, true, std::nullopt}};
+  const std::string note = fmt::format("of the file on {}", model.secret_disk->path);
+  view.fields = {{.label = "path", .value = model.secret_path, .note = note}};
+  view.choices = {{"Read it and open the disk"}};
 }
 
 void AskForPin(const Model& model, View& view) {
@@ -163,7 +157,7 @@ View ShowSecret(const Model& model) {
   view.question = "Number";
   switch (model.step) {
     case SecretStep::kSource:
-      for (const auto& source : Sources(model)) view.choices.push_back(Describe(model, source));
+      for (const auto& source : Sources(model)) view.choices.push_back(source.choice);
       break;
     case SecretStep::kTyping:
       AskForSecret(EncryptedDisk(model), view);
@@ -178,7 +172,6 @@ View ShowSecret(const Model& model) {
   // A secret is pasted before anything was chosen, too.
   view.takes_secret = model.step != SecretStep::kPath;
   view.commands = {{Action::kContinue, 0, 0, "Continue"}, {Action::kBack, 'b', 0, "Back"}};
-  AddUsual(view);
   return view;
 }
 
@@ -202,12 +195,10 @@ SecretFrom FromTpm(SecretBytes pin, bool spend_last_try) {
   return from;
 }
 
-Effects ReadFromDisk(Model& model) {
-  return Unlock(model, FromFile(model.secret_path, model.secret_disk));
-}
-
 Effects ChooseSource(Model& model, std::size_t choice) {
-  if (model.step == SecretStep::kPath) return ReadFromDisk(model);
+  if (model.step == SecretStep::kPath) {
+    return Unlock(model, FromFile(model.secret_path, model.secret_disk));
+  }
   const Source source = Sources(model)[choice];
   model.notice.clear();
   switch (source.kind) {
@@ -228,11 +219,9 @@ Effects ChooseSource(Model& model, std::size_t choice) {
       model.spend_last_try = false;
       return Unlock(model, FromTpm(SecretBytes(), false));
     case Source::Kind::kFile:
-      return Unlock(model, FromFile(model.setup.secret_file, std::nullopt));
-    case Source::Kind::kCredential:
       break;
   }
-  return Unlock(model, FromFile(model.setup.credential, std::nullopt));
+  return Unlock(model, FromFile(source.file, std::nullopt));
 }
 
 Effects FillPath(Model& model, std::size_t, std::string_view value) {
@@ -241,8 +230,9 @@ Effects FillPath(Model& model, std::size_t, std::string_view value) {
 }
 
 Effects ContinueFromSecret(Model& model) {
-  if (model.step == SecretStep::kSource) return ChooseSource(model, 0);
-  if (model.step == SecretStep::kPath) return ReadFromDisk(model);
+  if (model.step == SecretStep::kSource || model.step == SecretStep::kPath) {
+    return ChooseSource(model, 0);
+  }
   if (model.secret.empty()) return {};
   const bool is_pin = model.step == SecretStep::kPin;
   if (is_pin) {

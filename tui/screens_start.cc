@@ -28,7 +28,6 @@ View ShowWelcome(const Model& model) {
   };
   view.question = "Continue";
   view.commands = {{Action::kContinue, 0, 0, "Continue"}};
-  AddUsual(view);
   return view;
 }
 
@@ -81,10 +80,11 @@ View ShowDisks(const Model& model) {
       choice.details = {Text(disk.why)};
       if (!disk.etcds.empty()) {
         // Who has to choose knows the node, not its device.
-        choice.details = {Text(std::exchange(choice.label, disk.etcds.front()))};
-        for (std::size_t other = disk.etcds.size(); --other > 0;) {
-          choice.details.insert(choice.details.begin(), Text(disk.etcds[other]));
+        choice.details.clear();
+        for (const auto& other : std::span(disk.etcds).subspan(1)) {
+          choice.details.push_back(Text(other));
         }
+        choice.details.push_back(Text(std::exchange(choice.label, disk.etcds.front())));
       }
       std::string drive = disk.model;
       if (!disk.serial.empty()) drive += (drive.empty() ? "" : ", ") + ("serial " + disk.serial);
@@ -118,7 +118,6 @@ View ShowDisks(const Model& model) {
   if (disks) view.commands.push_back({Action::kRescan, 'r', 5, "Look again"});
   if (model.setup.found_here) view.commands.push_back({Action::kRescan, 'r', 5, "Look at disks"});
   view.commands.push_back({Action::kBack, 'b', 0, "Back"});
-  AddUsual(view);
   return view;
 }
 

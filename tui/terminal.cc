@@ -75,20 +75,13 @@ struct Terminal::Parts {
 Terminal::Terminal(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 Terminal::~Terminal() { (void)Close(); }
 
-Result<std::unique_ptr<Terminal>> Terminal::Open(const std::string& type, Size size, bool colours) {
-  const auto unknown = [&](std::string_view reason) {
-    return Fail(ErrorKind::kUsage, "unknown-terminal",
-                fmt::format("use the full screen on terminal type '{}': {}", type, reason),
-                "line mode works everywhere: --ui line");
-  };
-  const TerminalKind kind = KindOfTerminal(type);
-  if (kind == TerminalKind::kUnknown) return unknown("terminfo does not know it");
-  if (kind == TerminalKind::kDumb) return unknown("it cannot move its cursor");
+std::unique_ptr<Terminal> Terminal::Open(const std::string& type, Size size, bool colours) {
+  if (!CanMoveCursor(type)) return nullptr;
   auto parts = std::make_unique<Parts>();
   for (auto* file : {&parts->out, &parts->in}) {
     const int memory = ::memfd_create("etcd-rescue-terminal", MFD_CLOEXEC);
     if (memory >= 0) file->reset(::fdopen(memory, "w+"));
-    if (!*file) return FailErrno("make", "a file in memory", errno);
+    if (!*file) return nullptr;
   }
 
   // The line is not ncurses': no waiting, and no size but the one it is told.
@@ -96,7 +89,7 @@ Result<std::unique_ptr<Terminal>> Terminal::Open(const std::string& type, Size s
   ::setenv("LINES", std::to_string(size.rows).c_str(), 1);
   ::setenv("COLUMNS", std::to_string(size.columns).c_str(), 1);
   parts->screen.reset(::newterm(type.c_str(), parts->out.get(), parts->in.get()));
-  if (!parts->screen) return unknown("ncurses does not take it");
+  if (!parts->screen) return nullptr;
   ::unsetenv("LINES");
   ::unsetenv("COLUMNS");
   ::set_term(parts->screen.get());

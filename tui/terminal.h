@@ -14,9 +14,9 @@ namespace rescue::tui {
 
 class Terminal {
  public:
-  // `type` as in $TERM. Errors: kUsage "unknown-terminal", for one that terminfo does not know or
-  // that cannot move its cursor; line mode works there.
-  static Result<std::unique_ptr<Terminal>> Open(const std::string& type, Size size, bool colours);
+  // `type` as in $TERM. Null for one that terminfo does not know or that cannot move its cursor,
+  // and when memory is short; line mode works there.
+  static std::unique_ptr<Terminal> Open(const std::string& type, Size size, bool colours);
   ~Terminal();
   Terminal(const Terminal&) = delete;
   Terminal& operator=(const Terminal&) = delete;

@@ -21,12 +21,12 @@ TEST_CASE("EveryUsualTerminalGetsAScreen") {
     REQUIRE(terminal);
     Cells cells({24, 80});
     cells.Put(3, 5, U"a word", Style::kBad);
-    const std::string first = (*terminal)->Show(cells, true);
+    const std::string first = terminal->Show(cells, true);
     CHECK(first.find("a word") != std::string::npos);
     // The same picture again: nothing that can be seen.
-    CHECK((*terminal)->Show(cells, false).size() < 24);
+    CHECK(terminal->Show(cells, false).size() < 24);
     cells.Put(3, 5, U"a ward", Style::kBad);
-    const std::string second = (*terminal)->Show(cells, false);
+    const std::string second = terminal->Show(cells, false);
     CHECK(second.size() < 64);
     CHECK(second.find("a w") == std::string::npos);
   }
@@ -38,7 +38,7 @@ TEST_CASE("NoColoursAreSentWhenNoneAreWanted") {
   Cells cells({24, 80});
   cells.Put(0, 0, U"bad", Style::kBad);
   cells.Put(1, 0, U"bar", Style::kBar);
-  const std::string bytes = (*terminal)->Show(cells, true);
+  const std::string bytes = terminal->Show(cells, true);
   for (const auto* colour : {"[31m", "[34m", "[44m", "[37m"}) {
     CHECK(bytes.find(colour) == std::string::npos);
   }
@@ -54,20 +54,18 @@ TEST_CASE("SeveralTerminalsLiveSideBySide") {
   Cells large({43, 132});
   large.Put(42, 100, U"large", Style::kPlain);
   // Asking about a third one disturbs neither.
-  CHECK(KindOfTerminal("xterm-256color") == TerminalKind::kScreen);
-  CHECK(KindOfTerminal("no-such-terminal") == TerminalKind::kUnknown);
-  CHECK((*one)->Show(small, false).find("large") == std::string::npos);
-  CHECK((*two)->Show(large, false).find("large") != std::string::npos);
-  CHECK((*one)->Show(small, true).find("small") != std::string::npos);
+  CHECK(CanMoveCursor("xterm-256color"));
+  CHECK_FALSE(CanMoveCursor("no-such-terminal"));
+  CHECK(one->Show(small, false).find("large") == std::string::npos);
+  CHECK(two->Show(large, false).find("large") != std::string::npos);
+  CHECK(one->Show(small, true).find("small") != std::string::npos);
 }
 
 TEST_CASE("TerminalsThatCannotAreToldApart") {
-  CHECK(KindOfTerminal("dumb") == TerminalKind::kDumb);
-  CHECK(KindOfTerminal("") == TerminalKind::kUnknown);
-  CHECK(KindOfTerminal("no-such-terminal") == TerminalKind::kUnknown);
-  const auto refused = Terminal::Open("dumb", {24, 80}, true);
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().code == "unknown-terminal");
+  CHECK_FALSE(CanMoveCursor("dumb"));
+  CHECK_FALSE(CanMoveCursor(""));
+  CHECK_FALSE(CanMoveCursor("no-such-terminal"));
+  CHECK_FALSE(Terminal::Open("dumb", {24, 80}, true));
 }
 
 TEST_CASE("AFullPictureStaysUnderFourKilobytes") {
@@ -78,7 +76,7 @@ TEST_CASE("AFullPictureStaysUnderFourKilobytes") {
     for (const auto& scene : testing::AllScenes()) {
       INFO(type << " " << scene.name);
       const Frame frame = Draw(scene.view, {24, 80}, "etcd-rescue 0.1.0");
-      CHECK((*terminal)->Show(frame.cells, true).size() < 4096);
+      CHECK(terminal->Show(frame.cells, true).size() < 4096);
     }
   }
 }

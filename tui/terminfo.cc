@@ -31,7 +31,7 @@ bool SetUp(const std::string& type) {
 
 }  // namespace
 
-TerminalKind KindOfTerminal(const std::string& type) {
+bool CanMoveCursor(const std::string& type) {
   // Asking replaces what the screens of other terminals stand on; it is put back behind us.
   TERMINAL* const before = ::set_curterm(nullptr);
   if (!SetUp(type)) {
@@ -40,7 +40,7 @@ TerminalKind KindOfTerminal(const std::string& type) {
   }
   if (cur_term == nullptr && !SetUp(type)) {
     (void)::set_curterm(before);
-    return TerminalKind::kUnknown;
+    return false;
   }
   // (char*)-1 stands for a capability that is no string at all.
   const auto has = [](const char* name) {
@@ -50,7 +50,7 @@ TerminalKind KindOfTerminal(const std::string& type) {
   const bool moves = has("cup") && has("clear");
   ::del_curterm(cur_term);
   (void)::set_curterm(before);
-  return moves ? TerminalKind::kScreen : TerminalKind::kDumb;
+  return moves;
 }
 
 }  // namespace rescue::tui

@@ -6,11 +6,7 @@
 
 namespace rescue::tui {
 
-enum class TerminalKind {
-  kUnknown,  // terminfo does not have it
-  kDumb,     // it cannot move its cursor or clear its screen
-  kScreen,
-};
-TerminalKind KindOfTerminal(const std::string& type);
+// And clear its screen; false also for a type that terminfo does not have.
+bool CanMoveCursor(const std::string& type);
 
 }  // namespace rescue::tui

@@ -32,7 +32,6 @@ struct Line {
   Style style = Style::kPlain;
   bool labelled = false;  // continues below a label, or has one
   bool to_type = false;   // a command: never broken
-  bool operator==(const Line&) const = default;
 };
 
 // UTF-8 to cells. Control characters, broken sequences and whatever a terminal might show in no
@@ -67,13 +66,11 @@ struct Size {
 struct Cell {
   char32_t glyph = U' ';
   Style style = Style::kPlain;
-  bool operator==(const Cell&) const = default;
 };
 
 struct Position {
   int row = 0;
   int column = 0;
-  bool operator==(const Position&) const = default;
 };
 
 class Cells {
@@ -87,7 +84,6 @@ class Cells {
 
   // What does not fit is cut off; positions outside are ignored.
   void Put(int row, int column, std::u32string_view text, Style style);
-  void Fill(int row, int column, int width, char32_t glyph, Style style);
   // Every character of the grid becomes ASCII.
   void MakeAscii();
 
@@ -113,7 +109,6 @@ class Cells {
 // ANSI numbers; kDefault leaves the terminal's own.
 enum class Colour : signed char {
   kDefault = -1,
-  kBlack = 0,
   kRed = 1,
   kGreen = 2,
   kYellow = 3,

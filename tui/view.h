@@ -35,10 +35,10 @@ struct Command {
 
 struct Choice {
   std::string label;
-  std::vector<Line> details;
+  std::vector<Line> details = {};
   bool selectable = true;
-  std::optional<bool> marked;  // a box that Space sets and clears; nothing: no box
-  bool takes_secret = false;   // drawn as the field that it is
+  std::optional<bool> marked = {};  // a box that Space sets and clears; nothing: no box
+  bool takes_secret = false;        // drawn as the field that it is
 };
 
 struct Field {
@@ -50,12 +50,12 @@ struct Field {
   };
   std::string label;
   Kind kind = Kind::kText;
-  std::string value;               // always empty for kSecret
-  bool hidden = false;             // the value was pasted, and might be a secret
-  bool on = false;                 // of kToggle
-  std::string note;                // what it is for
-  std::string error;               // what is wrong with the value
-  std::vector<std::string> words;  // of kConfirm: any of them
+  std::string value = {};               // always empty for kSecret
+  bool hidden = false;                  // the value was pasted, and might be a secret
+  bool on = false;                      // of kToggle
+  std::string note = {};                // what it is for
+  std::string error = {};               // what is wrong with the value
+  std::vector<std::string> words = {};  // of kConfirm: any of them
 };
 
 struct Gauge {
@@ -87,29 +87,28 @@ struct View {
 
   int items() const { return static_cast<int>(fields.size() + choices.size()); }
   // What has the focus; nothing when it is of the other kind.
-  const Field* focused_field() const;
-  std::optional<std::size_t> focused_choice() const;
-  bool CanHaveFocus(int item) const;
-  bool TypesText() const;  // letters are text, not keys
-};
+  const Field* focused_field() const {
+    const bool is_field = focus >= 0 && focus < static_cast<int>(fields.size());
+    return is_field ? &fields[static_cast<std::size_t>(focus)] : nullptr;
+  }
 
-inline const Field* View::focused_field() const {
-  const bool is_field = focus >= 0 && focus < static_cast<int>(fields.size());
-  return is_field ? &fields[static_cast<std::size_t>(focus)] : nullptr;
-}
-inline std::optional<std::size_t> View::focused_choice() const {
-  const int choice = focus - static_cast<int>(fields.size());
-  return choice >= 0 ? std::optional(static_cast<std::size_t>(choice)) : std::nullopt;
-}
-inline bool View::CanHaveFocus(int item) const {
-  const auto choice = static_cast<std::size_t>(item) - fields.size();
-  return item >= 0 && item < items() &&
-         (item < static_cast<int>(fields.size()) || choices[choice].selectable);
-}
-inline bool View::TypesText() const {
-  return takes_secret ||
-         (focused_field() != nullptr && focused_field()->kind != Field::Kind::kToggle);
-}
+  std::optional<std::size_t> focused_choice() const {
+    const int choice = focus - static_cast<int>(fields.size());
+    return choice >= 0 ? std::optional(static_cast<std::size_t>(choice)) : std::nullopt;
+  }
+
+  bool CanHaveFocus(int item) const {
+    const auto choice = static_cast<std::size_t>(item) - fields.size();
+    return item >= 0 && item < items() &&
+           (item < static_cast<int>(fields.size()) || choices[choice].selectable);
+  }
+
+  // Letters are text, not keys.
+  bool TypesText() const {
+    return takes_secret ||
+           (focused_field() != nullptr && focused_field()->kind != Field::Kind::kToggle);
+  }
+};
 
 // From a view to cells, for any size that is large enough for a screen.
 

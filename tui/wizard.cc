@@ -62,7 +62,8 @@ Encoding FindEncoding() {
 class Wizard {
  public:
   explicit Wizard(const WizardOptions& options)
-      : engine_(options.journal_directory), several_(options.consoles.size() > 1) {
+      : engine_(options.journal_directory),
+        ends_with_line_(options.consoles.size() <= 1 && !options.setup.appliance) {
     model_.setup = options.setup;
     model_.now = Now();
     const Encoding encoding = FindEncoding();
@@ -81,11 +82,9 @@ class Wizard {
       console.ours = options.setup.appliance;
       slots_.push_back({std::make_unique<Console>(std::move(console))});
     }
-    if (!several_) owner_ = 0;
+    if (slots_.size() == 1) owner_ = 0;
     BlockSignals();
-    if (options.setup.appliance) {
-      if (auto kernel = LogSource::Kernel()) sources_.push_back(std::move(kernel));
-    }
+    if (options.setup.appliance) sources_.push_back(LogSource::Kernel());
   }
 
   int Run() {
@@ -197,7 +196,7 @@ class Wizard {
     if (!console.in_lines()) return;
     if (InCharge(number)) {
       console.line_mode.FitTo(console.columns());
-      console.Print(console.line_mode.Update(model_));
+      console.Send(console.line_mode.Update(model_));
     } else {
       PrintMirror(console);
     }
@@ -212,7 +211,7 @@ class Wizard {
     text += view.question + ": ";
     if (text == console.mirror_shown) return;
     console.mirror_shown = text;
-    console.Print("\n" + text);
+    console.Send("\n" + text);
   }
 
   // ---- in ----
@@ -299,19 +298,13 @@ class Wizard {
   void HearSignals() {
     signalfd_siginfo info{};
     while (::read(signals_.get(), &info, sizeof(info)) == sizeof(info)) {
-      switch (static_cast<int>(info.ssi_signo)) {
-        case SIGINT:
-          Handle(Do(model_, Action::kQuit));
-          Changed(true);
-          break;
-        case SIGTERM:
-        case SIGHUP:
-          // With several lines, or on our own machine, one that hangs up is no reason to go.
-          if (info.ssi_signo == SIGTERM || (!several_ && !model_.setup.appliance)) ending_ = true;
-          break;
-        default:
-          break;
+      if (info.ssi_signo == SIGINT) {
+        Handle(Do(model_, Action::kQuit));
+        Changed(true);
       }
+      if (info.ssi_signo == SIGTERM) ending_ = true;
+      // With several lines, or on our own machine, one that hangs up is no reason to go.
+      if (info.ssi_signo == SIGHUP && ends_with_line_) ending_ = true;
     }
     // What is being written is brought to its end first.
     if (ending_ && !(model_.work.running && model_.work.writes())) leave_ = Leave{};
@@ -328,10 +321,9 @@ class Wizard {
   }
 
   void HangUp(Slot& slot) {
-    const bool only = !several_ && !model_.setup.appliance;
     slot.console->HangUp();
     slot.reopen_at = model_.now + kReopenMilliseconds;
-    if (!only) return;
+    if (!ends_with_line_) return;
     // Nobody can come back to a terminal of its own.
     ending_ = true;
     if (!(model_.work.running && model_.work.writes())) {
@@ -383,7 +375,7 @@ class Wizard {
     if (console.in_lines()) {
       std::string text;
       Handle(console.line_mode.Press(model_, key, text));
-      console.Print(text);
+      console.Send(text);
       // A character is its own echo.
       if (key.kind != Key::Kind::kCharacter) Changed(true);
       return;
@@ -439,8 +431,6 @@ class Wizard {
         engine_.Start(std::move(start->task));
       } else if (std::holds_alternative<ForgetKeys>(effect)) {
         engine_.Forget();
-      } else if (std::holds_alternative<Repaint>(effect)) {
-        if (owner_) slots_[*owner_].everything = true;
       } else if (std::holds_alternative<UseLines>(effect)) {
         if (owner_) slots_[*owner_].console->SetLines(true);
       } else if (std::holds_alternative<UseScreen>(effect)) {
@@ -452,7 +442,7 @@ class Wizard {
   }
 
   Engine engine_;
-  bool several_;
+  bool ends_with_line_;
   Model model_;
   std::vector<Slot> slots_;
   std::optional<std::size_t> owner_;

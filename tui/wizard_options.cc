@@ -30,12 +30,12 @@ void CompleteFromMachine(WizardOptions& options) {
     setup.data_directories = session::LocalDataDirectories().value_or(std::vector<std::string>());
     setup.found_here = !setup.data_directories.empty();
   }
-  if (options.setup.appliance) options.setup.tpm = ::access("/dev/tpmrm0", R_OK | W_OK) == 0;
-  if (options.setup.appliance) options.setup.report_path = "etcd-rescue-report";
-  if (options.setup.report_path.empty()) {
+  if (setup.appliance) {
+    setup.tpm = ::access("/dev/tpmrm0", R_OK | W_OK) == 0;
+    setup.report_path = "etcd-rescue-report";
+  } else if (setup.report_path.empty()) {
     const char* home = std::getenv("HOME");
-    options.setup.report_path =
-        std::string(home == nullptr ? "/run" : home) + "/etcd-rescue-report";
+    setup.report_path = std::string(home == nullptr ? "/run" : home) + "/etcd-rescue-report";
   }
 }
 
