@@ -105,6 +105,7 @@ Status LoadedPage::ReadAndScan(const ReadableFile& file, const Meta& meta, std::
   std::size_t turn = 0;
   std::optional<Error> failure;
   const auto key_at = [&](std::uint64_t at, std::uint32_t size) -> ByteView {
+    if (const auto held = Slice(*bytes_, at, size)) return *held;
     auto piece = Piece(at, size, scratch[++turn % scratch.size()]);
     if (piece) return *piece;
     if (!failure) failure = piece.error();

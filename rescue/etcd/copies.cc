@@ -10,6 +10,7 @@
 namespace rescue::etcd {
 namespace {
 
+constexpr std::hash<std::string_view> kHash;
 constexpr std::size_t kBlock = kMiB;
 // Of keys whose deletion the log no longer has; a few hundred bytes each.
 constexpr std::size_t kMostAdded = 200'000;

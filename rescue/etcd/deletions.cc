@@ -5,6 +5,7 @@
 
 #include "rescue/etcd/renewal.h"
 #include "rescue/etcd/replay.h"
+#include "rescue/etcd/sieve.h"
 #include "rescue/raftlog/proto.h"
 
 namespace rescue::etcd {
@@ -32,11 +33,6 @@ struct Course {
   std::uint64_t since = 0;     // that write's own is this one at least
 };
 
-// Where two keys have the same one, a key is followed in vain.
-std::uint32_t HashOf(std::string_view key) {
-  return static_cast<std::uint32_t>(std::hash<std::string_view>()(key));
-}
-
 class DeletionFinder {
  public:
   DeletionFinder(const FileView& data, const raftlog::Log& log, const Wants& wants)
@@ -44,18 +40,22 @@ class DeletionFinder {
 
   Result<Deletions> Run() {
     RETURN_IF_ERROR(LookThrough());
-    const auto is_deleted = [this](std::uint32_t key) { return deleted_.contains(key); };
+    const auto may_be_deleted = SieveOfHashes(deleted_);
+    const auto is_deleted = [&](std::uint32_t key) {
+      return may_be_deleted(key) && deleted_.contains(key);
+    };
+    const PutMatters is_followed = [&](std::string_view key) {
+      return (!ranges_.empty() || may_be_deleted(QuickHash(key))) && IsFollowed(key);
+    };
     auto keys = mentioned_.begin();
     for (const Mention& mention : mentions_) {
       const auto first = std::exchange(keys, keys + mention.keys);
       const bool matters = !ranges_.empty() || !revoked_.empty() || mention.keys == 0 ||
                            std::any_of(first, keys, is_deleted);
       if (!matters) continue;
-      ASSIGN_OR_RETURN(auto request, Read(mention.entry));
-      if (!request) continue;
-      LeaveOutOthers(request->operation.success);
-      LeaveOutOthers(request->operation.failure);
-      Follow(mention, *request);
+      ASSIGN_OR_RETURN(const auto request,
+                       ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
+      if (request) Follow(mention, *request);
     }
     Deletions found;
     found.writes = writes_;
@@ -71,29 +71,28 @@ class DeletionFinder {
   }
 
  private:
-  // A request that names wanted keys. There are millions.
+  // A request that may name wanted keys. There are millions.
   struct Mention {
     std::uint64_t named = 0;  // the highest revision that anybody has named up to there
     std::uint32_t keys = 0;   // so many in mentioned_; none: a lease or an alarm
     std::uint32_t entry = 0;
   };
 
-  Result<std::optional<KeyRequest>> Read(std::uint32_t entry) {
-    const raftlog::EntryRef& ref = log_.entries[entry];
-    if (ref.type != raftlog::EntryType::kNormal || ref.data_size == 0) {
-      return std::optional<KeyRequest>();
-    }
-    ASSIGN_OR_RETURN(entry_, reader_.Read(ref));
-    auto request = DecodeKeyRequest(entry_.data);
-    return request ? std::optional(*std::move(request)) : std::nullopt;
-  }
-
   // Most keys are never deleted: only of those that are, the requests are looked at again.
   Status LookThrough() {
     mentions_.reserve(log_.entries.size());
-    for (std::uint32_t i = 0; i < log_.entries.size(); ++i) {
-      ASSIGN_OR_RETURN(const auto request, Read(i));
-      if (request) Mark(i, *request);
+    // Of one among many: asking whether it is wanted would cost more than it saves.
+    const PutMatters mark_at_once = [this](std::string_view key) {
+      mentioned_.push_back(QuickHash(key));
+      return false;
+    };
+    for (std::uint32_t entry = 0; entry < log_.entries.size(); ++entry) {
+      const std::size_t before = mentioned_.size();
+      ASSIGN_OR_RETURN(const auto request,
+                       ReadKeyRequest(reader_, log_.entries[entry], mark_at_once));
+      if (request) Mark(entry, *request);
+      const auto keys = static_cast<std::uint32_t>(mentioned_.size() - before);
+      if (keys > 0) mentions_.push_back({named_, keys, entry});
     }
     return {};
   }
@@ -106,42 +105,25 @@ class DeletionFinder {
       mentions_.push_back({named_, 0, entry});
       revoked_.insert(request.lease);
     }
-    std::uint32_t keys = 0;
     ForEachWrite(request, [&](const Operation& write) {
-      if (write.kind == Operation::Kind::kPut) {
-        const std::int64_t time = RenewedAt(write.key, write.value);
-        if (time != 0) clock_.emplace_back(entry, time);
-      }
+      const std::int64_t time = RenewedAt(write.key, write.value);
+      if (time != 0) clock_.emplace_back(entry, time);
       if (!write.range_end.empty()) {
         ranges_.emplace_back(write.key, write.range_end);
       } else if (!wants_(write.key)) {
         return;
       }
-      ++keys;
-      mentioned_.push_back(HashOf(write.key));
+      mentioned_.push_back(QuickHash(write.key));
       if (write.kind == Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
       if (write.lease != 0) leases_.insert(write.lease);
     });
-    if (keys > 0) mentions_.push_back({named_, keys, entry});
   }
 
   bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
     const auto holds = [&](const auto& range) { return IsInRange(range.first, range.second, key); };
-    return (deleted_.contains(HashOf(key)) || (lease != 0 && revoked_.contains(lease)) ||
+    return (deleted_.contains(QuickHash(key)) || (lease != 0 && revoked_.contains(lease)) ||
             std::ranges::any_of(ranges_, holds)) &&
            wants_(key);
-  }
-
-  // Plain puts of keys that are not followed: one of them decides as much about the request as
-  // 10,000 do.
-  void LeaveOutOthers(std::vector<Operation>& branch) const {
-    const auto is_other = [this](const Operation& it) {
-      return it.kind == Operation::Kind::kPut && it.lease == 0 && !it.keeps_value &&
-             !it.keeps_lease && !IsFollowed(it.key);
-    };
-    const auto first = std::ranges::find_if(branch, is_other);
-    if (first == branch.end()) return;
-    branch.erase(std::remove_if(first + 1, branch.end(), is_other), branch.end());
   }
 
   void Follow(const Mention& mention, const KeyRequest& request) {
@@ -230,7 +212,7 @@ class DeletionFinder {
     PastValue value;
     if (record.value) {
       value.entry = mention.entry;
-      value.offset = static_cast<std::uint32_t>(raftlog::OffsetIn(entry_.data, *record.value));
+      value.offset = static_cast<std::uint32_t>(raftlog::OffsetIn(request.encoded, *record.value));
       value.digest = record.state.value;
     } else if (!course.values.empty()) {  // it only gets another lease
       value = course.values.back();
@@ -262,7 +244,6 @@ class DeletionFinder {
 
   const raftlog::Log& log_;
   raftlog::EntryReader reader_;
-  raftlog::Entry entry_;  // the one read last
   const Wants& wants_;
 
   std::uint64_t writes_ = 0;

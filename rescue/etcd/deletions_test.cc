@@ -5,6 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/findings.h"
+#include "rescue/etcd/writes.h"
 #include "rescue/raftlog/continuation.h"
 #include "rescue/raftlog/proto.h"
 #include "tests/support/memory_file_system.h"
@@ -143,6 +144,38 @@ TEST_CASE("ValuesAreFoundAmongThoseOfKeysThatStay") {
   CHECK(Logged({FieldOf(6, puts), DeleteRange("k99", ""), DeleteRange("k0", ""),
                 DeleteRange("k50", "")})
             .Said() == "k99: v99\nk0: v0\nk50: \n");
+}
+
+TEST_CASE("APutAmongManyMayBeDeletedByARangeOrALease") {
+  const Text first = FieldOf(2, PutInBranch("a", "1"));
+  const Text leased = FieldOf(2, FieldOf(2, FieldOf(1, "l") + FieldOf(2, "3") + FieldOf(3, 7)));
+  const Text many = FieldOf(6, first + FieldOf(2, PutInBranch("b", "2")) + leased);
+  CHECK(Logged({many, DeleteRange("b", "c")}).Said() == "b: 2\n");
+  CHECK(Logged({many, FieldOf(9, FieldOf(1, 7))}).Said() == "l: 3\n");
+}
+
+TEST_CASE("PutsThatDoNotMatterAreLeftOutButForTheFirstOfEachBranch") {
+  Text branches;
+  for (const char* key : {"a", "b", "wanted"}) {
+    branches += FieldOf(2, PutInBranch(key, "1")) + FieldOf(3, PutInBranch(key, Text(300, '2')));
+  }
+  const Text whole = FieldOf(6, branches);
+  const auto keys = [](const Text& request, const PutMatters& matters) {
+    const auto decoded = DecodeKeyRequest(AsBytes(request), matters);
+    Text found = decoded ? "" : "none";
+    if (decoded) ForEachWrite(*decoded, [&](const Operation& it) { found += Text(it.key) + " "; });
+    return found;
+  };
+  CHECK(keys(whole, [](std::string_view key) { return key == "wanted"; }) == "a wanted a wanted ");
+  // The quick way to a key takes nothing that the careful one refuses.
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    for (const char other : {'\x00', '\x0a', '\x12', '\x7f', '\xff'}) {
+      Text damaged = whole;
+      damaged[at] = other;
+      const bool is_refused = keys(damaged, [](std::string_view) { return false; }) == "none";
+      REQUIRE(is_refused == (keys(damaged, {}) == "none"));
+    }
+  }
 }
 
 TEST_CASE("AValueThatWasWrittenOverIsNotGiven") {

@@ -147,9 +147,7 @@ class HistoryComparison {
     std::uint64_t bytes = 0;
     bool has_users = users_.are_in_force;
     for (auto ref = log_.entries.rbegin(); ref != log_.entries.rend(); ++ref) {
-      if (ref->index > up_to || ref->type != raftlog::EntryType::kNormal || ref->data_size == 0) {
-        continue;
-      }
+      if (ref->index > up_to || !ref->has_request()) continue;
       bytes += ref->data_size;
       if (++requests > kMostWrites || changes > kMostChanges ||
           (bytes > kMostBytes && changes > 0)) {
@@ -330,11 +328,9 @@ class HistoryComparison {
     }
     if (first != 1 || snapshot_at(1, applied_) || both_.found > 0) return false;
     // A cluster that began empty: every revision took a request.
-    const auto requests = static_cast<std::uint64_t>(
-        std::ranges::count_if(log_.entries, [&](const raftlog::EntryRef& ref) {
-          return ref.index <= applied_ && ref.data_size > 0 &&
-                 ref.type == raftlog::EntryType::kNormal;
-        }));
+    const auto requests = static_cast<std::uint64_t>(std::ranges::count_if(
+        log_.entries,
+        [&](const raftlog::EntryRef& ref) { return ref.index <= applied_ && ref.has_request(); }));
     if (latest_ <= requests + 1) return false;
     return Answer(
         Continuity::kDiffers,
@@ -361,8 +357,7 @@ class HistoryComparison {
       if (ref.index <= applied_ || ref.type != raftlog::EntryType::kNormal) continue;
       bytes += ref.data_size;
       if (rest_ >= kMostWrites || bytes > kMostBytes) break;
-      ASSIGN_OR_RETURN(const auto entry, reader_.Read(ref));
-      const auto request = DecodeKeyRequest(entry.data);
+      ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader_, ref));
       if (!request || !request->MayWrite()) continue;
       for (const SeenRevision& seen : SeenBy(*request)) {
         if (seen.revision > latest_ && seen.revision <= latest_ + rest_) continue;

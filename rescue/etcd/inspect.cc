@@ -157,7 +157,7 @@ Status InspectEntries(const FileView& data, Findings& findings) {
       if (ref.index > findings.CommitIndex()) ++findings.tail.above_commit;
     }
     const bool changes_members = ref.type != raftlog::EntryType::kNormal;
-    if (!in_tail && !changes_members && ref.data_size > 0) ++findings.applied_requests;
+    if (!in_tail && ref.has_request()) ++findings.applied_requests;
     if (!changes_members && !in_tail &&
         (ref.data_size == 0 || ref.data_size > kLargestMembershipEntry)) {
       continue;

@@ -112,8 +112,9 @@ class KeyMender {
   // The newest revision that there can have been.
   std::uint64_t Highest() const;
   bool ReachesEnd(const Stretch& stretch) const { return stretch.last >= latest_; }
-  // Nothing for an entry that asks for nothing.
-  Result<std::optional<KeyRequest>> Read(std::size_t entry);
+  Result<std::optional<KeyRequest>> Read(std::size_t entry) {
+    return ReadKeyRequest(*reader_, entries_[entry]);
+  }
 
   Status Load(std::span<Stretch> stretches, std::size_t most = Gap::kOpen) const;
   Result<std::optional<Told>> Follow(const Stretch& stretch, std::size_t start, KeySpace space);
@@ -142,7 +143,6 @@ class KeyMender {
   std::vector<Gap> gaps_;
   std::span<const raftlog::EntryRef> entries_;  // that the backend has applied
   std::optional<raftlog::EntryReader> reader_;
-  raftlog::Entry entry_;                                          // the one read last
   std::vector<std::pair<std::uint64_t, std::uint64_t>> covered_;  // revisions of which all is told
   std::uint64_t followed_ = 0;                                    // entries
   MendedKeys mended_;
@@ -152,16 +152,6 @@ std::uint64_t KeyMender::Highest() const {
   const auto open = std::ranges::find_if(gaps_, &Gap::is_open);
   if (open == gaps_.end()) return latest_;
   return std::max(latest_, open->first.main + std::min(open->most, Gap::kOpen - open->first.main));
-}
-
-Result<std::optional<KeyRequest>> KeyMender::Read(std::size_t entry) {
-  const raftlog::EntryRef& ref = entries_[entry];
-  if (ref.type != raftlog::EntryType::kNormal || ref.data_size == 0) {
-    return std::optional<KeyRequest>();
-  }
-  ASSIGN_OR_RETURN(entry_, reader_->Read(ref));
-  auto request = DecodeKeyRequest(entry_.data);
-  return request ? std::optional(*std::move(request)) : std::nullopt;
 }
 
 // One way through the backend, from its end, for all of them; it ends when it has more than `most`.
@@ -259,7 +249,7 @@ bool KeyMender::IsYoung() const {
   std::uint64_t requests = 0;
   for (const auto& ref : entries_) {
     bytes += ref.data_size;
-    if (ref.type == raftlog::EntryType::kNormal && ref.data_size > 0) ++requests;
+    if (ref.has_request()) ++requests;
   }
   // Each request took one revision at most; one that was raised took none.
   return bytes <= kLongestReplay && latest_ <= requests + 1;
@@ -289,7 +279,7 @@ Status KeyMender::FindStarts(std::span<Stretch> stretches, std::size_t most,
   std::uint64_t bytes = 0;
   for (std::size_t i = entries_.size(); i-- > 0 && bytes <= most_bytes;) {
     if (is_past(stretches.front(), written)) break;
-    if (entries_[i].type != raftlog::EntryType::kNormal || entries_[i].data_size == 0) continue;
+    if (!entries_[i].has_request()) continue;
     bytes += entries_[i].data_size;
     std::optional<KeyRequest> request;
     // What is larger is no alarm, changes no user, and is not worth counting.

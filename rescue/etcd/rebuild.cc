@@ -35,7 +35,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
                       kUseBackup);
   };
   for (const auto& ref : log.entries) {
-    if (ref.type == raftlog::EntryType::kNormal && ref.data_size > 0) {
+    if (ref.has_request()) {
       ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
       const auto request = DecodeRequest(entry.data);
       if (request && request->MayWrite()) ++reachable;

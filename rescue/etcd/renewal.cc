@@ -38,9 +38,7 @@ Result<std::int64_t> LastRenewal(const FileView& data, const Findings& findings)
     for (const raftlog::EntryRef& ref : findings.log->entries | std::views::reverse) {
       bytes += ref.data_size;
       if (bytes > kMostRenewal) return 0;
-      if (ref.type != raftlog::EntryType::kNormal || ref.data_size == 0) continue;
-      ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
-      const auto request = DecodeKeyRequest(entry.data);
+      ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, ref));
       if (!request) continue;
       ForEachWrite(*request, [&](const Operation& it) {
         renewed = std::max(renewed, RenewedAt(it.key, it.value));

@@ -16,12 +16,6 @@ constexpr int kDeepestNesting = 16;
 // An empty one takes two bytes there, and 150 here.
 constexpr std::size_t kMostOperations = 500'000;
 
-bool Spend(std::size_t& left) {
-  if (left == 0) return false;
-  --left;
-  return true;
-}
-
 // Of a message that cannot be read, those before the damage.
 std::size_t CountFields(ByteView message, std::uint32_t number) {
   std::size_t count = 0;
@@ -70,44 +64,69 @@ bool TakeComparison(ByteView message, Condition& comparison) {
   return read.has_value();
 }
 
-bool TakeTransaction(ByteView message, int depth, std::size_t& left, Operation& transaction);
-
-// RequestOp{request_range = 1, request_put = 2, request_delete_range = 3, request_txn = 4}.
-bool TakeOperation(ByteView message, int depth, std::size_t& left, Operation& operation) {
-  bool taken = Spend(left);
-  if (!taken) return false;
-  const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
-    const std::uint32_t tag = field.tag();
-    ByteView inner;
-    if (!raftlog::TakeValue(field, inner)) return false;
-    if (tag == 1) taken = TakeRange(inner, operation);
-    if (tag == 2) taken = TakePut(inner, operation);
-    if (tag == 3) taken = TakeDeletion(inner, operation);
-    if (tag == 4) taken = TakeTransaction(inner, depth + 1, left, operation);
-    return taken;
-  });
-  return read && taken;
+// The key of a RequestOp that puts a value and asks for nothing else, as clients write it. There may
+// be millions, and this takes a fifth of the time of reading one field by field.
+std::optional<std::string_view> KeyOfPlainPut(ByteView operation) {
+  const char* at = AsText(operation).data();
+  const char* const end = at + operation.size();
+  // Goes to the start of that field's bytes; gives their end.
+  const auto enter = [&](int number) -> const char* {
+    if (at == end || *at++ != (number << 3 | 2)) return nullptr;
+    const std::uint64_t size = protozero::decode_varint(&at, end);
+    return std::cmp_less_equal(size, end - at) ? at + size : nullptr;
+  };
+  const char* const key_end = enter(2) == end ? enter(1) : nullptr;
+  if (key_end == nullptr) return std::nullopt;
+  const std::string_view key(std::exchange(at, key_end), key_end);
+  return enter(2) == end ? std::optional(key) : std::nullopt;
 }
 
-// TxnRequest{compare = 1, success = 2, failure = 3}.
-bool TakeTransaction(ByteView message, int depth, std::size_t& left, Operation& transaction) {
-  if (depth > kDeepestNesting) return false;
-  transaction.kind = Operation::Kind::kTransaction;
-  // Counting thousands of them is quicker than moving them as they become more.
-  if (depth == 0) transaction.success.reserve(std::min(left, CountFields(message, 2)));
-  const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
-    const std::uint32_t tag = field.tag();
-    ByteView inner;
-    if (!raftlog::TakeValue(field, inner)) return false;
-    if (tag == 1) {
-      return Spend(left) && TakeComparison(inner, transaction.comparisons.emplace_back());
+class TransactionReader {
+ public:
+  explicit TransactionReader(const PutMatters& matters) : matters_(matters) {}
+
+  // TxnRequest{compare = 1, success = 2, failure = 3}.
+  bool Take(ByteView message, int depth, Operation& transaction) {
+    if (depth > kDeepestNesting) return false;
+    transaction.kind = Operation::Kind::kTransaction;
+    // Counting thousands of them is quicker than moving them as they become more.
+    if (depth == 0 && !matters_) {
+      transaction.success.reserve(std::min(kMostOperations, CountFields(message, 2)));
     }
-    if (tag != 2 && tag != 3) return true;
-    auto& branch = tag == 2 ? transaction.success : transaction.failure;
-    return TakeOperation(inner, depth, left, branch.emplace_back());
-  });
-  return read.has_value();
-}
+    std::array<bool, 2> has_put{};  // in each branch
+    const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+      const std::uint32_t tag = field.tag();
+      ByteView inner;
+      if (!raftlog::TakeValue(field, inner)) return false;
+      if (tag > 3) return true;
+      if (++taken_ > kMostOperations) return false;
+      if (tag == 1) return TakeComparison(inner, transaction.comparisons.emplace_back());
+      const auto key = matters_ ? KeyOfPlainPut(inner) : std::nullopt;
+      if (key && std::exchange(has_put[tag - 2], true) && !matters_(*key)) return true;
+      auto& branch = tag == 2 ? transaction.success : transaction.failure;
+      return TakeOperation(inner, depth, branch.emplace_back());
+    });
+    return read.has_value();
+  }
+
+ private:
+  // RequestOp{request_range = 1, request_put = 2, request_delete_range = 3, request_txn = 4}.
+  bool TakeOperation(ByteView message, int depth, Operation& operation) {
+    const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+      const std::uint32_t tag = field.tag();
+      ByteView inner;
+      if (!raftlog::TakeValue(field, inner)) return false;
+      if (tag == 1) return TakeRange(inner, operation);
+      if (tag == 2) return TakePut(inner, operation);
+      if (tag == 3) return TakeDeletion(inner, operation);
+      return tag != 4 || Take(inner, depth + 1, operation);
+    });
+    return read.has_value();
+  }
+
+  const PutMatters& matters_;
+  std::size_t taken_ = 0;  // comparisons and operations
+};
 
 void Visit(const Operation& operation, const std::function<void(const Operation&)>& visit) {
   if (operation.kind == Operation::Kind::kPut || operation.kind == Operation::Kind::kDeletion) {
@@ -119,8 +138,9 @@ void Visit(const Operation& operation, const std::function<void(const Operation&
 
 }  // namespace
 
-Result<KeyRequest> DecodeKeyRequest(ByteView request) {
+Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters) {
   KeyRequest wanted;
+  wanted.encoded = request;
   const Status read = ReadFields(request, kWriteRequest, [&](ProtoReader& field) {
     const std::uint32_t tag = field.tag();
     if (tag == kIdField || tag == kNoField) {
@@ -136,14 +156,13 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request) {
     }
     wanted.kind = KindOf(tag);
     wanted.enables_users = tag == kAuthEnableField;
-    std::size_t left = kMostOperations;
     switch (tag) {
       case kPutField:
         return TakePut(message, wanted.operation);
       case kDeleteRangeField:
         return TakeDeletion(message, wanted.operation);
       case kTransactionField:
-        return TakeTransaction(message, 0, left, wanted.operation);
+        return TransactionReader(matters).Take(message, 0, wanted.operation);
       case kLeaseGrantField:
         return ReadMessage(message, kWriteRequest, Field{2, wanted.lease}).has_value();
       case kLeaseRevokeField:
@@ -166,6 +185,15 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request) {
   wanted = {};
   wanted.kind = other.kind;
   return wanted;
+}
+
+Result<std::optional<KeyRequest>> ReadKeyRequest(raftlog::EntryReader& reader,
+                                                 const raftlog::EntryRef& entry,
+                                                 const PutMatters& matters) {
+  if (!entry.has_request()) return std::optional<KeyRequest>();
+  ASSIGN_OR_RETURN(const ByteView data, reader.ReadData(entry));
+  auto request = DecodeKeyRequest(data, matters);
+  return request ? std::optional(*std::move(request)) : std::nullopt;
 }
 
 bool IsInRange(std::string_view from, std::string_view range_end, std::string_view key) {

@@ -7,6 +7,7 @@
 
 #include "rescue/etcd/key_record.h"
 #include "rescue/etcd/requests.h"
+#include "rescue/raftlog/log.h"
 
 namespace rescue::etcd {
 
@@ -40,6 +41,7 @@ struct Operation {
 
 // The views end with the request.
 struct KeyRequest : AnyRequest {
+  ByteView encoded;
   Operation operation;               // of a put, a deletion and a transaction
   std::uint64_t lease = 0;           // that is granted or revoked
   std::string_view user;             // who sent it; empty: nobody had to say
@@ -60,8 +62,18 @@ struct Users {
   }
 };
 
+// Is asked for a transaction's puts of a plain value, but for the first of each branch: that one
+// decides as much about the request as 10,000 do. What does not matter is left out.
+using PutMatters = std::function<bool(std::string_view key)>;
+
 // Of a normal entry's data. Fails ("bad-request", kDataDamaged) for what etcd cannot decode.
-Result<KeyRequest> DecodeKeyRequest(ByteView request);
+Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters = {});
+
+// The same of an entry in a log; the views end when the reader reads on. Nothing where it holds no
+// request that etcd can decode.
+Result<std::optional<KeyRequest>> ReadKeyRequest(raftlog::EntryReader& reader,
+                                                 const raftlog::EntryRef& entry,
+                                                 const PutMatters& matters = {});
 
 // True when a key is in the range that starts at `from`.
 bool IsInRange(std::string_view from, std::string_view range_end, std::string_view key);

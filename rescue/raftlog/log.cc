@@ -74,6 +74,11 @@ EntryReader::EntryReader(const FileView& view, const Log& log) : view_(view), lo
 EntryReader::~EntryReader() = default;
 
 Result<Entry> EntryReader::Read(const EntryRef& ref) {
+  ASSIGN_OR_RETURN(const ByteView data, ReadData(ref));
+  return Entry{ref.term, ref.index, ref.type, ToBytes(data)};
+}
+
+Result<ByteView> EntryReader::ReadData(const EntryRef& ref) {
   if (ref.segment >= log_.segments.size()) return LogChanged("the log", ref);
   const std::string& path = log_.segments[ref.segment].path;
   if (!open_ || open_->number != ref.segment) {
@@ -88,12 +93,12 @@ Result<Entry> EntryReader::Read(const EntryRef& ref) {
   if (!record || record->type != static_cast<std::uint64_t>(RecordType::kEntry)) {
     return LogChanged(path, ref);
   }
-  auto entry = DecodeEntry(record->data);
+  const auto entry = DecodeEntryOutline(record->data);
   if (!entry || entry->index != ref.index || entry->term != ref.term || entry->type != ref.type ||
-      entry->data.size() != ref.data_size) {
+      entry->data_size != ref.data_size) {
     return LogChanged(path, ref);
   }
-  return entry;
+  return record->data.subspan(entry->data_offset, entry->data_size);
 }
 
 }  // namespace rescue::raftlog

@@ -38,6 +38,8 @@ struct EntryRef {
   std::uint32_t data_size = 0;      // bytes; 0 = no operation
   std::uint32_t segment : 24 = 0;   // in Log::segments
   EntryType type = EntryType::kNormal;
+
+  bool has_request() const { return type == EntryType::kNormal && data_size > 0; }
 };
 static_assert(sizeof(EntryRef) == 32);
 
@@ -156,6 +158,8 @@ class EntryReader {
   EntryReader(const FileView& view, const Log& log);
   ~EntryReader();
   Result<Entry> Read(const EntryRef& ref);
+  // The data alone, without a copy: good until the next call.
+  Result<ByteView> ReadData(const EntryRef& ref);
 
  private:
   const FileView& view_;
