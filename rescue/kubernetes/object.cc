@@ -181,7 +181,7 @@ Result<json> DecodeStored(ByteView stored) {
   if (AsText(stored).starts_with('{')) return ParseJson(AsText(stored), kDeepestSchema);
   if (!AsText(stored).starts_with(kMagic)) {
     return Fail(ErrorKind::kDataDamaged, "object-unknown", "it is neither protobuf nor JSON",
-                "a newer Kubernetes has stored it: get a newer release of etcd-rescue");
+                "--prefix with its key gives it as it is");
   }
   ByteView type;
   ByteView raw;

@@ -84,7 +84,7 @@ std::string Describe(const Group& group) {
   const std::pair<ObjectState, const char*> others[] = {
       {ObjectState::kOlder, "older (--older brings them)"},
       {ObjectState::kAbsent, "not here (add --from with a snapshot from before)"},
-      {ObjectState::kClosed, "still encrypted"}};
+      {ObjectState::kClosed, "unreadable (-v says why)"}};
   for (const auto& [state, words] : others) {
     if (group.Count(state) > 0) text += fmt::format("; {} {}", group.Count(state), words);
   }
