@@ -148,8 +148,16 @@ Result<Answer> Exchange::Ask(Connections& connections, const std::function<Reque
 }
 
 Result<Listing> Exchange::List(Connections& connections, const std::string& prefix) {
-  return provider_->List(
-      prefix, [&](const Request& request) { return Ask(connections, [&] { return request; }); });
+  std::set<std::string> answered;
+  return provider_->List(prefix, [&](const Request& request) -> Result<Answer> {
+    ASSIGN_OR_RETURN(Answer answer, Ask(connections, [&] { return request; }));
+    const std::string asked = request.method + request.path + "?" + EncodeForm(request.query);
+    if (answered.insert(asked).second) return answer;
+    // The newest backups come last: a part of the list would pass an older one off as the newest.
+    return Fail(ErrorKind::kRefused, "store-refused",
+                fmt::format("list {}: the store gives one page again and again", access_.Label()),
+                "copy the backups into a folder, and name that with --from");
+  });
 }
 
 }  // namespace rescue::store

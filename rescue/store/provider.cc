@@ -16,7 +16,7 @@ Endpoint::Endpoint(std::string text) {
 
 Result<Element> XmlOf(const Answer& answer) {
   if (auto root = ParseXml(answer.body)) return *std::move(root);
-  return Fail(ErrorKind::kOther, "io", "list the bucket: the answer is no XML",
+  return Fail(ErrorKind::kOther, "io", "read the store's answer: it is no XML",
               "is this an object store? --store-endpoint names its address");
 }
 

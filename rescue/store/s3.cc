@@ -112,9 +112,8 @@ class S3 : public Provider {
       for (const Element& each : root.children) {
         if (each.name == "Contents") listing.objects.push_back(ObjectOf(each));
       }
-      const std::string& next = root["NextContinuationToken"].text;
-      if (root["IsTruncated"].text != "true" || next.empty()) return listing;
-      request.query["continuation-token"] = next;
+      if (root["IsTruncated"].text != "true") return listing;
+      request.query["continuation-token"] = root["NextContinuationToken"].text;
     }
   }
 

@@ -6,6 +6,7 @@ import base64
 import contextlib
 import json
 import os
+import re
 import socket
 import time
 from collections.abc import Callable
@@ -181,6 +182,23 @@ def tags_that_cannot_be_read_hide_nothing(bench: Any) -> str:
     return "the deleted delta is found"
 
 
+def a_list_that_does_not_go_on_is_refused(bench: Any) -> str:
+    """It says that there is more, but not where."""
+    stubs.alone(bench)
+
+    def cut_short(service: stubs.Service) -> stubs.Service:
+        def answer(asked: Asked) -> Answer:
+            whole = service(asked)
+            return whole._replace(body=re.sub("(<IsTruncated>false</IsTruncated>)?(?=</List)", "<IsTruncated>true</IsTruncated>", whole.body, count=1))
+        return answer
+
+    for store in (stubs.S3(), stubs.VersionedS3()):
+        with stubs.serve(cut_short(store)) as port:
+            run = look(bench, "s3://bucket", S3_SECRET, *at(port))
+        check(run.code() == "store-refused" and "again and again" in run.printed, "it is not refused: " + run.printed)
+    return "with versions and without"
+
+
 def older_snapshots_may_lie_in_an_archive(bench: Any) -> str:
     """The newest one is all that is needed."""
     stubs.alone(bench)
@@ -330,6 +348,7 @@ CASES: dict[str, Callable[[Any], str]] = {
     "another-region-has-another-host": another_region_has_another_host,
     "newer-regions-tell-only-head": newer_regions_tell_only_head,
     "tags-that-cannot-be-read": tags_that_cannot_be_read_hide_nothing,
+    "list-that-does-not-go-on": a_list_that_does_not_go_on_is_refused,
     "older-snapshots-in-an-archive": older_snapshots_may_lie_in_an_archive,
     "bucket-in-the-host": a_bucket_may_have_to_be_in_the_host,
     "busy-stores": busy_stores_are_waited_for,
