@@ -48,7 +48,8 @@ std::string ValueOf(const std::vector<std::string>& command, std::string_view fl
   for (std::size_t i = 0; i < command.size(); ++i) {
     const std::string& word = command[i];
     if (word.starts_with(fmt::format("{}=", flag))) return word.substr(flag.size() + 1);
-    if ((word == flag || word == letter) && i + 1 < command.size()) return command[i + 1];
+    const bool is_it = word == flag || (word == letter && !word.empty());
+    if (is_it && i + 1 < command.size()) return command[i + 1];
   }
   return {};
 }

@@ -483,7 +483,8 @@ std::vector<std::string> ContainerOptions(const std::vector<std::string>& comman
     const std::string& word = command[i];
     const std::string start = fmt::format("{}=", name);
     if (word.starts_with(start)) values.push_back(word.substr(start.size()));
-    if ((word == letter || word == name) && i + 1 < command.size()) values.push_back(command[++i]);
+    const bool is_it = word == name || (word == letter && !word.empty());
+    if (is_it && i + 1 < command.size()) values.push_back(command[++i]);
   }
   return values;
 }

@@ -77,7 +77,8 @@ const MovedNode kMovedNodes[] = {
        "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://10.0.0.9:2380\n"}}},
     {"service",
      {{"etc/systemd/system/etcd.service",
-       "[Service]\nExecStart=/usr/bin/ctr run --rm --net-host "
+       // An empty word is no option.
+       "[Service]\nExecStart=/usr/bin/ctr run --rm --net-host --label \"\" "
        "--mount type=bind,src=/srv/etcd,dst=/var/lib/etcd,options=rbind:rw "
        "--mount type=bind,src=/fast,dst=/w,options=rbind:rw quay.io/coreos/etcd:v3.5.9 etcd "
        "/usr/local/bin/etcd --data-dir /var/lib/etcd --wal-dir /w/wal "
