@@ -7,7 +7,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/secret_bytes.h"
 #include "rescue/base/unique_fd.h"
-#include "tui/keys.h"
+#include "tui/keyboard.h"
 #include "tui/line_mode.h"
 #include "tui/terminal.h"
 

@@ -4,7 +4,7 @@
 
 #include "rescue/base/base.h"
 #include "rescue/secret/prompt.h"
-#include "tui/keys.h"
+#include "tui/keyboard.h"
 
 namespace rescue::tui {
 

@@ -43,13 +43,7 @@ void OpenOverlay(Model& model, Overlay overlay) {
 }
 
 Effects LeaveOrWelcome(Model& model) {
-  if (!model.setup.appliance) {
-    const int code =
-        model.applied || model.undone
-            ? (model.result_status ? 0 : static_cast<int>(model.result_status.error().kind))
-            : static_cast<int>(ErrorKind::kRefused);
-    return With(ForgetKeys{}, Leave{session::AtEnd::kWait, code});
-  }
+  if (!model.setup.appliance) return With(ForgetKeys{}, Leave{.exit_code = ExitCodeOf(model)});
   // There is nothing behind the wizard on an appliance: it begins anew.
   Model anew;
   anew.setup = std::move(model.setup);
@@ -76,6 +70,12 @@ Effects DoInOverlay(Model& model, Action action) {
 std::string_view Title(Screen screen) {
   return WordFor(screen, {"Welcome", "Disks", "Secret", "Compare", "Diagnosis", "Other ways",
                           "Settings", "Review", "Apply", "Report"});
+}
+
+int ExitCodeOf(const Model& model) {
+  if (!model.result_status) return static_cast<int>(model.result_status.error().kind);
+  const bool is_done = model.applied || model.undone || model.screen == Screen::kReport;
+  return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
 }
 
 View Show(const Model& model) {

@@ -12,7 +12,7 @@
 #include "rescue/secret/prompt.h"
 #include "rescue/session/rescue_image.h"
 #include "tui/engine.h"
-#include "tui/keys.h"
+#include "tui/keyboard.h"
 #include "tui/view.h"
 
 namespace rescue::tui {
@@ -183,6 +183,9 @@ std::int64_t NextTick(const Model& model);
 
 // A line for the log screen, from whatever source.
 void Log(Model& model, std::string line);
+
+// Of the last apply or undo; "refused" when there was none, unless nothing was to be done.
+int ExitCodeOf(const Model& model);
 
 View Show(const Model& model);
 // What other consoles see while `owner` is in charge; `asking`: whether to take over.

@@ -365,8 +365,7 @@ Effects ChooseInReport(Model& model, std::size_t choice) {
   const ReportChoice chosen = ReportChoices(model)[choice];
   if (chosen.disk) return SaveIt(model, chosen.disk);
   if (chosen.action != Action::kQuit) return ActOnReport(model, chosen.action);
-  const int code = model.result_status ? 0 : static_cast<int>(model.result_status.error().kind);
-  return With(ForgetKeys{}, Leave{session::AtEnd::kWait, code});
+  return With(ForgetKeys{}, Leave{.exit_code = ExitCodeOf(model)});
 }
 
 Effects FillReportPath(Model& model, std::size_t, std::string_view value) {

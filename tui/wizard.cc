@@ -306,9 +306,13 @@ class Wizard {
       // With several lines, or on our own machine, one that hangs up is no reason to go.
       if (info.ssi_signo == SIGHUP && ends_with_line_) ending_ = true;
     }
-    // What is being written is brought to its end first.
-    if (ending_ && !(model_.work.running && model_.work.writes())) leave_ = Leave{};
-    if (ending_ && leave_) leave_->exit_code = static_cast<int>(ErrorKind::kRefused);
+    LeaveIfEnding();
+  }
+
+  // What is being written is brought to its end first.
+  void LeaveIfEnding() {
+    if (!ending_ || (model_.work.running && model_.work.writes())) return;
+    leave_ = Leave{.exit_code = ExitCodeOf(model_)};
   }
 
   void HearEngine() {
@@ -317,7 +321,7 @@ class Wizard {
       Changed(!std::holds_alternative<Progressed>(report));
       Handle(Hear(model_, std::move(report)));
     }
-    if (ending_ && !model_.work.running) leave_ = Leave{};
+    LeaveIfEnding();
   }
 
   void HangUp(Slot& slot) {
@@ -326,9 +330,7 @@ class Wizard {
     if (!ends_with_line_) return;
     // Nobody can come back to a terminal of its own.
     ending_ = true;
-    if (!(model_.work.running && model_.work.writes())) {
-      leave_ = Leave{session::AtEnd::kWait, static_cast<int>(ErrorKind::kRefused)};
-    }
+    LeaveIfEnding();
   }
 
   void HearConsole(std::size_t number) {

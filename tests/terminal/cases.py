@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import time
 
@@ -12,9 +13,10 @@ import command_cases
 import in_guest
 import script_cases
 import secret_cases
+from etcdlab import syscalls
 from picture import Picture
 from secret_cases import as_pasted, to_secret
-from terminals import Pty, Tmux, check, environment, to_review, word_of
+from terminals import PATIENCE, Pty, Tmux, check, environment, to_review, word_of
 
 
 class Bench(disk_bench.Bench):
@@ -91,6 +93,24 @@ def whole_way(bench):
     report = the_whole_way(bench)
     check("undo" in report.lower(), report)
     return "rescued at 80x24"
+
+
+def a_signal_hides_no_failed_write(bench):
+    """Told to end while it writes, it brings that to an end; its exit status says how that went."""
+    data, trace = bench.survivor(), bench.path("trace")
+    before = tree_of(data)
+    stops = ["strace", "-f", "-o", trace, "-e", "trace=pwrite64", "-e", "inject=pwrite64:error=EIO:signal=STOP:when=1"]
+    with Tmux([*stops, *bench.wizard("--data-dir", data)], bench.work) as screen:
+        screen.type(word_of(to_review(screen)))
+        screen.press("Enter")
+        end = time.monotonic() + PATIENCE
+        stopped = syscalls.stopped_in(trace, lambda: time.monotonic() < end)
+        check(stopped, "it does not write")
+        os.kill(stopped, signal.SIGTERM)
+        os.kill(stopped, signal.SIGCONT)
+        status = screen.ended()
+    check(status not in (0, 7) and tree_of(data) == before, "it ends with %d" % status)
+    return "exit %d" % status
 
 
 def whole_way_without_function_keys(bench):
@@ -514,6 +534,7 @@ def a_repaint_is_small(bench):
 ALL = {
     "whole-way": whole_way,
     "letters-only": whole_way_without_function_keys,
+    "signal-hides-no-failed-write": a_signal_hides_no_failed_write,
     "cancel-everywhere": cancel_everywhere,
     "back-and-changed-answers": back_and_changed_answers,
     "resize-in-the-middle": resize_in_the_middle,

@@ -71,6 +71,17 @@ def fail_at(words, point):
     return done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
 
 
+def stopped_in(trace, goes_on):
+    """Waits while goes_on() for strace to note there that a process was stopped; gives its number, or None."""
+    while goes_on():
+        with open(trace, errors="replace") as lines:
+            stopped = [line for line in lines if "stopped by SIGSTOP" in line]
+        if stopped:
+            return int(stopped[0].split()[0])
+        time.sleep(0.005)
+    return None
+
+
 class StandsStill:
     """A run that stops before one of its calls, until go_on()."""
 
@@ -79,12 +90,7 @@ class StandsStill:
             pass
         self.child = subprocess.Popen(["strace", "-f", "-o", trace, "-e", "trace=" + call, "-e", f"inject={call}:signal=STOP:when={number}",
                                        *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        self.pid = None
-        while self.pid is None and self.child.poll() is None:
-            with open(trace, errors="replace") as lines:
-                stopped = [line for line in lines if "stopped by SIGSTOP" in line]
-            self.pid = int(stopped[0].split()[0]) if stopped else None
-            time.sleep(0.005)
+        self.pid = stopped_in(trace, lambda: self.child.poll() is None)
 
     def go_on(self):
         """(exit status, output)."""

@@ -1,4 +1,4 @@
-#include "tui/keys.h"
+#include "tui/keyboard.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,4 +1,4 @@
-#include "tui/keys.h"
+#include "tui/keyboard.h"
 
 #include <charconv>
 
