@@ -1,5 +1,6 @@
 #include "rescue/etcd/copies.h"
 
+#include <numeric>
 #include <unordered_set>
 
 #include "rescue/bolt/page.h"
@@ -190,7 +191,7 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
 using DeletedAt = std::map<std::string, std::uint64_t, std::less<>>;  // keys and revisions
 
 // One way through these revisions: the last values of the `deleted` keys go into `copies`. Gives the
-// deletions on the way that `wants` chooses.
+// deletions of other keys on the way that `wants` chooses.
 Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
                               const LogReach& revisions,
                               const std::function<bool(const KeyRecord&)>& wants,
@@ -211,12 +212,13 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
       },
       [&](const KeyRecord& record) -> std::optional<Change> {
         const std::string_view key = AsText(record.key);
-        if (record.tombstone ? !wants(record) : !deleted.contains(key)) return std::nullopt;
+        const bool is_known = deleted.contains(key);
+        if (record.tombstone ? is_known || !wants(record) : !is_known) return std::nullopt;
         return Change{std::string(key), record.revision.main, record.tombstone,
                       ToBytes(record.value)};
       },
       [&](const Change& it) {
-        if (it.deletes && (found.size() < kMostAdded || found.contains(it.key))) {
+        if (it.deletes && (deleted.size() + found.size() < kMostAdded || found.contains(it.key))) {
           found[it.key] = it.revision;
         }
         const auto deletion = deleted.find(it.key);
@@ -273,19 +275,26 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
   for (const auto& [key, copy] : copies) {
     if (copy.wanted == 0) deleted[key] = log.last;
   }
-  const LogReach all{0, log.last};
-  const LogReach before_log{bounds.compacted, bounds.compacted < log.first ? log.first : 0};
   const auto is_older = [&](const KeyRecord& record) {
-    return before_log.first <= record.revision.main && record.revision.main <= before_log.last &&
+    return bounds.compacted <= record.revision.main && record.revision.main <= log.first &&
            wants(AsText(record.key));
   };
-  ASSIGN_OR_RETURN(DeletedAt older, WalkHistory(data, path, deleted.empty() ? before_log : all,
-                                                is_older, deleted, copies));
-  // Their values had gone by when they were found.
-  if (!older.empty()) {
-    RETURN_IF_ERROR(
-        WalkHistory(data, path, all, [](const KeyRecord&) { return false; }, older, copies));
+  // In stretches, the newest first: on the way through one, the values of what was deleted in the
+  // newer ones are found. What a compaction has left is the last one, and is read only once.
+  std::optional<std::uint64_t> again;
+  for (std::uint64_t end = log.last + 1, first = end; end > 0; end = first) {
+    first = end > bounds.compacted ? std::midpoint(bounds.compacted, end) : 0;
+    const bool may_add = bounds.compacted < std::min(end, log.first + 1) && first <= log.first;
+    if (deleted.empty() && !may_add) continue;
+    ASSIGN_OR_RETURN(DeletedAt older,
+                     WalkHistory(data, path, {first, end - 1}, is_older, deleted, copies));
+    if (!older.empty()) again = first;
     deleted.merge(older);
+  }
+  // A value may be in the same stretch as its deletion, and a key may have been made again since.
+  if (again) {
+    RETURN_IF_ERROR(WalkHistory(
+        data, path, {*again, log.last}, [](const KeyRecord&) { return false; }, deleted, copies));
   }
   // A compaction in between may have taken the last one away before it was read.
   ASSIGN_OR_RETURN(const RevisionBounds now, ReadBoundsBeside(data, path));

@@ -2,6 +2,7 @@
 #include "rescue/etcd/copies.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <random>
 
 #include "rescue/etcd/history_testing.h"
 #include "tests/support/memory_file_system.h"
@@ -86,9 +87,51 @@ TEST_CASE("AnUncompactedHistoryTellsWhatWasDeletedBeforeTheLog") {
   CHECK(find({4, 4, 0}) == "c 2@10!\n");
 }
 
+TEST_CASE("AnyHistoryTellsTheLastValueOfEachKeyThatIsGone") {
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    History history;
+    std::map<std::string, std::string> there;
+    std::map<std::string, std::pair<std::string, std::uint64_t>> gone;  // and since when
+    for (int i = 0; i < 80; ++i) {
+      const std::string key = std::to_string(random() % 20);
+      if (there.contains(key) && random() % 2 == 0) {
+        history.Delete(key);
+        gone[key] = {there.extract(key).mapped(), history.revision()};
+      } else {
+        history.Put(key, std::to_string(i));
+        there[key] = fmt::format("{}@{}!", i, history.revision());
+        gone.erase(key);
+      }
+    }
+    const std::uint64_t compacted = seed % 2 == 0 ? 0 : random() % history.revision();
+    const LogReach log{random() % history.revision(), history.revision()};
+    const auto is_older = [&](std::string_view key) {
+      const auto it = gone.find(std::string(key));
+      return it == gone.end() || it->second.second <= log.first;
+    };
+    KeyCopies copies;
+    for (const auto& [key, last] : gone) {
+      if (!is_older(key)) copies[key];
+    }
+    const MadeBackend backend(MakeBackend(history, {compacted, compacted, 0}));
+    REQUIRE(FindInHistory(backend.files, "db", log, is_older, copies));
+    std::map<std::string, std::string> found;
+    std::map<std::string, std::string> expected;
+    for (const auto& [key, copy] : copies) {
+      if (copy.found != 0) found[key] = MadeBackend::Said(copy);
+    }
+    for (const auto& [key, last] : gone) {
+      if (last.second > compacted) expected[key] = last.first;
+    }
+    CAPTURE(seed);
+    CHECK(found == expected);
+  }
+}
+
 // More than one piece, and far enough into the file to be read ahead.
 TEST_CASE("ALongHistoryIsReadWithoutAGap") {
-  constexpr std::size_t kKeys = 2500;
+  constexpr std::size_t kKeys = 4500;
   History history;
   for (std::size_t i = 0; i < kKeys; ++i) {
     const std::string key = std::to_string(i);
