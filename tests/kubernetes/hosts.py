@@ -80,10 +80,10 @@ class Host:
                  self.root, self.name, built(self.distribution), self.first_process], env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         _running.append(self)
         self.first = self.find_first_process()
-        outside = "h%d" % self.first   # that of a lost host with this number may still be there
-        ip("link", "add", outside, "type", "veth")   # the other end is called veth0
-        ip("link", "set", outside, "master", "br0")
-        ip("link", "set", outside, "up")
+        self.cable = "h%d" % self.first
+        ip("link", "add", self.cable, "type", "veth")   # the other end is called veth0
+        ip("link", "set", self.cable, "master", "br0")
+        ip("link", "set", self.cable, "up")
         ip("link", "set", "veth0", "netns", self.first)
         for words in (("link", "set", "lo", "up"), ("link", "set", "veth0", "up"), ("addr", "add", self.address + "/24", "dev", "veth0"),
                       ("route", "add", "default", "via", GATEWAY)):
@@ -139,6 +139,8 @@ class Host:
         self.machine.wait()
         while os.path.exists("/proc/%d" % self.first):   # the last of its processes
             time.sleep(0.05)
+        # Its network lives for as long as a socket has something to send, and would answer in the place of a new host with this address.
+        subprocess.run(["busybox", "ip", "link", "delete", self.cable], stderr=subprocess.DEVNULL, check=False)
         _running.remove(self)
 
 
