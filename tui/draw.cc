@@ -256,7 +256,7 @@ class Painter {
 
   void PaintRows(const std::vector<Row>& rows, int first, int count, int top) {
     for (int i = 0; i < count; ++i) {
-      const Row& row = rows[static_cast<std::size_t>(first + i)];
+      const Row& row = *(rows.begin() + first + i);
       const int column = kMargin + row.indent;
       frame_.cells.Put(top + i, kMargin, row.label, row.label_style);
       frame_.cells.Put(top + i, column, row.text, row.style);

@@ -20,7 +20,7 @@ TEST_CASE("ABackupIsNamedAsPeopleSpeakOfIt") {
 
 TEST_CASE("TheTimeInANameIsReadAsPeopleWriteIt") {
   constexpr std::int64_t kMidnight = 1'795'219'200;  // 2026-11-21
-  constexpr std::int64_t kTwo = kMidnight + 2 * 3600;
+  constexpr std::int64_t kTwo = kMidnight + 7200;
   CHECK(TimeIn("snapshot_2026-11-21_020000.db") == kTwo);
   CHECK(TimeIn("backup-20261121.db") == kMidnight);
   CHECK(TimeIn("main/2026-11-21T02:00:00Z-000001/etcd.backup.gz") == kTwo);

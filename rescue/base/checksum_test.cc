@@ -23,10 +23,10 @@ TEST_CASE("SHA-256 agrees with FIPS 180, in one piece and in many") {
   CHECK(ToHex(Sha256(AsBytes("abc"))) == abc);
   Sha256Hasher hasher;
   hasher.Update(AsBytes("a"));
-  Sha256Hasher moved = std::move(hasher);
-  moved.Update({});
-  moved.Update(AsBytes("bc"));
-  CHECK(ToHex(moved.Finish()) == abc);
+  Sha256Hasher copy = hasher;
+  copy.Update({});
+  copy.Update(AsBytes("bc"));
+  CHECK(ToHex(copy.Finish()) == abc);
 }
 
 TEST_CASE("Sha1OfTheStandardsExample") {

@@ -160,7 +160,7 @@ TEST_CASE("Reads values over many pages, also those longer than it keeps in memo
     CHECK(bucket.ForEach([&](ByteView key, ByteView value, bool) {
       CHECK(AsText(key) == items[visited].key);
       CHECK(AsText(value) == items[visited].value);
-      ++visited;
+      visited += 1;
       return true;
     }));
     CHECK(visited == 3);

@@ -151,8 +151,8 @@ TEST_CASE("What somebody has opened is there once, as what it opened to") {
   const std::string volume =
       add("dm-3", "LVM-Group000000000000000000000vg0Volume", "vg0-root", {"dm-2"}, StateDisk());
   const auto paths = [](const std::vector<FoundDisk>& disks) {
-    std::vector<std::string> found;
-    for (const FoundDisk& disk : disks) found.push_back(disk.path);
+    std::vector<std::string> found(disks.size());
+    std::ranges::transform(disks, found.begin(), &FoundDisk::path);
     return found;
   };
   using Paths = std::vector<std::string>;

@@ -282,7 +282,7 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
   // In stretches, the newest first: on the way through one, the values of what was deleted in the
   // newer ones are found. What a compaction has left is the last one, and is read only once.
   std::optional<std::uint64_t> again;
-  for (std::uint64_t end = log.last + 1, first = end; end > 0; end = first) {
+  for (std::uint64_t end = log.last + 1, first = 0; end > 0; end = first) {
     first = end > bounds.compacted ? std::midpoint(bounds.compacted, end) : 0;
     const bool may_add = bounds.compacted < std::min(end, log.first + 1) && first <= log.first;
     if (deleted.empty() && !may_add) continue;

@@ -71,7 +71,8 @@ std::optional<std::string_view> KeyOfPlainPut(ByteView operation) {
   const char* const end = at + operation.size();
   // Goes to the start of that field's bytes; gives their end.
   const auto enter = [&](int number) -> const char* {
-    if (at == end || *at++ != (number << 3 | 2)) return nullptr;
+    if (at == end || *at != (number << 3 | 2)) return nullptr;
+    ++at;
     const std::uint64_t size = protozero::decode_varint(&at, end);
     return std::cmp_less_equal(size, end - at) ? at + size : nullptr;
   };

@@ -84,8 +84,8 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
 
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
   if (faults.is_clock) return "set this machine's clock: date -s 'YYYY-MM-DD HH:MM'";
-  const std::string renew = kind.renew.empty() ? "renew them on every member, with what made them"
-                                               : std::string(kind.renew);
+  std::string renew = kind.renew.empty() ? "renew them on every member, with what made them"
+                                         : std::string(kind.renew);
   if (faults.ca.empty()) return renew;
   // A distribution keeps its CA in its own database, too.
   if (!kind.home.usual.empty()) {

@@ -154,10 +154,11 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
       if (!kind.signs.front().empty())
         machine.Add(above + named(kind.signs.front()), sign_text(kind));
       if (!kind.manifest.empty()) machine.Add(above + named(kind.manifest), "a: b");
-      const auto found = LayoutOnMachine(*machine.View(), "/" + above + path);
+      const std::string directory = fmt::format("/{}{}", above, path);
+      const auto found = LayoutOnMachine(*machine.View(), directory);
       CHECK(found.kind->name == kind.name);
       CHECK(found.manifest.empty() == kind.manifest.empty());
-      CHECK(FindDataDirectories(*machine.View()) == std::vector{"/" + above + path});
+      CHECK(FindDataDirectories(*machine.View()) == std::vector{directory});
     }
     if (!kind.places.empty()) continue;
     Volume root;

@@ -241,12 +241,11 @@ Bytes EncodeSnapFile(const SnapshotMetadata& metadata, const StoreMembership& st
 
 Result<StoreMembership> ParseStoreJson(std::string_view json) {
   StoreReader reader;
-  bool valid = false;
   try {
-    valid = nlohmann::json::sax_parse(json, &reader);
+    return reader.Finish(nlohmann::json::sax_parse(json, &reader));
   } catch (const std::exception&) {  // memory, or a parser's own
+    return reader.Finish(/*valid=*/false);
   }
-  return reader.Finish(valid);
 }
 
 std::string WriteStoreJson(const StoreMembership& store) {

@@ -14,8 +14,8 @@ std::string TimeOf(std::int64_t seconds, std::int64_t now) {
   const std::time_t time = seconds;
   std::tm parts{};
   std::array<char, 32> text{};
-  ::localtime_r(&time, &parts);
-  const bool is_recent = now - seconds < 20 * 60 * 60;
+  if (::localtime_r(&time, &parts) == nullptr) return "-";
+  const bool is_recent = std::chrono::seconds(now - seconds) < std::chrono::hours(20);
   return {text.data(),
           std::strftime(text.data(), text.size(), is_recent ? "%H:%M" : "%m-%d %H:%M", &parts)};
 }

@@ -240,9 +240,7 @@ std::string DoneByShell(std::string_view commands) {
   char quote = 0;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const char c = commands[i];
-    if (c == '\n') {
-      quote = 0;
-    } else if (c == quote) {
+    if (c == '\n' || c == quote) {
       quote = 0;
     } else if (quote == 0 && (c == '\'' || c == '"')) {
       quote = c;

@@ -94,7 +94,7 @@ bool IsOfRestore(const session::Option& option) {
 
 // What a plan that makes no new cluster says as its token.
 bool IsNoToken(std::string_view field, const json& value) {
-  return field == "initial-cluster-token" && value == "";
+  return field == "initial-cluster-token" && value == json("");
 }
 
 // How a disk can be named, and what --disk calls that.
