@@ -32,6 +32,11 @@ std::optional<bool> KeySpace::IsAlive(std::uint64_t lease) const {
 
 namespace {
 
+// etcd logs a grant with a longer TTL and then rejects it (lease/lessor.go, MaxLeaseTTL).
+constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
+
+bool IsPut(const Operation& operation) { return operation.kind == Operation::Kind::kPut; }
+
 // Numbers are signed in etcd, but none of these is ever negative.
 std::optional<bool> Compares(const Condition& comparison, const KeyState& state) {
   using Relation = Condition::Relation;
@@ -109,12 +114,20 @@ std::optional<bool> KeySpace::Hold(const std::vector<Condition>& comparisons) co
   return hold;
 }
 
-// What a full member refuses: whatever a transaction compares, and whichever branch its puts are in.
-bool KeySpace::NeedsSpace(const KeyRequest& request) const {
-  const auto puts = [](const Operation& it) { return it.kind == Operation::Kind::kPut; };
-  return request.kind == RequestKind::kLeaseGrant || puts(request.operation) ||
-         std::ranges::any_of(request.operation.success, puts) ||
-         std::ranges::any_of(request.operation.failure, puts);
+// Returns whether a NOSPACE alarm makes etcd reject the request, or nullopt if either can happen.
+// A put counts in both branches of a transaction, whatever it compares. A put in a nested
+// transaction counts only since etcd 3.5.33, 3.6.14 and 3.7.1.
+std::optional<bool> KeySpace::IsRejectedForSpace(const KeyRequest& request) const {
+  if (full_.empty()) return false;
+  const Operation& operation = request.operation;
+  if (request.kind == RequestKind::kLeaseGrant || IsPut(operation) ||
+      std::ranges::any_of(operation.success, IsPut) ||
+      std::ranges::any_of(operation.failure, IsPut)) {
+    return is_quota_in_doubt_ ? std::nullopt : std::optional(true);
+  }
+  bool has_nested_put = false;
+  ForEachWrite(request, [&](const Operation& it) { has_nested_put = has_nested_put || IsPut(it); });
+  return has_nested_put ? std::nullopt : std::optional(false);
 }
 
 void KeySpace::TryPut(const Operation& put, Attempt& attempt) const {
@@ -173,13 +186,21 @@ void KeySpace::TryDeletion(const Operation& deletion, Attempt& attempt) const {
     attempt.effect.is_open = attempt.may_be_refused = true;
     return;
   }
-  for (auto it = keys_.lower_bound(deletion.key);
-       it != keys_.end() && IsInRange(deletion.key, deletion.range_end, it->first); ++it) {
-    const auto changed = attempt.changed.find(it->first);
-    const bool is_gone =
-        changed != attempt.changed.end() && attempt.effect.records[changed->second].deletes();
-    if (!is_gone) remove(it->first);
+  // The range includes keys that this transaction has put, and excludes those that it has deleted.
+  const auto in_range = [&](const auto& entry) {
+    return IsInRange(deletion.key, deletion.range_end, entry.first);
+  };
+  std::vector<std::string_view> present;
+  for (auto it = keys_.lower_bound(deletion.key); it != keys_.end() && in_range(*it); ++it) {
+    if (!attempt.changed.contains(it->first)) present.push_back(it->first);
   }
+  const auto unchanged = std::ssize(present);
+  for (auto it = attempt.changed.lower_bound(deletion.key);
+       it != attempt.changed.end() && in_range(*it); ++it) {
+    if (!attempt.effect.records[it->second].deletes()) present.push_back(it->first);
+  }
+  std::ranges::inplace_merge(present, present.begin() + unchanged);
+  std::ranges::for_each(present, remove);
 }
 
 void KeySpace::Try(const std::vector<Operation>& operations, Attempt& attempt) const {
@@ -221,10 +242,10 @@ void KeySpace::AddRevocation(std::uint64_t lease, std::vector<Effect>& possible)
 
 std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t revision) const {
   if (!request.MayWrite()) return {Effect()};
-  const bool needs_space = NeedsSpace(request);
-  if (needs_space && !full_.empty() && !is_cleared_in_part_) return {Effect()};
-  bool may_be_refused = is_corrupt_ || (has_users_ && !users_.SurelyAllow(request)) ||
-                        (needs_space && !full_.empty());
+  const auto lacks_space = IsRejectedForSpace(request);
+  if (lacks_space == true) return {Effect()};
+  bool may_be_refused =
+      was_corrupt_ || (has_users_ && !users_.SurelyAllow(request)) || !lacks_space.has_value();
 
   std::vector<Effect> possible;
   const auto add = [&](const std::vector<Operation>& operations) {
@@ -256,26 +277,33 @@ std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t 
   return possible;
 }
 
-// Etcd before 3.6 forgets the alarms of all members as soon as that of one is cleared, until its
-// next start.
+// Writes resume only when the NOSPACE alarms of all members are cleared. There is one exception:
+// when the last CORRUPT alarm is cleared, etcd 3.4 and 3.5 stop enforcing NOSPACE until they restart.
 void KeySpace::Set(const AlarmRequest& request) {
   const Alarm& alarm = request.alarm;
-  if (alarm.type == AlarmType::kCorrupt) is_corrupt_ = is_corrupt_ || request.activate;
-  if (alarm.type != AlarmType::kNoSpace) return;
-  if (request.activate && full_.insert(alarm.member_id).second) is_cleared_in_part_ = false;
-  if (request.deactivate && full_.erase(alarm.member_id) > 0) is_cleared_in_part_ = true;
+  if (alarm.type != AlarmType::kCorrupt && alarm.type != AlarmType::kNoSpace) return;
+  std::set<std::uint64_t>& members = alarm.type == AlarmType::kCorrupt ? corrupt_ : full_;
+  if (request.activate) members.insert(alarm.member_id);
+  const bool is_cleared = request.deactivate && members.erase(alarm.member_id) > 0;
+  if (is_cleared && members.empty()) is_quota_in_doubt_ = !full_.empty();
+  was_corrupt_ = was_corrupt_ || !corrupt_.empty();
+}
+
+void KeySpace::Grant(const KeyRequest& request) {
+  const auto lacks_space = IsRejectedForSpace(request);
+  const bool is_too_long = static_cast<std::int64_t>(request.lease_ttl) > kMaxLeaseTtl;
+  // A rejected grant leaves an existing lease with this ID as it is.
+  if (is_too_long || lacks_space == true || IsAlive(request.lease) == true) return;
+  const bool is_certain = lacks_space.has_value() && corrupt_.empty();
+  leases_[request.lease] = is_certain ? std::optional(true) : std::nullopt;
 }
 
 void KeySpace::Take(const KeyRequest& request, const Effect& effect) {
   if (request.alarm) Set(*request.alarm);
   has_users_ = has_users_ || request.enables_users;
-  // One that is there already stays.
-  if (request.kind == RequestKind::kLeaseGrant && IsAlive(request.lease) != true) {
-    if (full_.empty()) leases_[request.lease] = true;
-    if (!full_.empty() && is_cleared_in_part_) leases_[request.lease].reset();
-  }
+  if (request.kind == RequestKind::kLeaseGrant) Grant(request);
   if (request.kind == RequestKind::kLeaseRevoke) {
-    if (has_users_ && !effect.writes()) {
+    if ((has_users_ || !corrupt_.empty()) && !effect.writes()) {
       leases_[request.lease].reset();
     } else {
       leases_[request.lease] = false;
@@ -384,7 +412,9 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
   }
   applied.outcome = Applied::Outcome::kWrote;
   applied.differs = FitOf(request, *did) == Fit::kDiffers;
-  if (applied.differs && MadeTheNewest(*did)) {
+  // In a run of equal requests, the surplus one shows only at the end of the run.
+  const bool repeats_newest = MadeTheNewest(*did);
+  if (applied.differs && repeats_newest) {
     applied.revision = revision_;
     applied.differs = is_newest_in_doubt_ = false;
     return applied;
@@ -403,7 +433,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
     }
   }
   space_.Take(request, *did);
-  is_newest_in_doubt_ = !is_certain;
+  is_newest_in_doubt_ = !is_certain || repeats_newest;
   applied.records = std::move(did->records);
   return applied;
 }

@@ -6,6 +6,8 @@
 //   KeyReplay     entry by entry, beside the records that a backend holds: they decide what the rules
 //              leave open, and show where the two differ
 //
+// The data does not record etcd's patch release. A rule that changed in one allows both outcomes.
+//
 // Sources: etcdserver/apply.go, apply_auth.go, quota.go, lease/lessor.go, mvcc/kvstore_txn.go (3.4
 // and 3.5); etcdserver/apply and txn (3.6 and 3.7).
 #pragma once
@@ -69,12 +71,13 @@ class KeySpace {
   std::optional<bool> IsAlive(std::uint64_t lease) const;
   std::optional<bool> Holds(const Condition& comparison) const;
   std::optional<bool> Hold(const std::vector<Condition>& comparisons) const;
-  bool NeedsSpace(const KeyRequest& request) const;
+  std::optional<bool> IsRejectedForSpace(const KeyRequest& request) const;
   void Try(const std::vector<Operation>& operations, Attempt& attempt) const;
   void TryPut(const Operation& put, Attempt& attempt) const;
   void TryDeletion(const Operation& deletion, Attempt& attempt) const;
   void AddRevocation(std::uint64_t lease, std::vector<Effect>& possible) const;
   void Set(const AlarmRequest& request);
+  void Grant(const KeyRequest& request);
 
   Former former_;
   Users users_;
@@ -83,9 +86,10 @@ class KeySpace {
   std::map<std::string, KeyState, std::less<>> keys_;
   std::map<std::uint64_t, std::set<std::string, std::less<>>> attached_;  // keys of each lease
   std::map<std::uint64_t, std::optional<bool>> leases_;                   // whether it is there
-  std::set<std::uint64_t> full_;  // members with alarm NOSPACE
-  bool is_cleared_in_part_ = false;
-  bool is_corrupt_ = false;  // alarm CORRUPT was set
+  std::set<std::uint64_t> full_;     // members with alarm NOSPACE
+  std::set<std::uint64_t> corrupt_;  // members with alarm CORRUPT
+  bool is_quota_in_doubt_ = false;   // NOSPACE is set, but etcd may not enforce it
+  bool was_corrupt_ = false;         // alarm CORRUPT was set at some time
 };
 
 // A record as a backend holds it.

@@ -140,6 +140,79 @@ constexpr std::string_view kPut = "\x22\x06\x0a\x01k\x12\x01v";
 constexpr std::string_view kPutIfWritten =
     "\x32\x11\x0a\x05\x1a\x01k\x20\x01\x12\x08\x12\x06\x0a\x01k\x12\x01v";
 
+// Returns the revision that each request made (0: none) for a database with these records.
+std::vector<std::uint64_t> RevisionsMade(std::vector<HeldRecord> records,
+                                         const std::vector<Text>& requests) {
+  const HeldRecords held{std::move(records), [](std::uint64_t) { return false; }};
+  KeyReplay replay(KeySpace(), 1, held);
+  std::vector<std::uint64_t> made;
+  for (const Text& request : requests) {
+    const Applied applied = replay.Apply(DecodeKeyRequest(AsBytes(request)).value());
+    CHECK(applied.outcome != Applied::Outcome::kUnknown);
+    CHECK_FALSE(applied.differs);
+    made.push_back(applied.revision);
+  }
+  return made;
+}
+
+HeldRecord Version(const Text& key, std::uint64_t created, std::uint64_t modified) {
+  return {
+      {modified, 0}, key, {created, modified, modified - created + 1, 0, DigestOf(AsBytes("1"))}};
+}
+
+TEST_CASE("TheDatabaseDecidesAboutANestedPutUnderNoSpace") {
+  using Made = std::vector<std::uint64_t>;
+  const Text nested = Field(6, Field(2, Field(4, Field(2, Field(2, Put("n", "1"))))));
+  const std::vector<Text> requests = {Text(kFull), nested, Text(kCleared), Field(4, Put("z", "1"))};
+  CHECK(RevisionsMade({Version("z", 2, 2)}, requests) == Made{0, 0, 0, 2});
+  CHECK(RevisionsMade({Version("n", 2, 2), Version("z", 3, 3)}, requests) == Made{0, 2, 0, 3});
+  // The client retried after the alarm was cleared, and then wrote the same value again.
+  CHECK(RevisionsMade({Version("n", 2, 2), Version("n", 2, 3)},
+                      {Text(kFull), nested, Text(kCleared), nested, nested})
+            .back() == 3);
+
+  Log without_database;
+  without_database.Apply(Text(kFull));
+  CHECK(without_database.Apply(nested).outcome == Applied::Outcome::kUnknown);
+}
+
+TEST_CASE("ARangeDeletionIncludesKeysThatItsTransactionHasPut") {
+  Log log;
+  for (const char* key : {"a", "c", "e"}) log.Apply(Field(4, Put(key, "1")));
+  const auto put = [](const Text& key) { return Field(2, Field(2, Put(key, "2"))); };
+  const Text from_b = Field(2, Field(3, Field(1, Text("b")) + Field(2, Text(1, '\0'))));
+  const Applied applied = log.Apply(Field(6, put("d") + put("e") + from_b + from_b + put("f")));
+  std::string records;
+  for (const auto& record : applied.records) records += (record.deletes() ? "-" : "+") + record.key;
+  CHECK(records == "+d+e-c-d-e+f");
+  CHECK(log.Keys() == "af");
+}
+
+TEST_CASE("AGrantWithTooLongATtlIsRejected") {
+  Log log;
+  const auto is_granted = [&](std::uint64_t lease, std::uint64_t ttl) {
+    log.Apply(Field(8, Field(1, ttl) + Field(2, lease)));
+    const Applied put = log.Apply(Field(4, Put("a", "1", lease)));
+    REQUIRE(put.outcome != Applied::Outcome::kUnknown);
+    return put.outcome == Applied::Outcome::kWrote;
+  };
+  CHECK_FALSE(is_granted(7, 9'000'000'001));
+  CHECK(is_granted(7, 9'000'000'000));
+  CHECK(is_granted(7, 9'000'000'001));  // the lease exists already
+  CHECK(is_granted(8, static_cast<std::uint64_t>(-1)));
+}
+
+TEST_CASE("TheDatabaseDecidesAboutRequestsAroundACorruptAlarm") {
+  const Text corrupt = Field(10, Field(1, 1) + Field(2, 7) + Field(3, 2));
+  const Text cleared = Field(10, Field(1, 2) + Field(2, 7) + Field(3, 2));
+  const Text grant = Field(8, Field(1, 600) + Field(2, 7));
+  CHECK(RevisionsMade({}, {corrupt, grant, cleared, Field(4, Put("a", "1", 7))}).back() == 0);
+  // etcd 3.4 and 3.5 then ignore a NOSPACE alarm that is still set.
+  const std::vector<Text> requests = {Text(kFull), corrupt, cleared, Field(4, Put("a", "1"))};
+  CHECK(RevisionsMade({Version("a", 2, 2)}, requests).back() == 2);
+  CHECK(RevisionsMade({}, requests).back() == 0);
+}
+
 // Whether a real survivor's log makes its backend when these requests came after all others.
 std::optional<bool> MakesBackendWith(std::initializer_list<std::string_view> requests) {
   const Unpacked survivor("3516-leader");
@@ -182,11 +255,9 @@ TEST_CASE("WhatAFullMemberRefusedIsNotMade") {
   CHECK(MakesBackendWith({kFull, kCleared, kPut}) == false);
 }
 
-// Whether etcd refuses a write between the two depends on its version, and on when it started: what
-// cannot be told is not taken for done.
-TEST_CASE("TwoFullMembersAreClearedOneByOne") {
+TEST_CASE("WritesResumeWhenTheLastNoSpaceAlarmIsCleared") {
   CHECK(MakesBackendWith({kFull, kOtherIsFull, kPut, kCleared, kOtherIsCleared}) == true);
-  CHECK(MakesBackendWith({kFull, kOtherIsFull, kCleared, kPut}) == false);
+  CHECK(MakesBackendWith({kFull, kOtherIsFull, kCleared, kPut}) == true);
   CHECK(MakesBackendWith({kFull, kOtherIsFull, kCleared, kOtherIsCleared, kPut}) == false);
 }
 

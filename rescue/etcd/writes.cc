@@ -165,7 +165,9 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
       case kTransactionField:
         return TransactionReader(matters).Take(message, 0, wanted.operation);
       case kLeaseGrantField:
-        return ReadMessage(message, kWriteRequest, Field{2, wanted.lease}).has_value();
+        return ReadMessage(message, kWriteRequest, Field{1, wanted.lease_ttl},
+                           Field{2, wanted.lease})
+            .has_value();
       case kLeaseRevokeField:
         return ReadMessage(message, kWriteRequest, Field{1, wanted.lease}).has_value();
       case kAlarmField: {

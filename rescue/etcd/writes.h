@@ -44,6 +44,7 @@ struct KeyRequest : AnyRequest {
   ByteView encoded;
   Operation operation;               // of a put, a deletion and a transaction
   std::uint64_t lease = 0;           // that is granted or revoked
+  std::uint64_t lease_ttl = 0;       // of a grant, in seconds; etcd reads it as signed
   std::string_view user;             // who sent it; empty: nobody had to say
   std::uint64_t users_revision = 0;  // the users and roles that the sender was checked against
   bool enables_users = false;        // from there on they are in force
