@@ -11,11 +11,54 @@
 namespace rescue::etcd {
 namespace {
 
-// Lower is better.
-int Standing(const SurvivorSummary& survivor) {
-  if (!survivor.usable()) return 3;
-  if (survivor.removed) return 2;
-  return survivor.damage.empty() ? 0 : 1;
+using Survivors = std::vector<SurvivorSummary>;
+
+// Returns whether both hold the same data, or nullopt if their hashes cannot be compared.
+std::optional<bool> HasSameData(const SurvivorSummary& a, const SurvivorSummary& b) {
+  if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||
+      a.hash->compact_revision != b.hash->compact_revision) {
+    return std::nullopt;
+  }
+  return a.hash->hash == b.hash->hash;
+}
+
+// Returns whether at least two members, and more than half of those with a comparable hash, hold
+// this survivor's data. Copies of one member count once.
+bool HasMajorityHash(const SurvivorSummary& survivor, const Survivors& all) {
+  std::set<std::uint64_t> same;
+  std::set<std::uint64_t> different;
+  for (const auto& other : all) {
+    if (const auto agrees = HasSameData(survivor, other)) {
+      (*agrees ? same : different).insert(other.member_id);
+    }
+  }
+  return same.size() >= 2 && same.size() > different.size();
+}
+
+bool IsOutvoted(const SurvivorSummary& survivor, const Survivors& all) {
+  return std::ranges::any_of(all, [&](const auto& other) {
+    return HasSameData(survivor, other) == false && HasMajorityHash(other, all);
+  });
+}
+
+// The alarm may not have reached the marked member's own disk.
+bool HasCorruptAlarm(const SurvivorSummary& survivor, const Survivors& all) {
+  return survivor.member_id != 0 && std::ranges::any_of(all, [&](const auto& other) {
+           return other.cluster_id == survivor.cluster_id &&
+                  std::ranges::contains(other.corrupt_members, survivor.member_id);
+         });
+}
+
+// Best first. Damage is reported by the plan, while wrong values go unnoticed. Hashes outrank
+// alarms, because in etcd's periodic check a corrupt leader marks the intact followers.
+enum class Health { kHealthy, kDamaged, kCorruptAlarm, kOutvoted, kRemoved, kUnusable };
+
+Health HealthOf(const SurvivorSummary& survivor, const Survivors& all) {
+  if (!survivor.usable()) return Health::kUnusable;
+  if (survivor.removed) return Health::kRemoved;
+  if (IsOutvoted(survivor, all)) return Health::kOutvoted;
+  if (HasCorruptAlarm(survivor, all)) return Health::kCorruptAlarm;
+  return survivor.damage.empty() ? Health::kHealthy : Health::kDamaged;
 }
 
 bool LogAhead(const SurvivorSummary& a, const SurvivorSummary& b) {
@@ -55,7 +98,10 @@ TermRun EndOf(const SurvivorSummary& survivor, const std::vector<SurvivorSummary
 bool Better(const Comparison& comparison, std::size_t left, std::size_t right) {
   const SurvivorSummary& a = comparison.survivors[left];
   const SurvivorSummary& b = comparison.survivors[right];
-  if (Standing(a) != Standing(b)) return Standing(a) < Standing(b);
+  const auto health = [&](const SurvivorSummary& survivor) {
+    return std::pair(HealthOf(survivor, comparison.survivors), !survivor.damage.empty());
+  };
+  if (health(a) != health(b)) return health(a) < health(b);
   const TermRun& a_end = comparison.ends[left];
   const TermRun& b_end = comparison.ends[right];
   if (a_end != b_end) return std::tie(a_end.term, a_end.last) > std::tie(b_end.term, b_end.last);
@@ -78,7 +124,14 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   if (worse.removed && !best.removed) {
     return "was removed from the cluster; only a restore with a new member ID could use it";
   }
-  if (Standing(worse) > Standing(best)) return "is damaged: " + worse.damage.front();
+  const Survivors& all = comparison.survivors;
+  const Health health = HealthOf(worse, all);
+  if (health > HealthOf(best, all) && health != Health::kDamaged) {
+    if (health == Health::kCorruptAlarm) return "etcd has raised a CORRUPT alarm for it";
+    return fmt::format("its data differs from that of the majority{}",
+                       HasCorruptAlarm(worse, all) ? ", and it has a CORRUPT alarm" : "");
+  }
+  if (!worse.damage.empty() && best.damage.empty()) return "is damaged: " + worse.damage.front();
   if (end.last < worse.last_index && end != comparison.ends[first]) {
     return fmt::format("was made to lead alone at entry {}, and lacks what the others had by then",
                        end.last + 1);
@@ -99,15 +152,20 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
     return fmt::format("has the same log, but has applied fewer entries (up to {})",
                        worse.consistent_index);
   }
-  return "is as good";
+  return HasSameData(worse, best) == false ? "has different data" : "is as good";
 }
 
-void Recommend(Comparison& comparison) {
-  const auto& survivors = comparison.survivors;
+std::set<std::uint64_t> ClusterIds(const Survivors& survivors) {
   std::set<std::uint64_t> clusters;
   for (const auto& survivor : survivors) {
     if (survivor.cluster_id != 0) clusters.insert(survivor.cluster_id);
   }
+  return clusters;
+}
+
+void Recommend(Comparison& comparison) {
+  const auto& survivors = comparison.survivors;
+  const auto clusters = ClusterIds(survivors);
   if (clusters.size() > 1) {
     comparison.reasons.push_back(fmt::format(
         "they belong to different clusters ({}): choose by hand which cluster is wanted",
@@ -118,6 +176,14 @@ void Recommend(Comparison& comparison) {
   const SurvivorSummary& best = survivors[first];
   if (!best.usable()) {
     comparison.reasons.emplace_back("none has a readable log or backend");
+    return;
+  }
+  // The order of the arguments must not decide between different data.
+  for (const std::size_t other : comparison.ranking) {
+    if (Better(comparison, first, other) || HasSameData(best, survivors[other]) != false) continue;
+    comparison.reasons.push_back(fmt::format(
+        "{} and {} hold different data, and no alarm or third member shows which is right",
+        best.label, survivors[other].label));
     return;
   }
   comparison.recommended = first;
@@ -147,6 +213,14 @@ void WarnAboutRecommended(Comparison& comparison) {
   } else if (!best.damage.empty()) {
     comparison.warnings.push_back(
         fmt::format("{} is damaged, and no other is better: {}", best.label, best.damage.front()));
+  }
+  if (HasCorruptAlarm(best, comparison.survivors)) {
+    comparison.warnings.push_back(fmt::format(
+        "etcd has raised a CORRUPT alarm for {}, and no other survivor is better", best.label));
+  } else if (std::ranges::contains(best.corrupt_members, std::uint64_t{0})) {
+    comparison.warnings.emplace_back(
+        "etcd has raised a CORRUPT alarm that names no member: only the hashes of all members "
+        "show which one differs");
   }
   if (best.learner) {
     comparison.warnings.push_back(fmt::format(
@@ -285,6 +359,18 @@ void TakeBackend(const Findings& findings, SurvivorSummary& summary) {
   }
 }
 
+// The newest alarm changes may exist only in the WAL.
+void TakeCorruptAlarms(const Findings& findings, SurvivorSummary& summary) {
+  auto alarms = findings.backend ? findings.backend->alarms : std::vector<Alarm>();
+  for (const AlarmAt& at : findings.alarm_requests) {
+    if (at.request.activate || at.request.deactivate) std::erase(alarms, at.request.alarm);
+    if (at.request.activate) alarms.push_back(at.request.alarm);
+  }
+  for (const Alarm& alarm : alarms) {
+    if (alarm.type == AlarmType::kCorrupt) summary.corrupt_members.push_back(alarm.member_id);
+  }
+}
+
 void TakeMembership(const Findings& findings, SurvivorSummary& summary) {
   const MembershipAudit audit = AuditMembership(findings);
   for (const auto& row : audit.rows) {
@@ -347,7 +433,7 @@ Comparison Compare(std::vector<SurvivorSummary> survivors) {
   CompareLogs(comparison);
   if (comparison.common) {
     // Different clusters differ anyway.
-    if (comparison.recommended) CompareHashes(comparison);
+    if (ClusterIds(all).size() <= 1) CompareHashes(comparison);
   } else if (all.size() > 1) {
     comparison.warnings.emplace_back(
         "the data cannot be compared: there is no revision that all of them can show");
@@ -379,6 +465,7 @@ SurvivorSummary Summarize(const Findings& findings, std::string label) {
   summary.cluster_version = findings.ClusterVersion();
   TakeLog(findings, summary);
   TakeBackend(findings, summary);
+  TakeCorruptAlarms(findings, summary);
   TakeMembership(findings, summary);
   TakeDamage(findings, summary);
   return summary;

@@ -4,7 +4,9 @@
 // The order is raft's own (Raft paper 5.4.1, raft's log.isUpToDate): the higher term of the last
 // log entry wins, then the higher index. Whatever was acknowledged is in a prefix that the winner
 // of a majority shares; among survivors that are less than a majority the one that is ahead by this
-// rule lacks the least. Healthy survivors come before damaged ones, those before removed ones.
+// rule lacks the least. The state of the data takes precedence over that order: healthy survivors
+// come first, then damaged ones, those that etcd marked CORRUPT, those whose hash differs from the
+// majority's, and removed ones.
 //
 // A member that was made to lead alone goes on in terms of its own: they prove nothing. Beside those
 // that were not with it then, its log counts up to there.
@@ -51,6 +53,9 @@ struct SurvivorSummary {
   bool removed = false;             // from the cluster, before it broke down
   bool alone = false;               // it is the only member already: it was repaired
   std::vector<std::string> damage;  // one line each; empty: healthy
+  // The IDs of all members with an active CORRUPT alarm, as recorded in this survivor's data. ID 0
+  // means that etcd found a difference and could not determine which member is wrong.
+  std::vector<std::uint64_t> corrupt_members;
 
   bool usable() const { return has_log || has_backend; }
 };

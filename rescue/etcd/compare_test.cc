@@ -62,6 +62,17 @@ SurvivorSummary Unusable(SurvivorSummary survivor) {
   return survivor;
 }
 
+SurvivorSummary Hashed(SurvivorSummary survivor, std::uint32_t hash) {
+  survivor.hash = KeySpaceHash{.hash = hash};
+  return survivor;
+}
+
+// The survivor's data records CORRUPT alarms for these members.
+SurvivorSummary Alarms(SurvivorSummary survivor, std::vector<std::uint64_t> members) {
+  survivor.corrupt_members = std::move(members);
+  return survivor;
+}
+
 struct Case {
   std::string name;
   std::vector<SurvivorSummary> survivors;
@@ -305,6 +316,65 @@ std::vector<Case> Cases() {
        "",
        "",
        "survivors-diverge"},
+      {"corrupt_alarm_outranks_the_longer_log",
+       {Alarms(Voter("A", 1, 2, 900), {1}), Voter("B", 2, 2, 890)},
+       "BA",
+       "B",
+       "A: etcd has raised a CORRUPT alarm",
+       "its log ends later",
+       ""},
+      {"corrupt_alarm_known_only_to_another_member",
+       {Voter("A", 1, 2, 900), Alarms(Voter("B", 2, 2, 900), {1})},
+       "BA",
+       "B",
+       "A: etcd has raised a CORRUPT alarm",
+       "",
+       ""},
+      {"corrupt_alarm_for_all_is_a_warning",
+       {Alarms(Voter("A", 1, 2, 890), {1, 2}), Voter("B", 2, 2, 900)},
+       "BA",
+       "B",
+       "10 entries earlier",
+       "CORRUPT alarm for B",
+       ""},
+      {"corrupt_alarm_without_a_member_is_a_warning",
+       {Alarms(Voter("A", 1, 2, 900), {0}), Voter("B", 2, 2, 899)},
+       "AB",
+       "A",
+       "",
+       "names no member",
+       ""},
+      {"majority_hash_outranks_the_longer_log",
+       {Hashed(Voter("A", 1, 2, 901), 1), Hashed(Voter("B", 2, 2, 900), 2),
+        Hashed(Voter("C", 3, 2, 899), 2)},
+       "BCA",
+       "B",
+       "A: its data differs from that of the majority",
+       "its log ends later",
+       "survivors-diverge"},
+      {"majority_hash_outranks_the_alarms_of_a_corrupt_leader",
+       {Alarms(Hashed(Voter("A", 1, 2, 900), 1), {2, 3}), Hashed(Voter("B", 2, 2, 900), 2),
+        Hashed(Voter("C", 3, 2, 899), 2)},
+       "BCA",
+       "B",
+       "A: its data differs",
+       "CORRUPT alarm for B",
+       "survivors-diverge"},
+      {"argument_order_does_not_choose_between_different_data",
+       {Hashed(Voter("A", 1, 2, 900), 1), Hashed(Voter("B", 2, 2, 900), 2)},
+       "AB",
+       "",
+       "hold different data",
+       "",
+       "survivors-diverge"},
+      {"copies_of_one_member_are_no_majority",
+       {Hashed(Voter("A", 1, 2, 900), 1), Hashed(Voter("B", 2, 2, 900), 2),
+        Hashed(Voter("C", 2, 2, 900), 2)},
+       "ABC",
+       "",
+       "hold different data",
+       "one is a copy",
+       "survivors-diverge"},
       {"same_hash_at_the_common_revision_is_well",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.hash = KeySpaceHash{.hash = 2}; }),
         With(Voter("B", 2, 2, 890), [](auto& s) { s.hash = KeySpaceHash{.hash = 2}; })},
@@ -367,6 +437,8 @@ TEST_CASE("TheOrderOfTheArgumentsDoesNotDecide") {
     INFO(given.name);
     std::reverse(given.survivors.begin(), given.survivors.end());
     const Comparison comparison = Compare(given.survivors);
+    CHECK(comparison.recommended.has_value() == !given.recommended.empty());
+    if (given.reason == "hold different data") continue;  // a tie
     std::string ranking;
     for (const std::size_t position : comparison.ranking) {
       ranking += comparison.survivors[position].label;
