@@ -9,8 +9,10 @@
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/new_machine.h"
 #include "rescue/cli/output.h"
+#include "rescue/cli/whole_command.h"
 #include "rescue/report/report.h"
 #include "rescue/secret/prompt.h"
+#include "rescue/session/live_members.h"
 
 namespace rescue::cli {
 namespace {
@@ -18,7 +20,7 @@ namespace {
 // `verb` for the same data: what was typed, without what this verb does not take and what `way`
 // decides.
 std::string Repeat(const Typed& line, const std::vector<std::string>& words, const char* verb,
-                   const std::string& way = {}) {
+                   std::span<const std::string> way = {}) {
   const CLI::App* const typed = line.program.get_subcommand(words.front());
   const CLI::App* const other = line.program.get_subcommand(verb);
   std::string repeated = fmt::format("etcd-rescue {}", verb);
@@ -30,7 +32,7 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
         option != nullptr && option->get_items_expected_max() > 0 && name == words[i];
     const bool says_how = name == "--yes" || name == "--json" || name == "--quick" ||
                           name == "-v" || name == "--verbose";
-    const bool decided = !way.empty() && option != nullptr && (way + " ").contains(name + " ");
+    const bool decided = option != nullptr && IsReplaced(name, way);
     const bool keep =
         !says_how && !decided && (option == nullptr || other->get_option_no_throw(name) != nullptr);
     if (keep) repeated += " " + ShellWord(words[i]);
@@ -41,7 +43,8 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
     } while (option->get_allow_extra_args() && i + 1 < words.size() &&
              !words[i + 1].starts_with('-'));
   }
-  return way.empty() ? repeated : repeated + " " + way;
+  for (const std::string& option : way) repeated += " " + option;
+  return repeated;
 }
 
 // apply and undo without --yes, where nobody can be asked: show what would happen.
@@ -109,7 +112,13 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
     return Fail(ErrorKind::kUsage, "no-target", "write without asking: nobody has said where",
                 "with --yes, name the data directory");
   }
-  ASSIGN_OR_RETURN(auto request, MakeRequest(words.places));
+  auto made = MakeRequest(words.places);
+  // The error would suggest a restore, which is wrong if only this member's data is gone.
+  if (!made && NeedsPlan(command) && words.places.directories.empty() &&
+      words.places.disks.empty()) {
+    RETURN_IF_ERROR(session::RefuseLiveMembersWithoutData({}, {}));
+  }
+  ASSIGN_OR_RETURN(auto request, std::move(made));
   request.command = command;
   if (!words.out.empty()) NameInFull(request);
   if (!words.hash_at.empty()) {
@@ -142,29 +151,31 @@ std::string Options(const OwnNames& own) {
   return fmt::format("--name {} --peer-url {}", ShellWord(own.name), own.peer_url);
 }
 
-// After a refusal: a whole command, to be typed as it stands, or one for each name.
-std::vector<std::string> WhatNext(session::Command command, const RescueWords& words,
-                                  const session::Outcome& outcome, const Error& error) {
-  const bool plans = command == session::Command::kPlan;
-  const std::string& same = command == session::Command::kUndo ? words.next.undo
-                            : plans                            ? words.next.plan
-                                                               : words.next.apply;
-  std::vector<std::string> commands;
-  const auto own = LacksNames(Fail(error), words) ? NamesOfThisMachine() : std::nullopt;
-  if (own) commands.push_back(words.otherwise(plans ? "plan" : "apply", Options(*own) + " --yes"));
-  if (error.code == "unfinished-journal" || outcome.applied) commands.push_back(words.next.undo);
-  if (error.code == "not-confirmed" || (words.is_guess && error.code == "no-target")) {
-    commands.push_back(same + report::AddedFlags(outcome) + " --yes");
+// Returns the lines that show the commands, each of which ends with `suffix`.
+std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, const char* verb,
+                                     std::string_view suffix, const RescueWords& words) {
+  std::vector<report::AnswerLine> lines;
+  const auto say_once = [&](const char* label, const std::string& text) {
+    if (!std::ranges::contains(lines, text, &report::AnswerLine::text))
+      lines.push_back({label, text});
+  };
+  for (const WholeCommand& command : commands) {
+    for (const std::string& text : command.also) say_once("also", text);
+    for (const std::string& text : command.lost) say_once("lost", text);
+    if (!command.first) continue;
+    say_once("also", command.first->message);
+    if (!command.first->hint.empty()) lines.push_back({"first", command.first->hint, true});
   }
-  for (const std::string& way : report::WaysOut(outcome)) {
-    commands.push_back(words.otherwise(plans ? "plan" : "apply", way));
+  // Scripts run the command behind `next`, so an override of a safety check has another label.
+  std::string label = std::ranges::any_of(commands, &WholeCommand::overrides) ? "override" : "next";
+  if (commands.size() > 1) {
+    lines.push_back({std::exchange(label, ""), "with the name that etcd has on this node:"});
   }
-  const bool several = commands.size() > 1;
-  for (std::string& line : commands) line.insert(0, several ? "          " : "next      ");
-  if (several) {
-    commands.insert(commands.begin(), "next      with the name that etcd has on this node:");
+  for (const WholeCommand& command : commands) {
+    lines.push_back({std::exchange(label, ""),
+                     fmt::format("{}{}", words.otherwise(verb, command.options), suffix), true});
   }
-  return commands;
+  return lines;
 }
 
 // One of the five, from what was typed to its exit code.
@@ -182,7 +193,7 @@ class Conversation {
       return static_cast<int>(status.error().kind);
     }
     const int code = Finish(status, may_write_, [&](Console& out) { Say(status, out); });
-    if (!status && !json_) talk_.Lines(WhatNext(command_, words_, outcome_, status.error()));
+    if (!status && !json_) talk_.Lines(report::ToText(WhatNext(status.error())));
     return code;
   }
 
@@ -190,6 +201,7 @@ class Conversation {
   Status Work();
   Status RunPipeline();
   void Say(const Status& status, Console& out) const;
+  std::vector<report::AnswerLine> WhatNext(const Error& error) const;
 
   const session::Command command_;
   const RescueWords& words_;
@@ -246,6 +258,33 @@ Status Conversation::RunPipeline() {
   return status;
 }
 
+// Returns a command to paste after a refusal, or one for each name.
+std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const {
+  const bool plans = command_ == session::Command::kPlan;
+  if (error.code == "unfinished-journal" || outcome_.applied)
+    return {{"next", words_.next.undo, true}};
+  if (words_.is_guess && error.code == "no-target" && command_ == session::Command::kApply) {
+    RescueWords named = words_;
+    named.is_guess = false;
+    const auto request = RequestFor(command_, named);
+    const auto commands =
+        request ? FindWholeCommands(*request, {}, error) : std::vector<WholeCommand>();
+    if (!commands.empty()) return Show(commands, "apply", " --yes", words_);
+  }
+  if (error.code == "not-confirmed" || (words_.is_guess && error.code == "no-target")) {
+    const std::string& same =
+        command_ == session::Command::kUndo ? words_.next.undo : words_.next.apply;
+    return {{"next", same + report::AddedFlags(outcome_) + " --yes", true}};
+  }
+  // Other options lead to another plan than the one that was approved.
+  if (!request_ || !NeedsPlan(command_) || !request_->change.confirmed_plan.empty()) return {};
+  auto commands = FindWholeCommands(*request_, outcome_, error);
+  for (WholeCommand& command : commands) {
+    if (own_) command.options.insert(command.options.begin(), Options(*own_));
+  }
+  return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_);
+}
+
 void Conversation::Say(const Status& status, Console& out) const {
   if (json_) {
     out.Line(JsonText(report::ToJson(request_ ? request_->command : command_, outcome_, status)));
@@ -285,7 +324,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
                 Repeat(typed, line, "undo"), Repeat(typed, line, "report"),
                 Repeat(typed, line, "next")};
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
-  words.otherwise = [&](const char* verb, const std::string& way) {
+  words.otherwise = [&](const char* verb, std::span<const std::string> way) {
     return Repeat(typed, line, verb, way);
   };
   return Conversation(command, words).Run();

@@ -17,8 +17,8 @@ struct RescueWords {
   bool is_guess = false;      // nobody has named the place: --yes does not take it
   Status plan_file;           // `apply FILE`: whether that could be read
   report::NextCommands next;  // for the same data
-  // `verb` for the same data, in this way ("--strategy rebuild") instead of the one that was typed.
-  std::function<std::string(const char* verb, const std::string& way)> otherwise;
+  // Returns `verb` for the same data, with these options instead of typed ones that conflict.
+  std::function<std::string(const char* verb, std::span<const std::string> options)> otherwise;
 
   // The place, where its journal lies, and the options of these kinds.
   void Declare(CLI::App& command, unsigned kinds) {

@@ -8,6 +8,7 @@
 #include "rescue/base/watched_view.h"
 #include "rescue/report/disk.h"
 #include "rescue/session/open_file.h"
+#include "rescue/session/take_over.h"
 
 namespace rescue::cli {
 
@@ -27,7 +28,13 @@ Status Looking::Beside(PlaceWords words, Look look) {
   ASSIGN_OR_RETURN(const auto target,
                    session::OpenDirectory(request.data_directory, request.journal_directory,
                                           request.log_directory));
-  RETURN_IF_ERROR(look(target));
+  // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
+  Result<std::string> read;
+  (void)session::LookBeside(target, {}, [&] {
+    read = look(target);
+    return read || !IsReadError(read.error());
+  });
+  RETURN_IF_ERROR(read);
   return {};
 }
 

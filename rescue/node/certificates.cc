@@ -2,6 +2,7 @@
 
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <ctime>
 
@@ -27,19 +28,43 @@ std::int64_t SecondsOf(const ASN1_TIME* time) {
   return ::ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
 }
 
-// Of each certificate in a PEM file.
-std::vector<Period> PeriodsOf(ByteView pem) {
+using Certificate = std::unique_ptr<X509, decltype(&::X509_free)>;
+
+std::vector<Certificate> ParseCertificates(ByteView pem) {
   // This machine's settings may name modules, which the program of one file must not load.
   (void)::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
-  std::vector<Period> periods;
+  std::vector<Certificate> certificates;
   const std::unique_ptr<BIO, decltype(&::BIO_free)> text(
       ::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &::BIO_free);
   while (X509* const one = ::PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
+    certificates.emplace_back(one, &::X509_free);
+  }
+  return certificates;
+}
+
+// Of each certificate in a PEM file.
+std::vector<Period> PeriodsOf(ByteView pem) {
+  std::vector<Period> periods;
+  for (const Certificate& one : ParseCertificates(pem)) {
     periods.push_back(
-        {SecondsOf(::X509_get0_notBefore(one)), SecondsOf(::X509_get0_notAfter(one))});
-    ::X509_free(one);
+        {SecondsOf(::X509_get0_notBefore(one.get())), SecondsOf(::X509_get0_notAfter(one.get()))});
   }
   return periods;
+}
+
+// Returns the host of an https URL, or an empty string for any other URL.
+std::string TlsHostOf(std::string_view url) {
+  auto host = url.starts_with("https://") ? url.substr(url.find("//") + 2) : std::string_view();
+  if (host.starts_with('[')) return std::string(host.substr(1, host.find(']') - 1));
+  return std::string(host.substr(0, host.find_first_of(":/")));
+}
+
+// Like Go's TLS client, this uses only the subject alternative names.
+bool IsValidFor(X509* certificate, const std::string& host) {
+  const int as_address = ::X509_check_ip_asc(certificate, host.c_str(), 0);
+  if (as_address >= 0) return as_address == 1;
+  return ::X509_check_host(certificate, host.data(), host.size(),
+                           X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
 }
 
 }  // namespace
@@ -80,6 +105,45 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
                                 shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
   }
   return faults;
+}
+
+std::vector<std::string> CheckCertificateAddresses(const FileView& view, const Layout& layout,
+                                                   const std::vector<std::string>& peer_urls) {
+  // K3s, RKE2 and k0s issue certificates for the current address when they start.
+  if (!layout.etcd || !layout.kind->home.usual.empty()) return {};
+  struct Use {
+    const char* flag;
+    std::string_view role;
+    const std::vector<std::string>& urls;
+    std::string_view rejected_by;
+  };
+  const Use uses[] = {{"peer-cert-file", "peer", peer_urls, "joining members"},
+                      {"cert-file", "server", layout.etcd->advertise_client_urls, "clients"}};
+  std::vector<std::string> warnings;
+  for (const Use& use : uses) {
+    const auto file = layout.tls.find(use.flag);
+    if (file == layout.tls.end() || file->second.empty()) continue;
+    const auto pem = ReadWhole(view, file->second, kMostBytes);
+    const auto chain = pem ? ParseCertificates(*pem) : std::vector<Certificate>();
+    if (chain.empty()) continue;
+    std::set<std::string> missing;
+    for (const std::string& url : use.urls) {
+      const std::string host = TlsHostOf(url);
+      if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
+    }
+    if (missing.empty()) continue;
+    // `kubeadm certs renew` would copy the old addresses.
+    const std::string fix =
+        layout.kind->renew.contains("kubeadm")
+            ? fmt::format("Move it and its key away, then run `kubeadm init phase certs etcd-{}`",
+                          use.role)
+            : "Issue one that includes this address";
+    warnings.push_back(
+        fmt::format("the {} certificate {} is not valid for {}, so {} will reject it. {}", use.role,
+                    Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", "),
+                    use.rejected_by, fix));
+  }
+  return warnings;
 }
 
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {

@@ -21,6 +21,11 @@ struct CertificateFaults {
 // `view` is what the layout's paths are of; `now` counts seconds since 1970.
 CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, std::int64_t now);
 
+// Returns a warning if the peer certificate is not valid for one of `peer_urls`, or the server
+// certificate for an advertised client URL. A single member works without them; joining fails.
+std::vector<std::string> CheckCertificateAddresses(const FileView& view, const Layout& layout,
+                                                   const std::vector<std::string>& peer_urls);
+
 // What to do about them, as this kind of node has it: a line each.
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults);
 

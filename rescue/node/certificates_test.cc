@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <catch2/catch_test_macros.hpp>
 
@@ -17,13 +18,19 @@ using testing::Volume;
 constexpr std::int64_t kYear = std::int64_t{365} * 24 * 3600;
 constexpr std::int64_t kMade = 1'748'736'000;  // 2025-06-01
 
-std::string MakeCertificate(std::int64_t from, std::int64_t until) {
+std::string MakeCertificate(std::int64_t from, std::int64_t until, const char* names = nullptr) {
   const std::unique_ptr<EVP_PKEY, decltype(&::EVP_PKEY_free)> key(::EVP_EC_gen("P-256"),
                                                                   &::EVP_PKEY_free);
   const std::unique_ptr<X509, decltype(&::X509_free)> one(::X509_new(), &::X509_free);
   ::ASN1_TIME_set(::X509_getm_notBefore(one.get()), from);
   ::ASN1_TIME_set(::X509_getm_notAfter(one.get()), until);
   REQUIRE(::X509_set_pubkey(one.get(), key.get()) == 1);
+  if (names != nullptr) {
+    X509_EXTENSION* const extension =
+        ::X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, names);
+    REQUIRE(::X509_add_ext(one.get(), extension, -1) == 1);
+    ::X509_EXTENSION_free(extension);
+  }
   REQUIRE(::X509_sign(one.get(), key.get(), ::EVP_sha256()) > 0);
   const std::unique_ptr<BIO, decltype(&::BIO_free)> text(::BIO_new(::BIO_s_mem()), &::BIO_free);
   REQUIRE(::PEM_write_bio_X509(text.get(), one.get()) == 1);
@@ -61,6 +68,27 @@ TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
   CHECK(RenewStep(KindOf("kubeadm"), faults) ==
         "on each control plane node: kubeadm certs renew all");
   CHECK(RenewStep(KindOf("k3s"), faults) == "on each server: systemctl restart k3s");
+}
+
+TEST_CASE("ACertificateMustBeValidForTheAddressThatEtcdWillUse") {
+  const Node node;
+  const auto issue = [&](const std::string& name, const char* names) {
+    node.Add("etc/kubernetes/pki/etcd/" + name, MakeCertificate(kMade, kMade + kYear, names));
+  };
+  const auto warnings = [&](const std::string& url) {
+    return fmt::format("{}",
+                       fmt::join(CheckCertificateAddresses(*node.View(), node.Find(), {url}), "|"));
+  };
+  issue("peer.crt", "IP:10.9.0.4,IP:fd00::4,DNS:*.etcd.example");
+  issue("server.crt", "IP:10.9.0.4");
+  for (const char* url : {"https://10.9.0.4:2380", "https://[fd00:0::4]:2380",
+                          "https://cp-0.etcd.example:2380", "http://10.9.0.9:2380"}) {
+    CHECK(warnings(url).empty());
+  }
+  CHECK(warnings("https://10.9.0.9:2380").contains("peer.crt is not valid for 10.9.0.9"));
+  CHECK(warnings("https://cp-0:2380").contains("kubeadm init phase certs etcd-peer"));
+  issue("server.crt", "IP:10.9.0.1");
+  CHECK(warnings("https://10.9.0.4:2380").contains("server.crt is not valid for 10.9.0.4"));
 }
 
 TEST_CASE("ACaEndsForAllThatItHasSigned") {

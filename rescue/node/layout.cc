@@ -360,6 +360,7 @@ class Search {
   void AddCopies(const NodeFiles& files, const NodeKind& kind, const Said& found,
                  const std::string& path) {
     if (found.manifest || kind.data_directory.find('*') != std::string_view::npos) return;
+    if (!kind.home.usual.empty()) return;  // the distribution uses only its own directory
     const std::string above = ParentPath(path);
     for (const DirectoryEntry& entry : EntriesOf(view_, above)) {
       const std::string name = LastName(path);
@@ -390,12 +391,19 @@ Layout Named(const Search& search, const FileView& view, std::string_view named)
   for (const NodeMount& mount : search.mounted) {
     if (fmt::format("{}/", named).starts_with(mount.path + "/")) layout.covered_by = mount.what;
   }
-  for (const Layout& used : search.said) {
-    // Beside the one in use: a former one, or a copy.
-    if (ParentPath(used.data_directory) != ParentPath(named) || !HoldsMember(view, named)) continue;
-    layout.kind = used.kind;
-    layout.instead = used.data_directory;
-    break;
+  for (const auto* layouts : {&search.said, &search.usual, &search.empty}) {
+    for (const Layout& used : *layouts) {
+      // K3s, RKE2 and k0s use a fixed directory, also if no file names it or it is empty.
+      const bool is_certain = layouts == &search.said || !used.kind->home.usual.empty();
+      // Beside the one in use: a former one, or a copy.
+      if (!is_certain || ParentPath(used.data_directory) != ParentPath(named) ||
+          !HoldsMember(view, named)) {
+        continue;
+      }
+      layout.kind = used.kind;
+      layout.instead = used.data_directory;
+      return layout;
+    }
   }
   return layout;
 }

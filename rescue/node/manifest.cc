@@ -251,6 +251,10 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
   manifest.data_dir = value("data-dir");
   manifest.wal_dir = value("wal-dir");
   manifest.initial_advertise_peer_urls = SplitList(value("initial-advertise-peer-urls"));
+  if (const auto cluster = settings.find("initial-cluster"); cluster != settings.end()) {
+    manifest.initial_cluster = SplitList(cluster->second.value);
+    std::erase_if(manifest.initial_cluster, [](const auto& entry) { return entry.contains('$'); });
+  }
   manifest.listen_peer_urls = SplitList(value("listen-peer-urls"));
   manifest.listen_client_urls = SplitList(value("listen-client-urls"));
   manifest.advertise_client_urls = SplitList(value("advertise-client-urls"));

@@ -25,6 +25,7 @@ struct Manifest {
   std::string image;     // the container's image
   std::string version;   // "3.5.16" from a tag such as "3.5.16-0"; empty without a usable tag
   std::vector<std::string> initial_advertise_peer_urls;
+  std::vector<std::string> initial_cluster;  // entries of the form NAME=PEER-URL
   std::vector<std::string> listen_peer_urls;
   std::vector<std::string> listen_client_urls;
   std::vector<std::string> advertise_client_urls;

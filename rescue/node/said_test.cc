@@ -439,4 +439,22 @@ TEST_CASE("An etcd that runs has the last word") {
   CHECK(LayoutOnMachine(*view, "/var/lib/etcd", {{etcd}}).instead == "srv/etcd");
 }
 
+TEST_CASE("AFormerDirectoryOfK3sOrRke2IsNotTheOneInUse") {
+  for (const std::string kind : {"k3s", "rke2"}) {
+    const std::string used = "var/lib/rancher/" + kind + "/server/db/etcd";
+    const std::string former = used + "-old-1700003600";
+    Volume volume;
+    volume.AddMember(former);
+    CHECK(LayoutOnMachine(*volume.View(), "/" + former).instead == used);
+    volume.AddMember(used);
+    CHECK(volume.Find().data_directory == used);
+    CHECK(FindLayout(*volume.View(), former).value().instead == used);
+    volume.Add(used + "/config",
+               "name: cp-0\ninitial-cluster: cp-0=https://a:1,cp-1=https://b:1\n");
+    CHECK(LayoutOnMachine(*volume.View(), "/" + former).instead == used);
+    CHECK(LayoutOnMachine(*volume.View(), "/" + used).instead.empty());
+    CHECK(volume.Find().etcd.value().initial_cluster.size() == 2);
+  }
+}
+
 }  // namespace rescue::node

@@ -100,6 +100,10 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   }
   lines.push_back({"", fmt::format("{} can lead alone{}.", survivor,
                                    plan.loss.none() ? "" : ", but something is lost")});
+  std::vector<std::string> warnings = plan.warnings;
+  if (std::erase(warnings, outcome.members_warning) > 0) {
+    lines.push_back({"warning", outcome.members_warning});
+  }
   SayRefusal(outcome, lines);
   if (!outcome.full_disk.empty()) SayStep("BUT", outcome.full_disk, lines);
   SayBackup(outcome, lines);
@@ -119,11 +123,11 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   }
   if (plan.lists_again && plan.revision_after > plan.revision_before) {
     lines.push_back(
-        {"revisions", fmt::format("go on after {}, so that clients read everything anew; "
-                                  "--bump-revision 0 leaves that out",
+        {"revisions", fmt::format("bumped above {} and marked compacted, so that watchers relist "
+                                  "(disable with --bump-revision 0)",
                                   plan.revision_after)});
   }
-  Say(lines, "warning", plan.warnings);
+  Say(lines, "warning", warnings);
   SayBoot(outcome, lines);
   SayWhoUndoesIt(outcome, lines);
   if (!outcome.running.empty()) {
@@ -169,6 +173,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   SayBackup(outcome, lines);
   // Before the steps: without the old keys an API server would start, and read no Secret.
   if (outcome.built) Say(lines, "warning", outcome.built->notes);
+  Say(lines, "warning", outcome.lasting_warnings);
   SayOthers(outcome, lines);
   SayBoot(outcome, lines);
   // What etcd has written since is not taken back.
@@ -318,23 +323,6 @@ std::string AddedFlags(const Outcome& outcome) {
   const bool usual =
       way.flags == fmt::format("--strategy {}", etcd::Name(etcd::Strategy::kForceNewCluster));
   return usual ? "" : " " + way.flags;
-}
-
-std::vector<std::string> WaysOut(const Outcome& outcome) {
-  if (!outcome.advice || outcome.plan) return {};
-  const etcd::Advice& advice = *outcome.advice;
-  if (advice.recommended) return {advice.alternatives[*advice.recommended].flags};
-  std::vector<std::string> ways;
-  if (!outcome.findings || !outcome.findings->backend) return ways;
-  for (const auto& way : advice.alternatives | std::views::reverse) {
-    if (!way.error || way.error->code != "no-name" || !ways.empty()) continue;
-    for (const auto& member : outcome.findings->backend->members) {
-      if (member.name.empty()) continue;
-      const std::string name = Printable(member.name, 4 * member.name.size());
-      ways.push_back(fmt::format("{} --name {}", way.flags, ShellWord(name)));
-    }
-  }
-  return ways;
 }
 
 }  // namespace rescue::report

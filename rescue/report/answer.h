@@ -55,8 +55,4 @@ Status CheckUndo(const Outcome& outcome);
 // --flags".
 std::string AddedFlags(const Outcome& outcome);
 
-// What to add to a command that was refused, so that it works: one of these. Empty when nothing is
-// known that would.
-std::vector<std::string> WaysOut(const Outcome& outcome);
-
 }  // namespace rescue::report

@@ -194,19 +194,16 @@ TEST_CASE("WhatABackupNeedsIsSaidBeforeTheNextSteps") {
   CHECK_THAT(Said(outcome), ContainsSubstring("warning   Secrets in it are encrypted at rest"));
 }
 
-TEST_CASE("ARefusalOffersTheOptionsThatWouldWork") {
+TEST_CASE("MembersThatWereNotCheckedComeFirstInAPlan") {
   Outcome outcome = Applied();
-  outcome.plan.reset();
-  CHECK(WaysOut(outcome).empty());
-  etcd::Alternative& restore = outcome.advice.emplace().alternatives.emplace_back();
-  restore.flags = "--strategy restore";
-  restore.error = Error{ErrorKind::kUsage, "no-name", "", ""};
-  outcome.findings->backend->members = {MemberAt(2, "m2", ""), MemberAt(3, "the third", "")};
-  CHECK(WaysOut(outcome) == std::vector<std::string>{"--strategy restore --name m2",
-                                                     "--strategy restore --name 'the third'"});
-  restore.error.reset();
-  outcome.advice->recommended = 0;
-  CHECK(WaysOut(outcome) == std::vector<std::string>{"--strategy restore"});
+  outcome.applied.reset();
+  outcome.plan->edits.emplace_back(edit::Remove{"file"});
+  outcome.plan->lost = {"nothing"};
+  outcome.members_warning = "m2 was not checked";
+  outcome.plan->warnings = {"another warning", outcome.members_warning};
+  const auto lines = Answer(Command::kPlan, outcome);
+  CHECK(lines.at(1).text == outcome.members_warning);
+  CHECK(std::ranges::count(lines, "warning", &AnswerLine::label) == 2);
 }
 
 }  // namespace

@@ -97,6 +97,10 @@ struct Outcome {
   std::optional<etcd::SurvivorSummary> summary;  // of kInspect
   std::optional<etcd::Advice> advice;  // when it was asked for, or the plan could not be made
   std::optional<etcd::Plan> plan;
+  // Two selections from the plan's warnings: the one about other members that are or may be alive,
+  // which is shown first, and those that still need attention after an apply.
+  std::string members_warning;
+  std::vector<std::string> lasting_warnings;
   etcd::PlanOptions options;         // those of the plan: said again, they lead to it
   std::optional<KeptReport> former;  // of the rescue before, when there is nothing to do any more
   // Whom rescues before this one have removed, and who were to come back.

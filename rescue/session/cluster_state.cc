@@ -186,9 +186,8 @@ Result<report::WayBack> FindWayBack(const Target& target) {
     read = findings ? FindMembers(*findings, findings->CommitIndex(), way) : Fail(findings.error());
     return read.has_value() && !way.members.empty();
   };
-  if (!way.runs) {
-    (void)look();
-  } else if (!LookBeside(target, etcd, look)) {
+  // An etcd in a crash loop may start at any time, so this also applies if none is running now.
+  if (!LookBeside(target, etcd, look)) {
     if (findings) FindMembersInLog(*findings, way);
     if (way.members.empty()) return WritesTooMuch(target, etcd);
     read = {};

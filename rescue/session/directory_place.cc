@@ -1,13 +1,17 @@
 // A data directory of this machine, under the locks that etcd itself takes. Where an etcd runs that
 // has lost all others, it is read beside it, and the etcd is ended for the write (take_over.h).
+// If etcd is in a crash loop, the locks are taken between two of its starts.
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <ctime>
+#include <filesystem>
+#include <thread>
 
 #include "rescue/etcd/diagnosis.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/report/answer.h"
+#include "rescue/session/live_members.h"
 #include "rescue/session/peers.h"
 #include "rescue/session/place.h"
 #include "rescue/session/take_over.h"
@@ -15,11 +19,15 @@
 namespace rescue::session {
 namespace {
 
-constexpr int kTries = 5;  // to have the lock before the next etcd
+using std::chrono::steady_clock;
+
+constexpr std::chrono::seconds kToFindGap{60};  // between two starts of an etcd that crashes
+// The holder of a lock may just have exited, or be in another PID namespace.
+constexpr std::chrono::seconds kToFindHolder{3};
+constexpr std::chrono::milliseconds kBetweenTries{10};
 
 // Of a backup or a new log, an etcd that waits would not hear.
-bool MayTakeOver(const Request& request, const Error& error) {
-  if (request.change.leave_running || error.code != "in-use") return false;
+bool MayTakeOver(const Request& request) {
   if (request.command == Command::kInspect || request.command == Command::kUndo) return true;
   return NeedsPlan(request.command) && !RestoresBackup(request) &&
          request.change.options.strategy == etcd::Strategy::kForceNewCluster;
@@ -101,6 +109,7 @@ class Directory final : public Place {
   Status RefuseTooLate() const;
 
   bool is_open_ = false;
+  bool has_crashed_ = false;  // an etcd exited while this run was waiting for it
   MadeDirectory made_;
   std::optional<StuckEtcd> etcd_;
   DataLock lock_;
@@ -109,8 +118,15 @@ class Directory final : public Place {
 Status Directory::OpenToLook() {
   const Request& request = context_.request;
   if (RestoresBackup(request)) RETURN_IF_ERROR(made_.Make(request.data_directory));
-  ASSIGN_OR_RETURN(target_, OpenDirectory(request.data_directory, request.journal_directory,
-                                          request.log_directory));
+  auto opened =
+      OpenDirectory(request.data_directory, request.journal_directory, request.log_directory);
+  std::error_code error;
+  if (!opened && NeedsPlan(request.command) &&
+      !std::filesystem::exists(request.data_directory, error)) {
+    RETURN_IF_ERROR(RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
+  }
+  ASSIGN_OR_RETURN(target_, std::move(opened));
+  target_.places.may_kill_etcd = !request.change.leave_running;
   // Before an etcd that runs is looked at: without certificates it waits, too.
   if (NeedsPlan(request.command)) {
     RETURN_IF_ERROR(RefuseEndedCertificates(target_, request.change.options));
@@ -123,26 +139,43 @@ Status Directory::Lock() {
   const Request& request = context_.request;
   const auto kind =
       WritesData(request.command) ? DataLock::Kind::kExclusive : DataLock::Kind::kObserve;
-  Status done;
-  for (int tries = 0; tries < kTries; ++tries) {
+  const auto began = steady_clock::now();
+  while (true) {
     etcd_.reset();
     context_.outcome.running.clear();
+    Status done;
     {
       auto lock = DataLock::Take(target_.places, kind);
-      done = lock ? RefuseStarted(target_) : Fail(lock.error());
+      // In a crash loop, the next etcd may be starting already. It waits for the lock.
+      done = !lock ? Fail(lock.error()) : has_crashed_ ? Status() : RefuseStarted(target_);
       if (done) {
         lock_ = *std::move(lock);
         return {};
       }
     }
     RETURN_IF_ERROR(RefuseTooLate());
-    if (!MayTakeOver(request, done.error())) return done;
-    ASSIGN_OR_RETURN(etcd_, FindStuckEtcd(target_, request.command == Command::kInspect));
-    if (!etcd_) continue;
-    context_.outcome.running = etcd_->name;
-    return {};
+    const auto waited = steady_clock::now() - began;
+    if (done.error().code != "in-use" || request.change.leave_running || waited > kToFindGap) {
+      return done;
+    }
+    RETURN_IF_ERROR(CheckNotCancelled(context_));
+    const StuckEtcd holder = FindEtcd(target_);
+    if (holder.number == 0) {
+      if (waited > kToFindHolder && !has_crashed_) return done;
+      std::this_thread::sleep_for(kBetweenTries);
+      continue;
+    }
+    if (MayTakeOver(request)) {
+      ASSIGN_OR_RETURN(etcd_, FindStuckEtcd(target_, request.command == Command::kInspect));
+    } else if (!WaitForCrash(target_, holder)) {
+      return done;
+    }
+    if (etcd_) {
+      context_.outcome.running = etcd_->name;
+      return {};
+    }
+    has_crashed_ = has_crashed_ || IsEtcd(target_, holder);
   }
-  return done;
 }
 
 Status Directory::Read(const std::function<Status(const Context& context)>& read) {
@@ -195,21 +228,28 @@ Result<bool> Directory::OpenToWrite() {
   if (!was_open) RETURN_IF_ERROR(OpenToLook());
   // The last moment to see an etcd that was started meanwhile.
   const bool locked = !etcd_;
-  const bool same = locked && RefuseStarted(target_);
+  const bool same = locked && (has_crashed_ || RefuseStarted(target_));
   if (locked && !same) {
     lock_ = {};
     RETURN_IF_ERROR(Lock());
   }
   RETURN_IF_ERROR(BeginWriting(context_));
-  for (int tries = 1; etcd_; ++tries) {
-    RETURN_IF_ERROR(RefuseToEnd(*etcd_));
+  const auto deadline = steady_clock::now() + kToFindGap;
+  while (etcd_) {
+    if (Status may_end = RefuseToEnd(*etcd_); !may_end) {
+      if (!WaitForCrash(target_, *etcd_)) return Fail(std::move(may_end).error());
+      has_crashed_ = true;
+      RETURN_IF_ERROR(Lock());
+      continue;
+    }
     auto lock = TakeOver(target_, *etcd_);
     if (lock) {
       lock_ = *std::move(lock);
       context_.outcome.ended_at = std::time(nullptr);
       break;
     }
-    if (lock.error().code != "in-use" || tries == kTries) return Fail(std::move(lock).error());
+    if (lock.error().code != "in-use" || steady_clock::now() > deadline)
+      return Fail(std::move(lock).error());
     RETURN_IF_ERROR(Lock());  // the next etcd was quicker
   }
   return !was_open || !same;
@@ -220,6 +260,11 @@ Status Directory::Close(Status done) {
   // Another run that came between works in it now.
   if (applied || (!done && done.error().code == "in-use")) made_.Keep();
   Outcome& outcome = context_.outcome;
+  // The next etcd of a crash loop is waiting for the lock, and has seen files that were replaced.
+  const bool is_in_place = outcome.plan && report::CanTakeOver(*outcome.plan);
+  if (has_crashed_ && WritesData(context_.request.command) && !is_in_place) {
+    KillWaitingEtcd(target_.places);
+  }
   if (!applied || outcome.ended_at == 0) return done;
   const std::uint64_t term = NewestTerm(target_);
   lock_ = {};

@@ -140,10 +140,12 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
   ASSIGN_OR_RETURN(const bool has_backend, Exists(directory, etcd::kBackendPath));
   const bool has_log = usual.files ? HoldsLog(*usual.files, "") : HoldsLog(directory, kLogPath);
   if (has_log || !has_backend) return usual;
-  for (const std::string& folder : {path, ParentPath(path)}) {
+  for (const std::string& folder : {JoinPath(path, "member"), path, ParentPath(path)}) {
     const auto entries = files.List(folder);
     for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
       const std::string near = JoinPath(folder, entry.name);
+      // etcd leaves these behind when it fails to create its first WAL.
+      if (entry.name == "wal.tmp" || entry.name.starts_with("wal.broken.")) continue;
       if (entry.type != FileType::kDirectory || !HoldsLog(files, near)) continue;
       const std::string shown = ShellWord(fmt::format("{}{}", root, near));
       return Fail(ErrorKind::kRefused, "log-nearby",
@@ -188,6 +190,26 @@ Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSyst
 }
 
 }  // namespace
+
+std::optional<std::string> SuggestedLogDirectory(const Error& error) {
+  constexpr std::string_view kOption = "--wal-dir ";
+  if (error.code != "log-nearby" && error.code != "log-in-two-places") return std::nullopt;
+  const std::size_t option = error.hint.find(kOption);
+  if (option == std::string::npos) return std::nullopt;
+  // This reverses ShellWord. The path ends at the first semicolon outside of quotes.
+  std::string path;
+  bool is_quoted = false;
+  for (std::size_t at = option + kOption.size(); at < error.hint.size(); ++at) {
+    const char letter = error.hint[at];
+    if (letter == ';' && !is_quoted) return path;
+    if (letter == '\'') {
+      is_quoted = !is_quoted;
+    } else {
+      path += letter == '\\' && !is_quoted ? error.hint[++at] : letter;
+    }
+  }
+  return std::nullopt;
+}
 
 std::string PathBelowRoot(const std::string& path) {
   std::string below = fs::path("/" + path).lexically_normal().relative_path().string();

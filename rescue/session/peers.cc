@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <nss.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -9,10 +10,10 @@
 #include <resolv.h>
 
 #include <ctime>
+#include <mutex>
 
 #include "rescue/base/side_by_side.h"
 #include "rescue/disk/connections.h"
-#include "rescue/etcd/identity.h"
 #include "rescue/node/machine.h"
 #include "rescue/store/connection.h"
 
@@ -51,15 +52,62 @@ bool IsCopy(const Target& target) {
   return target.volume != nullptr || (target.node && target.node->layout.is_mounted);
 }
 
-// A name is this machine's where its own etcd is started with it.
+std::unique_ptr<FileView> NodeFilesOf(const Target& target) {
+  return target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles();
+}
+
+struct FreeAddresses {
+  void operator()(addrinfo* list) const { ::freeaddrinfo(list); }
+};
+using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
+
+// Returns null if the host name does not resolve.
+Addresses Resolve(const Url& url) {
+  addrinfo wanted{};
+  wanted.ai_socktype = SOCK_STREAM;
+  if (disk::ParseIpAddress(url.host)) {
+    wanted.ai_flags = AI_NUMERICHOST;
+  } else {
+    // The static binary must not load NSS modules of another C library.
+    static std::once_flag configured;
+    std::call_once(configured, [] { (void)::__nss_configure_lookup("hosts", "files dns"); });
+    // These settings are per thread. A name server that is down must not delay a rescue.
+    (void)::res_init();
+    _res.retrans = _res.retry = 1;
+  }
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(url.host.c_str(), url.port.c_str(), &wanted, &found) != 0) return nullptr;
+  return Addresses(found);
+}
+
+bool IsLocal(const addrinfo& address) {
+  std::array<char, NI_MAXHOST> text{};
+  if (::getnameinfo(address.ai_addr, address.ai_addrlen, text.data(), text.size(), nullptr, 0,
+                    NI_NUMERICHOST) != 0) {
+    return false;
+  }
+  const auto parsed = disk::ParseIpAddress(text.data());
+  return parsed && disk::IsOfThisMachine(*parsed);
+}
+
+// A host name belongs to this machine if the local etcd advertises it, or if it resolves to a local
+// address.
 bool IsOwn(std::string_view text, const node::Manifest* etcd) {
   const auto url = ParseUrl(text);
   if (!url) return false;
   if (const auto address = disk::ParseIpAddress(url->host)) return disk::IsOfThisMachine(*address);
-  return etcd != nullptr && std::ranges::any_of(etcd->initial_advertise_peer_urls, [&](auto& own) {
-           const auto parsed = ParseUrl(own);
-           return parsed && parsed->host == url->host;
-         });
+  const auto has_host = [&](const std::string& own) {
+    const auto parsed = ParseUrl(own);
+    return parsed && parsed->host == url->host;
+  };
+  if (etcd != nullptr && std::ranges::any_of(etcd->initial_advertise_peer_urls, has_host)) {
+    return true;
+  }
+  const Addresses addresses = Resolve(*url);
+  for (const addrinfo* one = addresses.get(); one != nullptr; one = one->ai_next) {
+    if (IsLocal(*one)) return true;
+  }
+  return false;
 }
 
 // The etcd here is asked where it listens: others may reach it by way of another address.
@@ -103,22 +151,24 @@ store::Trust MakeContext(const Target& target) {
   return context;
 }
 
-struct FreeAddresses {
-  void operator()(addrinfo* list) const { ::freeaddrinfo(list); }
-};
-
-UniqueFd ConnectTo(const addrinfo& address) {
+// Only a refused connection shows that no etcd is listening. After any other failure, `unchecked`
+// is set to the reason.
+UniqueFd ConnectTo(const addrinfo& address, std::string& unchecked) {
   UniqueFd socket(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!socket) return {};
-  if (::connect(socket.get(), address.ai_addr, address.ai_addrlen) != 0) {
+  int error =
+      !socket || ::connect(socket.get(), address.ai_addr, address.ai_addrlen) != 0 ? errno : 0;
+  if (error == EINPROGRESS) {
     pollfd entry{socket.get(), POLLOUT, 0};
     const int patience = std::chrono::duration_cast<std::chrono::milliseconds>(kToBeThere).count();
-    int error = 0;
     socklen_t size = sizeof(error);
-    if (errno != EINPROGRESS || ::poll(&entry, 1, patience) != 1 ||
-        ::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0) {
-      return {};
+    if (::poll(&entry, 1, patience) != 1 ||
+        ::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
+      error = ETIMEDOUT;
     }
+  }
+  if (error != 0) {
+    if (error != ECONNREFUSED) unchecked = error == ETIMEDOUT ? "timeout" : "unreachable from here";
+    return {};
   }
   const timeval silence{kToAnswer.count(), 0};
   for (const int direction : {SO_RCVTIMEO, SO_SNDTIMEO}) {
@@ -128,33 +178,22 @@ UniqueFd ConnectTo(const addrinfo& address) {
   return socket;
 }
 
-UniqueFd ConnectTo(const Url& url) {
-  const auto own = disk::ParseIpAddress(url.host);
+UniqueFd ConnectTo(const Url& url, std::string& unchecked) {
+  const Addresses addresses = Resolve(url);
+  if (!addresses) unchecked = "host name does not resolve";
   const auto port = static_cast<unsigned>(std::strtoul(url.port.c_str(), nullptr, 10));
-  // Of this machine's own addresses that is known without a connection.
-  if (own && disk::IsOfThisMachine(*own) && !disk::IsListenedTo(port)) return {};
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  if (own) {
-    wanted.ai_flags = AI_NUMERICHOST;
-  } else {
-    // Of this thread: a name server that is gone, too, must not hold up a rescue.
-    (void)::res_init();
-    _res.retrans = _res.retry = 1;
-  }
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(url.host.c_str(), url.port.c_str(), &wanted, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, FreeAddresses> addresses(found);
   UniqueFd socket;
-  for (const addrinfo* one = found; one != nullptr && !socket; one = one->ai_next) {
-    socket = ConnectTo(*one);
+  for (const addrinfo* one = addresses.get(); one != nullptr && !socket; one = one->ai_next) {
+    // For a local address, the kernel's socket table has the answer without a connection.
+    if (!IsLocal(*one) || disk::IsListenedTo(port)) socket = ConnectTo(*one, unchecked);
   }
   return socket;
 }
 
 struct Reply {
   Presence presence = Presence::kNobody;
-  std::string text;  // status, headers and body
+  std::string unchecked;  // as in Peer
+  std::string text;       // status, headers and body
   bool Is(int status) const { return text.starts_with(fmt::format("HTTP/1.0 {}", status)); }
 };
 
@@ -171,7 +210,7 @@ bool IsWhole(const std::string& text) {
 
 Reply Get(const Url& url, SSL_CTX* context, std::string_view path) {
   Reply reply;
-  UniqueFd socket = ConnectTo(url);
+  UniqueFd socket = ConnectTo(url, reply.unchecked);
   if (!socket) return reply;
   reply.presence = Presence::kAccepts;
   store::Stream stream(::BIO_new_socket(::fcntl(socket.get(), F_DUPFD_CLOEXEC, 0), BIO_CLOSE));
@@ -179,6 +218,8 @@ Reply Get(const Url& url, SSL_CTX* context, std::string_view path) {
     store::Stream secure(::BIO_new_ssl(context, /*client=*/1));
     SSL* ssl = nullptr;
     ::BIO_get_ssl(secure.get(), &ssl);
+    // A proxy in front of etcd may route by server name.
+    if (!disk::ParseIpAddress(url.host)) (void)::SSL_set_tlsext_host_name(ssl, url.host.c_str());
     (void)::BIO_push(secure.get(), stream.release());
     stream = std::move(secure);
     if (::BIO_do_handshake(stream.get()) != 1) {
@@ -213,8 +254,12 @@ Peer Ask(const Member& member, const Member& self, std::uint64_t cluster_id, SSL
   peer.member = member;
   for (const std::string& text : member.peer_urls) {
     const auto url = ParseUrl(text);
-    if (!url) continue;
+    if (!url) {
+      peer.unchecked = "unsupported peer URL";
+      continue;
+    }
     const Reply members = Get(*url, context, "/members");
+    if (!members.unchecked.empty()) peer.unchecked = members.unchecked;
     Presence presence = members.presence;
     if (const std::size_t at = members.text.find(kCluster); at != std::string::npos) {
       const std::string id = raftlog::FormatMemberId(cluster_id) + "\r\n";
@@ -222,36 +267,48 @@ Peer Ask(const Member& member, const Member& self, std::uint64_t cluster_id, SSL
       // A new cluster on the machine of a lost member.
       peer.other_cluster = !is_same && cluster_id != 0;
       if (peer.other_cluster) continue;
-      peer.knows_survivor = members.text.contains(fmt::format("\"id\":{},", self.id));
+      peer.knows_survivor =
+          self.id == 0 || members.text.contains(fmt::format("\"id\":{},", self.id));
       const Reply leader = Get(*url, context, "/downgrade/enabled");
       peer.cannot_say = leader.Is(404);
       presence = leader.Is(200) ? Presence::kServes : Presence::kAnswers;
     }
     peer.presence = std::max(peer.presence, presence);
   }
+  if (member.peer_urls.empty()) peer.unchecked = "peer URL unknown";
+  if (peer.presence != Presence::kNobody || peer.other_cluster) peer.unchecked.clear();
   return peer;
 }
 
 }  // namespace
 
+std::string WhyNotProbed(const Target& target, const std::vector<std::string>& own_urls) {
+  if (IsCopy(target)) return "the data is on another node's disk";
+  const auto is_own = [&](const std::string& url) { return IsOwn(url, target.manifest()); };
+  if (std::ranges::any_of(own_urls, is_own)) return {};
+  return "this machine does not have the member's peer address";
+}
+
 std::vector<Peer> AskPeers(const Target& target, const Member& self, std::uint64_t cluster_id,
                            std::vector<Member> members) {
-  const auto is_own = [&](const std::string& url) { return IsOwn(url, target.manifest()); };
-  const bool is_here = std::ranges::any_of(self.peer_urls, is_own);
+  const bool is_here = WhyNotProbed(target, self.peer_urls).empty();
   std::erase_if(members, [&](Member& member) {
-    if (IsCopy(target) || member.id != self.id) return IsCopy(target) || !is_here;
+    if (member.id != self.id) return !is_here;
     member.peer_urls = ListensAt(target, member);
-    return std::ranges::none_of(member.peer_urls, is_own);
+    return !WhyNotProbed(target, member.peer_urls).empty();
   });
+  return ProbePeers(target, self, cluster_id, members);
+}
+
+std::vector<Peer> ProbePeers(const Target& target, const Member& self, std::uint64_t cluster_id,
+                             const std::vector<Member>& members) {
   if (members.empty()) return {};
-  // The program of one file must not load what other C libraries have for names.
-  (void)::__nss_configure_lookup("hosts", "files dns");
   const store::Trust context = MakeContext(target);
   std::vector<Peer> peers(members.size());
   SideBySide(members.size(),
              [&](std::size_t i) { peers[i] = Ask(members[i], self, cluster_id, context.get()); });
   // Learners do not decide.
-  std::size_t voters = std::ranges::contains(members, self.id, &Member::id) ? 0 : 1;
+  std::size_t voters = self.id != 0 && std::ranges::contains(members, self.id, &Member::id) ? 0 : 1;
   std::size_t alive = 0;
   for (const Peer& peer : peers) {
     if (peer.member.is_learner) continue;
@@ -266,52 +323,15 @@ std::vector<Peer> AskPeers(const Target& target, const Member& self, std::uint64
   return peers;
 }
 
-Status RefuseAlive(const Target& target, const etcd::Findings& findings,
-                   const etcd::PlanOptions& options) {
-  if (options.accepted.contains("members-answer")) return {};
-  const auto identity = etcd::Identify(findings, options.name);
-  if (!identity || identity->others.empty()) return {};
-  const auto peers = AskPeers(target, identity->self, identity->cluster_id, identity->others);
-  // Those who say most.
-  Presence most = Presence::kNobody;
-  for (const Peer& peer : peers) most = std::max(most, peer.presence);
-  if (most == Presence::kNobody) return {};
-  std::vector<Member> members;
-  bool is_known = false;
-  for (const Peer& peer : peers) {
-    if (peer.presence != most) continue;
-    members.push_back(peer.member);
-    is_known = is_known || peer.knows_survivor;
-  }
-  const std::string names = report::NamesOf(members, " and ");
-  const bool one = members.size() == 1;
-  const auto refuse = [&](std::string_view message, std::string_view hint) {
-    return Fail(ErrorKind::kRefused, "members-answer", fmt::format("plan: {}", message),
-                fmt::format("{}. To give up what only they have: --accept members-answer", hint));
-  };
-  if (most == Presence::kServes) {
-    return refuse(fmt::format("the cluster is alive: {} {} a leader{}", names, one ? "has" : "have",
-                              is_known ? " without this member" : ", and removed this member"),
-                  fmt::format("heal this member from them: `etcd-rescue next {}` has the commands",
-                              target.words));
-  }
-  if (most == Presence::kAnswers) {
-    return refuse(
-        fmt::format("{} {} alive, without a leader, and may have newer data", names,
-                    one ? "is" : "are"),
-        "start etcd here: with a majority all is well. Without one, stop all of them, and "
-        "rescue the one that `etcd-rescue compare` recommends");
-  }
-  return refuse(fmt::format("{} {} connections, and {} not answer", names, one ? "takes" : "take",
-                            one ? "does" : "do"),
-                "look at those machines: who hangs may have newer data. Switch off what is lost");
-}
-
 node::CertificateFaults FindCertificateFaults(const Target& target) {
   if (!target.node) return {};
-  const auto files =
-      target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles();
-  return node::CheckCertificates(*files, target.node->layout, std::time(nullptr));
+  return node::CheckCertificates(*NodeFilesOf(target), target.node->layout, std::time(nullptr));
+}
+
+std::vector<std::string> CertificateAddressWarnings(const Target& target,
+                                                    const std::vector<std::string>& peer_urls) {
+  if (!target.node) return {};
+  return node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls);
 }
 
 Status RefuseEndedCertificates(const Target& target, const etcd::PlanOptions& options) {

@@ -7,6 +7,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <thread>
 
+#include "rescue/session/live_members.h"
+
 namespace rescue::session {
 namespace {
 
@@ -124,7 +126,7 @@ TEST_CASE("OnlyTheSurvivorsOwnMachineAsks") {
     return !AskPeers(target, MemberAt(7, own), kCluster, {MemberAt(8, serves.url())}).empty();
   };
   CHECK(!ask(Target(), "https://192.0.2.7:2380"));
-  CHECK(!ask(Target(), "https://cp-0.example:2380"));
+  CHECK(ask(Target(), "https://localhost:2380"));
   Target node;
   node.node.emplace().layout.etcd.emplace().initial_advertise_peer_urls = {
       "https://cp-0.example:2380"};
@@ -135,6 +137,40 @@ TEST_CASE("OnlyTheSurvivorsOwnMachineAsks") {
   const auto volume = RealFileSystem::OpenRoot("/").value();
   disk.volume = volume.get();
   CHECK(!ask(disk, "http://127.0.0.1:2380"));
+}
+
+TEST_CASE("MembersInTheConfigurationAreProbedOrReportedAsNotChecked") {
+  const Server serves({{"/members", Members("c1", "")}, {"/downgrade/enabled", kLeads}});
+  Target target;
+  node::Manifest& etcd = target.node.emplace().layout.etcd.emplace();
+  etcd.name = "a";
+  const auto find = [&](const std::string& own, const std::string& other) {
+    etcd.initial_cluster = {"a=" + own, "b=" + other};
+    return FindLiveMembers(target, nullptr, {});
+  };
+  const std::string local = "http://127.0.0.1:1";
+  CHECK(find(local, serves.url()).refusal.error().code == "members-answer");
+  // A refused connection shows that no etcd listens there.
+  const LiveMembers down = find(local, "http://127.0.0.1:2");
+  CHECK((down.refusal && down.unchecked.empty()));
+  CHECK(find(local, "unix://b:2380").unchecked.starts_with("b was not checked"));
+  const LiveMembers copy = find("http://192.0.2.7:2380", serves.url());
+  CHECK((copy.refusal && copy.unchecked.contains("does not have the member's peer address")));
+  target.node->layout.is_mounted = true;
+  const LiveMembers disk = find(local, serves.url());
+  CHECK((disk.refusal && disk.unchecked.contains("another node's disk")));
+}
+
+// Linux drops connection requests while the accept queue is full.
+TEST_CASE("ATimeoutIsNotTakenForALostMember") {
+  const Server hangs({});
+  Peer peer;
+  for (int i = 0; i < 32 && peer.unchecked.empty(); ++i) {
+    const auto asked =
+        ProbePeers(Target(), MemberAt(7, ""), kCluster, std::vector(16, MemberAt(8, hangs.url())));
+    peer = *std::ranges::max_element(asked, {}, &Peer::unchecked);
+  }
+  CHECK(peer.unchecked == "timeout");
 }
 
 }  // namespace

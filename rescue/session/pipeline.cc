@@ -14,9 +14,12 @@
 #include "rescue/report/report.h"
 #include "rescue/session/change.h"
 #include "rescue/session/interrupted.h"
+#include "rescue/session/live_members.h"
 #include "rescue/session/open_backups.h"
 #include "rescue/session/peers.h"
 #include "rescue/session/place.h"
+#include "rescue/session/renamed_segments.h"
+#include "rescue/session/take_over.h"
 
 namespace rescue::session {
 namespace {
@@ -36,7 +39,13 @@ Result<etcd::BootVerdict> VerifyData(const Context& context, const Target& targe
 
 Status Verify(const Context& context, const Target& target, bool check_backend) {
   return context.Do(Stage::kVerify, [&]() -> Result<std::string> {
-    ASSIGN_OR_RETURN(context.outcome.verdict, VerifyData(context, target, check_backend));
+    Result<etcd::BootVerdict> verified;
+    // An etcd that restarts in a loop may already be running on files that were replaced.
+    (void)LookBeside(target, {}, [&] {
+      verified = VerifyData(context, target, check_backend);
+      return verified || target.volume != nullptr || RefuseStarted(target);
+    });
+    ASSIGN_OR_RETURN(context.outcome.verdict, std::move(verified));
     RETURN_IF_ERROR(NoteJournals(context, target));
     const etcd::BootVerdict& verdict = *context.outcome.verdict;
     return fmt::format("member {} would lead alone; entries up to {} are committed",
@@ -132,43 +141,74 @@ std::uint64_t ClusterOf(const Outcome& outcome) {
 
 // Of what stands around the data, and so is in no plan that is made of them. `alive` is what came
 // of asking the other members.
-void AddWarnings(const Context& context, const Target& target, const std::optional<Status>& alive) {
-  std::vector<std::string>& warnings = context.outcome.plan->warnings;
-  if (alive && !*alive) warnings.push_back(alive->error().message);
-  if (auto move = UnfinishedMove(target, context.outcome); !move.empty()) {
+void AddWarnings(const Context& context, const Target& target,
+                 const std::optional<LiveMembers>& alive) {
+  Outcome& outcome = context.outcome;
+  std::vector<std::string>& warnings = outcome.plan->warnings;
+  if (auto move = UnfinishedMove(target, outcome); !move.empty()) {
     warnings.insert(warnings.begin(), std::move(move));
   }
+  outcome.lasting_warnings = CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
+  std::ranges::copy(outcome.lasting_warnings, std::back_inserter(warnings));
+  outcome.members_warning.clear();
+  if (alive && !alive->refusal) {
+    outcome.members_warning = alive->refusal.error().message;
+    outcome.lasting_warnings.push_back(outcome.members_warning);
+  } else if (alive && !outcome.plan->nothing_to_do()) {
+    outcome.members_warning = alive->unchecked;
+  }
+  if (!outcome.members_warning.empty()) warnings.insert(warnings.begin(), outcome.members_warning);
   if (!target.node) return;
   // It might have said something else.
   std::ranges::copy(target.node->layout.unread, std::back_inserter(warnings));
   std::ranges::copy(CertificateWarnings(target), std::back_inserter(warnings));
 }
 
-// Unless `alive` has their answer already.
-Status AskMembers(const Context& context, const Target& target, std::optional<Status>& alive) {
-  if (!alive && context.outcome.findings) {
-    alive = RefuseAlive(target, *context.outcome.findings, context.request.change.options);
+// Probes the other members, unless `alive` has the result already.
+Status AskMembers(const Context& context, const Target& target, std::optional<LiveMembers>& alive) {
+  const Outcome& outcome = context.outcome;
+  if (!alive) {
+    alive = FindLiveMembers(target, outcome.findings ? &*outcome.findings : nullptr,
+                            context.request.change.options);
   }
   // A backup makes another cluster, which the others do not hear of.
-  return alive && !RestoresBackup(context.request) ? *alive : Status();
+  if (RestoresBackup(context.request)) return {};
+  const bool writes = outcome.plan && !outcome.plan->nothing_to_do();
+  return alive->is_alone && !writes ? Status() : alive->refusal;
 }
 
 // Inspect, plan, rehearse: all that can fail fails here, before anything is written.
 Status Prepare(const Context& context, const Place& place, Change& change,
-               std::optional<Status>& alive) {
+               std::optional<LiveMembers>& alive) {
   const Command command = context.request.command;
   const Target& target = place.target();
-  RETURN_IF_ERROR(context.Do(Stage::kInspect, [&] { return change.Inspect(context, target); }));
-  if (command == Command::kInspect) return {};
+  Status inspected = context.Do(Stage::kInspect, [&] { return change.Inspect(context, target); });
+  if (command == Command::kInspect) return inspected;
+  // The usual advice for an emptied directory, a restore, is wrong while the cluster is alive.
+  if (!inspected && inspected.error().code == "no-data-directory") {
+    RETURN_IF_ERROR(AskMembers(context, target, alive));
+  }
+  RETURN_IF_ERROR(inspected);
   RETURN_IF_ERROR(CheckNotCancelled(context));
   RETURN_IF_ERROR(RefuseUnused(target, context.request.change.options));
   RETURN_IF_ERROR(AskMembers(context, target, alive));
+  if (context.outcome.findings) {
+    RETURN_IF_ERROR(RefuseRenamedSegments(target, *context.outcome.findings));
+  }
   RETURN_IF_ERROR(context.Do(Stage::kPlan, [&] { return change.Plan(context, target); }));
+  // For a single member, the result depends on whether the plan writes.
+  RETURN_IF_ERROR(AskMembers(context, target, alive));
   AddWarnings(context, target, alive);
   if (!change.IsRehearsed(context.request)) return {};
   return context.Do(Stage::kRehearse, [&]() -> Result<std::string> {
     ASSIGN_OR_RETURN(std::string text, change.Rehearse(context, target));
-    const edit::EditList& edits = context.outcome.plan->edits;
+    etcd::Plan& plan = *context.outcome.plan;
+    // The members of a backup are known only now that it has been read.
+    if (RestoresBackup(context.request) && !alive->knows_members && !plan.removed.empty()) {
+      context.outcome.members_warning = DescribeMembersOfBackup(plan.removed);
+      plan.warnings.insert(plan.warnings.begin(), context.outcome.members_warning);
+    }
+    const edit::EditList& edits = plan.edits;
     // What is built has no room in memory: it is proven where it is built, beside the old.
     const bool builds = std::ranges::any_of(edits, [](const edit::Edit& edit) {
       return std::holds_alternative<edit::BuildDirectory>(edit);
@@ -213,7 +253,7 @@ class Others {
 
   Status Prepare() {
     return ForEach([&](const Context& other, Change& change) -> Status {
-      std::optional<Status> alive;
+      std::optional<LiveMembers> alive;
       RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, alive));
       if (ClusterOf(other.outcome) != ClusterOf(context_.outcome)) return {};
       return Fail(ErrorKind::kRefused, "one-cluster",
@@ -232,7 +272,7 @@ class Others {
 };
 
 Status Apply(const Context& context, Place& place, Change& change, bool anew,
-             const std::optional<Status>& alive = {}) {
+             const std::optional<LiveMembers>& alive = {}) {
   if (context.outcome.plan->nothing_to_do()) return {};
   RETURN_IF_ERROR(context.Do(Stage::kApply, [&]() -> Result<std::string> {
     if (anew) {
@@ -289,7 +329,7 @@ Status TakeBack(const Context& context, Place& place) {
 
 // The disk's first etcd last, so that its report has all of them.
 Status PlanAndApply(const Context& context, Place& place, Change& change) {
-  std::optional<Status> alive;
+  std::optional<LiveMembers> alive;
   RETURN_IF_ERROR(
       place.Read([&](const Context& reading) { return Prepare(reading, place, change, alive); }));
   Others others(context, place);

@@ -7,8 +7,10 @@
 #include <sys/syscall.h>
 
 #include <csignal>
+#include <ctime>
 
 #include "rescue/base/signals_wait.h"
+#include "rescue/base/text_encoding.h"
 #include "rescue/disk/connections.h"
 #include "rescue/disk/processes.h"
 #include "rescue/etcd/boot.h"
@@ -26,6 +28,7 @@ constexpr seconds kToOpen{10};    // its backend, once it was started
 constexpr seconds kToConnect{2};  // a started etcd connects to those that live within one
 constexpr seconds kToPause{10};   // between two writes
 constexpr seconds kToEnd{10};
+constexpr seconds kToCrash{10};  // an etcd that has run for longer is not in a crash loop
 constexpr seconds kToLead{60};
 constexpr milliseconds kBetweenLooks{100};
 
@@ -48,20 +51,44 @@ bool WorksOn(pid_t process, const RealFileSystem::Identity& directory) {
          status.st_dev == directory.device && status.st_ino == directory.inode;
 }
 
-// The etcd that was started on this data directory, whether it has opened it or not; 0: none.
-pid_t FindStarted(const Target& target) {
-  const auto directory = target.places.directory->IdentityOf("");
-  const std::string_view program = target.places.kind->program;
-  for (const pid_t process : disk::ProcessesNamed(program)) {
-    // Others have etcd inside, and say nothing of its data.
-    if (program != "etcd" || (directory && WorksOn(process, *directory))) return process;
-  }
-  return 0;
+// Returns the etcds that were started on this data directory, whether they have opened it or not.
+std::vector<pid_t> FindAllStarted(const DataPlaces& places) {
+  const auto directory = places.directory->IdentityOf("");
+  const std::string_view program = places.kind->program;
+  std::vector<pid_t> started = disk::ProcessesNamed(program);
+  // Others have etcd inside, and say nothing of its data.
+  std::erase_if(started, [&](pid_t process) {
+    return program == "etcd" && (!directory || !WorksOn(process, *directory));
+  });
+  return started;
 }
 
-pid_t LockerOfBackend(const Target& target) {
-  const auto backend = target.places.directory->IdentityOf(etcd::kBackendPath);
+pid_t FindStarted(const Target& target) {
+  const auto started = FindAllStarted(target.places);
+  return started.empty() ? 0 : started.front();
+}
+
+pid_t LockerOfBackend(const DataPlaces& places) {
+  const auto backend = places.directory->IdentityOf(etcd::kBackendPath);
   return backend ? disk::LockerOf(backend->device, backend->inode) : 0;
+}
+
+// Returns how long the process has been running, or nullopt if it is gone. The start time is field
+// 22 of proc_pid_stat(5), in clock ticks since boot.
+std::optional<milliseconds> AgeOf(pid_t process) {
+  constexpr std::size_t kStartAfterName = 19;
+  const std::string line = disk::FirstLine(fmt::format("/proc/{}/stat", process));
+  const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
+  timespec now{};
+  if (fields.size() <= kStartAfterName || ::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return {};
+  const auto ticks = std::strtoll(fields[kStartAfterName].c_str(), nullptr, 10);
+  return milliseconds(now.tv_sec * 1000 + now.tv_nsec / 1'000'000 -
+                      ticks * 1000 / ::sysconf(_SC_CLK_TCK));
+}
+
+bool Kill(const StuckEtcd& etcd) {
+  return ::syscall(SYS_pidfd_send_signal, etcd.process.get(), SIGKILL, nullptr, 0) == 0 ||
+         errno == ESRCH;
 }
 
 StuckEtcd EtcdOf(pid_t process) {
@@ -152,7 +179,35 @@ std::optional<std::string> FilesOf(const FileView& data) {
 
 }  // namespace
 
-StuckEtcd HolderOf(const Target& target) { return EtcdOf(LockerOfBackend(target)); }
+StuckEtcd HolderOf(const Target& target) { return EtcdOf(LockerOfBackend(target.places)); }
+
+StuckEtcd FindEtcd(const Target& target) {
+  StuckEtcd etcd = HolderOf(target);
+  return etcd.number != 0 ? std::move(etcd) : EtcdOf(FindStarted(target));
+}
+
+bool IsEtcd(const Target& target, const StuckEtcd& process) {
+  return process.name.ends_with(fmt::format("({})", target.places.kind->program));
+}
+
+bool WaitForCrash(const Target& target, const StuckEtcd& etcd) {
+  const auto age = AgeOf(etcd.number);
+  if (!age || !etcd.process) return !age;
+  if (!IsEtcd(target, etcd)) return false;
+  const auto deadline = steady_clock::now() + kToCrash - *age;
+  do {
+    if (WaitFor(etcd.process.get(), kBetweenLooks)) return true;
+  } while (steady_clock::now() < deadline && !SignalsWait::HasCome());
+  return false;
+}
+
+void KillWaitingEtcd(const DataPlaces& places) {
+  for (const pid_t process : FindAllStarted(places)) {
+    const StuckEtcd etcd = EtcdOf(process);
+    if (!etcd.process || process == LockerOfBackend(places)) continue;
+    if (Kill(etcd)) (void)WaitFor(etcd.process.get(), kToEnd);
+  }
+}
 
 Status RefuseStarted(const Target& target) {
   const pid_t started = FindStarted(target);
@@ -161,16 +216,11 @@ Status RefuseStarted(const Target& target) {
 }
 
 Result<std::optional<StuckEtcd>> FindStuckEtcd(const Target& target, bool only_looks) {
-  StuckEtcd etcd = HolderOf(target);
-  if (etcd.number == 0) etcd = EtcdOf(FindStarted(target));
-  if (etcd.number == 0) {
-    RETURN_IF_ERROR(DataLock::Take(target.places, DataLock::Kind::kObserve));
-    return std::nullopt;
-  }
+  StuckEtcd etcd = FindEtcd(target);
   if (!etcd.process) return std::nullopt;
   // One that starts opens its backend, then its log, and finds the others last.
   const auto deadline = steady_clock::now() + kToOpen;
-  while (LockerOfBackend(target) != etcd.number) {
+  while (LockerOfBackend(target.places) != etcd.number) {
     if (WaitFor(etcd.process.get(), kBetweenLooks)) return std::nullopt;
     if (steady_clock::now() > deadline) {
       return Busy(target, etcd.name + " was started on it, and has not opened it yet");
@@ -184,6 +234,9 @@ Result<std::optional<StuckEtcd>> FindStuckEtcd(const Target& target, bool only_l
       })) {
     return WritesTooMuch(target, etcd);
   }
+  // On corrupt data it is about to crash, and an exiting process has closed its sockets.
+  const bool listens = ports && FindPeerSockets(etcd.number, *ports).listens;
+  if (!listens && WaitForCrash(target, etcd)) return std::nullopt;
   ASSIGN_OR_RETURN(etcd.ports, std::move(ports));
   RETURN_IF_ERROR(RefuseConnected(target, etcd, only_looks));
   return etcd;
@@ -205,16 +258,15 @@ std::unexpected<Error> WritesTooMuch(const Target& target, const StuckEtcd& etcd
   return Fail(ErrorKind::kRefused, "etcd-writes",
               fmt::format("read the data directory: {} writes to it all the time, so what is read "
                           "does not fit together",
-                          etcd.name),
+                          etcd.name.empty() ? "etcd" : etcd.name),
               fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
 Result<DataLock> TakeOver(const Target& target, const StuckEtcd& etcd) {
-  if (!WaitFor(etcd.process.get(), milliseconds(0))) RETURN_IF_ERROR(RefuseConnected(target, etcd));
-  if (::syscall(SYS_pidfd_send_signal, etcd.process.get(), SIGKILL, nullptr, 0) != 0 &&
-      errno != ESRCH) {
-    return FailErrno("end", etcd.name, errno);
-  }
+  // The check fails for an etcd that is exiting, because it no longer listens.
+  Status isolated = RefuseConnected(target, etcd);
+  if (!isolated && !WaitFor(etcd.process.get(), kBetweenLooks)) return Fail(isolated.error());
+  if (!Kill(etcd)) return FailErrno("end", etcd.name, errno);
   if (!WaitFor(etcd.process.get(), kToEnd)) {
     return Busy(target, etcd.name + " does not end when it is killed");
   }
@@ -243,7 +295,7 @@ bool WaitUntilItLeads(const Target& target, std::uint64_t term) {
     const auto log = changed ? raftlog::ReadLog(*target.data, etcd::kLogDirectory)
                              : Result<raftlog::Log>(raftlog::Log());
     if (log && log->last_term() > term) {
-      if (LockerOfBackend(target) != 0) return true;
+      if (LockerOfBackend(target.places) != 0) return true;
       term = log->last_term();  // it has ended again
     }
     changed = WaitFor(watch.get(), kBetweenLooks);

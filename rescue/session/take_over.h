@@ -31,6 +31,21 @@ StuckEtcd HolderOf(const Target& target);
 // kRefused "in-use". For those who have the lock.
 Status RefuseStarted(const Target& target);
 
+// Returns whether the process is this node's etcd program, and not another holder of the lock.
+bool IsEtcd(const Target& target, const StuckEtcd& process);
+
+// Waits for the etcd to exit, as one in a crash loop does soon after each start. Returns false once
+// it has been running for ten seconds, and at once for any other program.
+bool WaitForCrash(const Target& target, const StuckEtcd& etcd);
+
+// Returns the etcd that has the lock, or else one that was started on the data directory. Its
+// number is 0 if there is none.
+StuckEtcd FindEtcd(const Target& target);
+
+// Kills every etcd that was started on the data directory and has not locked the database yet. It
+// has written nothing, but may have opened files that were replaced since.
+void KillWaitingEtcd(const DataPlaces& places);
+
 // Who keeps the data directory busy; nothing when it has ended meanwhile. After two seconds, in
 // which it would have found the others, it must not be connected to any: with one of them it may
 // have a leader. Whoever only looks need not know that. Errors: kRefused "in-use"; those of reading.

@@ -19,6 +19,7 @@
 #include "rescue/session/deleted_files.h"
 #include "rescue/session/interrupted.h"
 #include "rescue/session/log_place.h"
+#include "rescue/session/take_over.h"
 
 namespace rescue::session {
 namespace {
@@ -354,6 +355,29 @@ bool StartsPod(const Target& target) {
          LastName(ParentPath(target.node->layout.manifest)) == LastName(ParentPath(kind.manifest));
 }
 
+namespace {
+
+// Returns the part of a hint that puts the directory `named` in the place of `used`. It is empty
+// if a rename cannot do that.
+std::string HowToExchange(const node::Layout& layout, const std::string& used) {
+  const std::string named = "/" + layout.data_directory;
+  const std::string_view stop = layout.is_mounted ? "" : layout.kind->stop;
+  struct stat parent{};
+  struct stat status{};
+  const bool exists = ::lstat(used.c_str(), &status) == 0;
+  if (ParentPath(named) != ParentPath(used) || ::stat(ParentPath(used).c_str(), &parent) != 0 ||
+      (exists && (!S_ISDIR(status.st_mode) || status.st_dev != parent.st_dev))) {
+    return {};
+  }
+  return fmt::format(
+      "; to make the node use the one that you named, first run: {}{}mv -T {} {}",
+      stop.empty() ? "" : fmt::format("{}; ", stop),
+      exists ? fmt::format("mv -T {} {} && ", ShellWord(used), ShellWord(used + ".replaced")) : "",
+      ShellWord(named), ShellWord(used));
+}
+
+}  // namespace
+
 Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const node::NodeKind& kind = *target.places.kind;
   if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
@@ -376,23 +400,24 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;
-  return Fail(
-      ErrorKind::kRefused, "other-directory",
-      fmt::format("rescue {}: the node's etcd uses {}{}", named, used,
-                  layout.manifest.empty()
-                      ? ""
-                      : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
-      fmt::format("{}{}; or, for the one that you named, add --accept other-directory",
-                  on_disk ? "name that one: --data-dir " : "etcd-rescue plan ", ShellWord(used)));
+  return Fail(ErrorKind::kRefused, "other-directory",
+              fmt::format("rescue {}: the node's etcd uses {}{}", named, used,
+                          layout.manifest.empty()
+                              ? ""
+                              : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
+              fmt::format("{}{}{}; or, for the one that you named, add --accept other-directory",
+                          on_disk ? "name that one: --data-dir " : "etcd-rescue plan ",
+                          ShellWord(used), on_disk ? "" : HowToExchange(layout, used)));
 }
 
 std::function<Status()> NobodyWaits(const DataPlaces& places) {
   const RealFileSystem& files = *places.directory;
   auto before = files.IdentityOf(etcd::kBackendPath);
-  return [&files, before = std::move(before)]() -> Status {
+  return [&files, places, before = std::move(before)]() -> Status {
     if (!before) return {};
     const auto now = files.IdentityOf(etcd::kBackendPath);
     if (now && *now == *before) return {};
+    if (places.may_kill_etcd) KillWaitingEtcd(places);
     const auto holders = disk::HoldersOfFile(before->device, before->inode);
     if (holders.empty()) return {};
     return Fail(ErrorKind::kRefused, "in-use",

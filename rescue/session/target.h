@@ -25,6 +25,7 @@ struct DataPlaces {
   const RealFileSystem* log = nullptr;        // rooted at the log's directory; null: member/wal
   std::string log_path;  // as the operator knows it; empty: member/wal in the data directory
   const node::NodeKind* kind = &node::NodeKinds().back();  // how its etcd is stopped and started
+  bool may_kill_etcd = false;  // one that is waiting for a lock on these files
 };
 
 // Keeps an etcd (and a second etcd-rescue) away from a data directory while it lives.
@@ -117,8 +118,9 @@ Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::
                     std::string_view shown);
 
 // An etcd that was started meanwhile has the backend open and waits for its lock. When another file
-// has taken that one's place since, it would go on with the old one and lose every write: error
-// kRefused "in-use". Made before the change, asked after it.
+// has taken that one's place since, it would go on with the old one and lose every write. It is
+// killed if `places` allows that; otherwise error kRefused "in-use". Made before the change, asked
+// after it.
 std::function<Status()> NobodyWaits(const DataPlaces& places);
 
 // A file that has other names would change under these, too, a backup made with `cp -l` for

@@ -8,6 +8,7 @@ import shutil
 import signal
 
 import people
+import take_over
 from bench import HERE, check, folder, versions
 from etcdlab.join import repeat
 
@@ -87,6 +88,54 @@ def back_meanwhile(bench, version):
     return "refused after the word was typed"
 
 
+def emptied(bench, version):
+    """One member has lost its data while the two others serve. Only its manifest still lists them."""
+    cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
+    ill = cluster.others(cluster.leader)[0]
+    ill.kubelet = lambda: None
+    ill.stop()
+    data = ill.path(cluster.data)
+
+    def check_refused(*commands):
+        for command in commands:
+            said = " ".join(ill.type("etcd-rescue " + command, status=7).split())
+            check("the cluster is alive" in said and " next etcd-rescue" not in said, "%s: %s" % (command, said))
+
+    commands = ("plan", "plan " + cluster.data, "apply --yes --strategy restore " + cluster.data)
+    shutil.rmtree(os.path.join(data, "member/wal"))
+    check_refused(*commands)
+    shutil.copy(os.path.join(data, "member/snap/db"), ill.path("/root/backup.db"))
+    shutil.rmtree(os.path.join(data, "member"))
+    check_refused(*commands)
+    said = ill.type("etcd-rescue plan --from /root/backup.db " + cluster.data)
+    check(re.search(r"\A.*\nwarning .*the cluster is alive", said), "a restore does not warn first: " + said)
+    # etcd creates an empty database before it exits with "member has already been bootstrapped".
+    ill.start([*ill.flags, *ill.first])
+    ill.etcd.process.wait(60)
+    check(os.path.exists(os.path.join(data, "member/snap/db")), "etcd left no database: " + ill.etcd.complaint())
+    check_refused(*commands)
+    shutil.rmtree(data)
+    check_refused(*commands)
+    return "refused without a WAL, without member/, with an empty database and without the directory"
+
+
+def host_names(bench, version):
+    """The peer URLs are host names, and no manifest says which one is local."""
+    servers = take_over.start_cluster(bench, version, 3, peer_host="localhost")
+    servers[0].stop()
+    refused = bench.rescue.run("plan", bench.path("m0"), "--json")
+    check(refused.status == 7 and refused.json()["error"]["code"] == "members-answer", refused.describe())
+    refused = bench.rescue.run("apply", bench.path("m0"), "--yes")
+    check("\nnext " not in refused.stderr and "\noverride " in refused.stderr, refused.describe())
+    skipped = bench.rescue.run("plan", bench.path("m0"), "--accept", "members-answer")
+    check("were not checked" in skipped.stdout.splitlines()[1], skipped.describe())
+    for server in servers[1:]:
+        server.kill()
+    planned = bench.rescue.run("plan", bench.path("m0"))
+    check(planned.status == 0 and "not checked" not in planned.stdout, planned.describe())
+    return "refused while they serve, planned when they are down"
+
+
 def asks_nobody(bench):
     """Data that was copied here has addresses, too."""
     data = sorted(glob.glob(os.path.join(HERE, "../fixtures/survivors/*.tar.xz")))
@@ -106,5 +155,6 @@ def asks_nobody(bench):
 
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang), ("alive-meanwhile", back_meanwhile))] + [
+            for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang), ("alive-meanwhile", back_meanwhile),
+                               ("alive-emptied", emptied), ("alive-host-names", host_names))] + [
                 {"asks-nobody": asks_nobody}]

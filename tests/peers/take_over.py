@@ -38,14 +38,28 @@ class Supervisor:
         time.sleep(0.02)
 
 
+class CrashLoop:
+    """Kills etcd soon after each start, and starts it again at once. Everything happens in look()."""
+
+    def __init__(self, server, draw):
+        self.server, self.draw, self.crash_at = server, draw, 0
+
+    def look(self):
+        if time.monotonic() > self.crash_at or self.server.process.poll() is not None:
+            self.server.kill()
+            self.server.start()
+            self.crash_at = time.monotonic() + self.draw.uniform(0.1, 0.6)
+        time.sleep(0.005)
+
+
 def flags_of(expected, data_dir):
     return [flag.replace("{DATA_DIR}", data_dir) for flag in expected["old_flags"]] + list(process.QUICK_ELECTIONS)
 
 
-def run_beside(bench, supervisor, verb, data_dir, fault=()):
+def run_beside(bench, supervisor, verb, data_dir, fault=(), options=("--yes",)):
     """Exit status and output of a command, while somebody looks after etcd."""
     with open(bench.path("command.log"), "w+") as log:
-        command = subprocess.Popen([*fault, bench.program, verb, data_dir, "--yes"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        command = subprocess.Popen([*fault, bench.program, verb, data_dir, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         while command.poll() is None:
             supervisor.look()
         log.seek(0)
@@ -87,6 +101,41 @@ def take_over_case(bench, version):
     return "%d rounds; at first %s" % (ROUNDS, ", ".join("%s: %dx" % end for end in ends.most_common()))
 
 
+def crash_loop_case(bench, version):
+    """Beside an etcd that crashes after each start, reads, a rescue in place and both kinds of restore succeed at the first attempt."""
+    run = bench.path("run")
+    bench.lose_quorum(version, run, "--keys", "150")
+    with open(os.path.join(run, "expected.json")) as text:
+        expected = json.load(text)
+    process.hold_ports(expected["old_flags"])
+    backup = os.path.join(bench.copy(os.path.join(run, "survivor"), "backup"), "member/snap/db")
+    for number, options in enumerate(([], ["--strategy", "restore"], ["--from", backup])):
+        data_dir = bench.copy(os.path.join(run, "survivor"), "round")
+        server = process.Etcd(versions.program(version, "etcd"), flags_of(expected, data_dir), bench.path("etcd-%d.log" % number))
+        loop = CrashLoop(server, bench.random)
+        loop.look()
+        for verb in ("next", "next", "next", "inspect", "members"):
+            status, said = run_beside(bench, loop, verb, data_dir, options=())
+            check(status == 0, "%s ended with %d: %s" % (verb, status, said))
+        status, said = run_beside(bench, loop, "apply", data_dir, options=["--yes", "--bump-revision", "0", *options])
+        check(status == 0, "apply %s ended with %d: %s" % (" ".join(options), status, said))
+        # The etcd that was waiting during the apply goes on, unless the apply has killed it.
+        if server.process.poll() is not None:
+            server.start()
+        server.wait_ready(SECONDS)
+        if "--from" not in options:
+            what = served(EtcdClient(server.endpoint), expected)
+            check(what == SERVED, "after apply %s, etcd %s" % (" ".join(options), what))
+        EtcdClient(server.endpoint).put(b"/after", b"1")
+        server.kill()
+        server.start()
+        server.wait_ready(SECONDS)
+        check(EtcdClient(server.endpoint).get(b"/after"), "etcd wrote to files that were replaced")
+        server.kill()
+        folder.remove_folder(os.path.dirname(data_dir))
+    return "three ways, none refused"
+
+
 def _is_healthy(client):
     try:
         return client.health()
@@ -94,16 +143,17 @@ def _is_healthy(client):
         return False
 
 
-def start_cluster(bench, version, size):
+def start_cluster(bench, version, size, peer_host="127.0.0.1"):
     """Members m0 and so on, each with its data in a folder of that name."""
     ports = process.reserve_ports()
     urls = [["http://127.0.0.1:%d" % (ports + 2 * number + kind) for kind in (0, 1)] for number in range(size)]
-    cluster = ",".join("m%d=%s" % (number, peer) for number, (peer, _) in enumerate(urls))
+    cluster = ",".join("m%d=%s" % (number, peer.replace("127.0.0.1", peer_host)) for number, (peer, _) in enumerate(urls))
     servers = []
     for number, (peer, url) in enumerate(urls):
         servers.append(process.Etcd(versions.program(version, "etcd"), [
             "--name=m%d" % number, "--data-dir=" + bench.path("m%d" % number), "--listen-peer-urls=" + peer,
-            "--initial-advertise-peer-urls=" + peer, "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
+            "--initial-advertise-peer-urls=" + peer.replace("127.0.0.1", peer_host),
+            "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
             "--initial-cluster=" + cluster, *process.QUICK_ELECTIONS], bench.path("m%d.log" % number)))
         servers[-1].start()
     for server in servers:
@@ -207,4 +257,5 @@ def groups():
 
     return ([{"take-over-%s" % version: functools.partial(take_over_case, version=version) for version in found}
              for found in versions.by_series().values()] +
-            [of_all("living-cluster", living_cluster_case), of_all("busy", busy_case), of_all("returned", returned_case)])
+            [of_all("living-cluster", living_cluster_case), of_all("busy", busy_case), of_all("returned", returned_case),
+             of_all("crash-loop", crash_loop_case)])

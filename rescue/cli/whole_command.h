@@ -1,0 +1,28 @@
+// Finds all options that a refused `plan` or `apply` needs. The pipeline stops at its first refusal,
+// so this adds the options for that one and plans again, read-only, until the plan succeeds.
+#pragma once
+
+#include "rescue/session/pipeline.h"
+
+namespace rescue::cli {
+
+struct WholeCommand {
+  std::vector<std::string> options;  // each with its value, quoted for a shell
+  // The options override a safety check, so the command is possible but not recommended.
+  bool overrides = false;
+  std::vector<std::string> also;  // the messages of the later refusals that the options resolve
+  std::vector<std::string> lost;  // what the resulting plan loses
+  std::optional<Error> first;     // an obstacle that no option removes, such as a running etcd
+};
+
+// Returns one command, or one for each member if the data does not show which member this is. The
+// result is empty if options cannot make the request work. After "no-target", the request has the
+// data directory that was not named, and has not been run yet.
+std::vector<WholeCommand> FindWholeCommands(session::Request request,
+                                            const session::Outcome& outcome, const Error& error);
+
+// Returns whether an option that was typed, such as "--name", must be left out of a command to which
+// `options` are added.
+bool IsReplaced(std::string_view typed, std::span<const std::string> options);
+
+}  // namespace rescue::cli

@@ -1,0 +1,73 @@
+// The commands that refusals print are run as they were printed.
+#include "rescue/cli/whole_command.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+#include <fstream>
+
+#include "rescue/base/text_encoding.h"
+#include "rescue/cli/run_program_testing.h"
+
+namespace rescue::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+using rescue::testing::Unpacked;
+using testing::RunProgram;
+
+// Returns the arguments of the last command that a refused run printed.
+std::vector<std::string> LastCommandOf(const testing::Ran& refused) {
+  INFO(refused.errors);
+  REQUIRE(refused.status != 0);
+  const std::string program = "  etcd-rescue ";
+  const std::size_t at = refused.errors.rfind(program);
+  REQUIRE(at != std::string::npos);
+  return WordsOf(refused.errors.substr(at + program.size()));
+}
+
+TEST_CASE("OneCommandHasTheOptionsForAllRefusals") {
+  // A former data directory on a mounted K3s node, whose WAL is lost.
+  const Unpacked unpacked("3614-snap");
+  const fs::path root = unpacked.directory.path();
+  const fs::path former = root / "var/lib/rancher/k3s/server/db/etcd-old-1";
+  fs::create_directories(root / "etc");
+  fs::create_directories(former.parent_path() / "etcd/member/snap");
+  fs::rename(unpacked.data(), former);
+  fs::remove_all(former / "member/wal");
+  const std::string verb = GENERATE("plan", "apply");
+  const auto refused = RunProgram({verb, former, "--accept", "unknown-version"});
+  INFO(refused.errors);
+  CHECK(refused.errors.contains("\noverride "));
+  CHECK_FALSE(refused.errors.contains("\nnext "));
+  const auto command = LastCommandOf(refused);
+  for (const char* word : {"other-directory", "unknown-version", "restore", "--name"}) {
+    CHECK(std::ranges::contains(command, word));
+  }
+  CHECK(RunProgram(command).status == 0);
+}
+
+TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {
+  const Unpacked unpacked;
+  const auto refused = RunProgram({"apply", unpacked.data(), "--keep-ids", "--name", "x", "--yes"});
+  CHECK(refused.errors.contains("\nnext "));
+  CHECK(RunProgram(LastCommandOf(refused)).status == 0);
+}
+
+TEST_CASE("TheCommandNamesAWalThatIsNearby") {
+  const Unpacked unpacked;
+  fs::rename(unpacked.data() + "/member/wal", unpacked.data() + "/member/wal-1");
+  CHECK(RunProgram(LastCommandOf(RunProgram({"plan", unpacked.data()}))).status == 0);
+}
+
+TEST_CASE("NoCommandIsPrintedIfNoneWorks") {
+  const Unpacked unpacked("3614-snap");
+  fs::remove_all(unpacked.data() + "/member/wal");
+  fs::remove(unpacked.backend());
+  const auto refused = RunProgram({"plan", unpacked.data()});
+  CHECK(refused.status == 6);
+  CHECK_FALSE(refused.errors.contains("  etcd-rescue "));
+}
+
+}  // namespace
+}  // namespace rescue::cli
