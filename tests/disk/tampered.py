@@ -283,6 +283,21 @@ def look(row, image, program, secret):
     check(sha256(image) == before, "%s: looking changed the disk" % row.name)
 
 
+def check_whole_command(bench, base, editor):
+    """The printed command accepts all findings of a header at once, and the disk is not unlocked to find them."""
+    image = bench.path("disk.img")
+    make(refused("two findings", "", ["set", "surprise", "1"], ["set", "tokens/1", FOREIGN_TOKEN]), base, image, editor)
+
+    def plan(*arguments):
+        return subprocess.run([bench.program, *arguments], stdin=subprocess.DEVNULL, capture_output=True, check=False, text=True)
+
+    first = plan("plan", "--disk", image, "--secret", bench.secret)
+    label, _, *command = first.stderr.splitlines()[-1].split()
+    check(first.returncode == 5 and label == "override", "no command after a refused header: " + first.stderr)
+    second = plan(*command)
+    check(second.returncode == 4, "the printed command does not get as far as the wrong secret: " + second.stderr)
+
+
 def run(bench):
     """Whatever may be written into an unauthenticated header has its named answer, and the disk stays as it is."""
     base = bench.path("base.img")
@@ -302,6 +317,7 @@ def run(bench):
         except (LabError, ValueError, KeyError) as error:
             failures.append("%s: %s" % (row.name, error))
     check(not failures, "%d rows: %s" % (len(failures), "\n".join(failures)))
+    check_whole_command(bench, base, editor)
     hostile = sum(1 for row in ROWS if row.edits)
     check(hostile >= 40 and len({row.name for row in ROWS}) == len(ROWS), "the table is not what it says")
     return "%d disks, %d refused" % (hostile, sum(1 for row in ROWS if row.status == 5))
