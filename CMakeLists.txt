@@ -48,11 +48,12 @@ if(RESCUE_STATIC)
   # What Debian's own static libcrypto is made with.
   set_property(TARGET OpenSSL::Crypto APPEND PROPERTY INTERFACE_LINK_LIBRARIES ZLIB::ZLIB zstd)
   # Debian has them only as shared libraries. Nothing that needs them is linked: NeedsFullProgram in rescue/base/base.h.
-  foreach(shared cryptsetup devmapper tss2)
+  foreach(shared cryptsetup mount devmapper tss2)
     add_library(PkgConfig::${shared} INTERFACE IMPORTED)
   endforeach()
 else()
   pkg_check_modules(cryptsetup REQUIRED IMPORTED_TARGET libcryptsetup)
+  pkg_check_modules(mount REQUIRED IMPORTED_TARGET mount)
   pkg_check_modules(devmapper REQUIRED IMPORTED_TARGET devmapper)
   pkg_check_modules(tss2 REQUIRED IMPORTED_TARGET tss2-esys tss2-mu tss2-rc)
 endif()

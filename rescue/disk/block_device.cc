@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 
 #include <filesystem>
-#include <fstream>
 #include <thread>
 
+#include "rescue/base/mount_table.h"
 #include "rescue/disk/leftovers.h"
 #include "rescue/disk/processes.h"
 
@@ -30,23 +30,22 @@ std::string WayToSee(const std::string& path) {
 }
 
 bool IsSwap(dev_t device, const SystemPaths& system) {
-  std::ifstream file(system.swaps);
-  for (std::string line; std::getline(file, line);) {
-    struct stat st{};
-    const std::string name = line.substr(0, line.find_first_of(" \t"));
-    if (::stat(name.c_str(), &st) == 0 && S_ISBLK(st.st_mode) && st.st_rdev == device) return true;
-  }
-  return false;
+  const auto swaps = ReadMountTable(system.swaps, MountTableFormat::kSwaps);
+  return swaps && std::ranges::any_of(*swaps, [&](const MountEntry& swap) {
+           struct stat st{};
+           return ::stat(swap.source.c_str(), &st) == 0 && S_ISBLK(st.st_mode) &&
+                  st.st_rdev == device;
+         });
 }
 
 void FindUser(const std::string& name, const std::string& path, const SystemPaths& system,
               DiskState& state) {
-  for (const MountedPlace& place : ReadMounts(system.mountinfo)) {
-    if (place.device != DeviceWord(state.device)) continue;
-    state.in_use = "mounted on " + Printable(place.mount_point);
-    state.way = place.mount_point == "/"
+  for (const MountEntry& place : MountsIn(system.mountinfo)) {
+    if (place.device != state.device) continue;
+    state.in_use = "mounted on " + Printable(place.target);
+    state.way = place.target == "/"
                     ? "this machine runs from it: leave --disk out, and its own etcd is meant"
-                    : "umount " + ShellWord(place.mount_point);
+                    : "umount " + ShellWord(place.target);
     return;
   }
   if (IsSwap(state.device, system)) {

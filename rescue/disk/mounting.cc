@@ -4,11 +4,12 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "rescue/base/file.h"
+#include "rescue/base/mount.h"
+#include "rescue/base/mount_table.h"
 #include "rescue/base/unique_fd.h"
 #include "rescue/disk/processes.h"
 #include "rescue/disk/refusals.h"
@@ -81,12 +82,11 @@ Result<std::string> Mount(const std::string& device, const std::string& file_sys
   std::string target = fmt::format("{}/{}", kMountPoints, name);
   RETURN_IF_ERROR(MakeFolder(kMountPoints));
   RETURN_IF_ERROR(MakeFolder(target));
-  const unsigned long flags =
-      MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NOATIME | (read_only ? MS_RDONLY : 0);
-  if (::mount(device.c_str(), target.c_str(), file_system.c_str(), flags, options) == 0) {
-    return target;
-  }
-  const int error = errno;
+  const std::string all_options =
+      fmt::format("{},nosuid,nodev,noexec,noatime,{}", read_only ? "ro" : "rw", options);
+  const auto mounted = MountAt({device, file_system, all_options}, target);
+  if (mounted) return target;
+  const int error = mounted.error();
   (void)::rmdir(target.c_str());
   // ext4's protection against that (feature mmp): its mark there goes on changing.
   if (error == EBUSY) {
@@ -157,8 +157,8 @@ Status Flush(const std::string& mount_point) {
 
 Status Unmount(const std::string& mount_point) {
   // EINVAL: it is no mount point any more, only its folder was left by a former attempt.
-  if (::umount2(mount_point.c_str(), UMOUNT_NOFOLLOW) != 0 && errno != EINVAL) {
-    const std::string reason = std::strerror(errno);
+  if (const auto unmounted = UnmountAt(mount_point); !unmounted && unmounted.error() != EINVAL) {
+    const std::string reason = std::strerror(unmounted.error());
     return Fail(ErrorKind::kOther, "not-sealed",
                 fmt::format("unmount {}: {}: {}", mount_point, reason,
                             HoldersText(HoldersOfMount(mount_point))),
@@ -171,9 +171,9 @@ Status Unmount(const std::string& mount_point) {
 }
 
 Result<bool> IsMounted(const std::string& mount_point) {
-  const auto mounts = ReadMounts("/proc/self/mountinfo");
-  if (mounts.empty()) return FailErrno("read", "/proc/self/mountinfo", errno);
-  return std::ranges::contains(mounts, mount_point, &MountedPlace::mount_point);
+  ASSIGN_OR_RETURN(const auto mounts,
+                   ReadMountTable("/proc/self/mountinfo", MountTableFormat::kMountInfo));
+  return std::ranges::contains(mounts, mount_point, &MountEntry::target);
 }
 
 }  // namespace rescue::disk

@@ -7,6 +7,7 @@
 
 #include <fstream>
 
+#include "rescue/base/mount_table.h"
 #include "rescue/base/text_encoding.h"
 
 namespace rescue::disk {
@@ -117,9 +118,9 @@ void AddMounts(dev_t device, std::vector<std::string>& holders) {
   ForEachProcess([&](const fs::path& process) {
     struct stat st{};
     if (::stat((process / "ns/mnt").c_str(), &st) != 0 || !seen.insert(st.st_ino).second) return;
-    for (const MountedPlace& place : ReadMounts(process / "mountinfo")) {
-      if (place.device != DeviceWord(device)) continue;
-      holders.push_back(fmt::format("mounted on {} (seen by {})", Printable(place.mount_point, 100),
+    for (const MountEntry& place : MountsIn(process / "mountinfo")) {
+      if (place.device != device) continue;
+      holders.push_back(fmt::format("mounted on {} (seen by {})", Printable(place.target, 100),
                                     ProcessName(process)));
       return;
     }
@@ -139,17 +140,6 @@ std::vector<std::string> Cut(std::vector<std::string> holders) {
 
 std::string DeviceWord(dev_t device) {
   return fmt::format("{}:{}", ::major(device), ::minor(device));
-}
-
-// "36 35 98:0 /mnt1 /mnt2 rw ...": device numbers are the third word, the mount point is the fifth.
-std::vector<MountedPlace> ReadMounts(const fs::path& mountinfo) {
-  std::vector<MountedPlace> places;
-  std::ifstream file(mountinfo);
-  for (std::string line; std::getline(file, line);) {
-    const auto words = WordsOf(line);
-    if (words.size() > 4) places.push_back({words[2], words[4]});
-  }
-  return places;
 }
 
 fs::directory_iterator EntriesOf(const fs::path& folder) {
@@ -174,9 +164,9 @@ std::vector<std::string> HoldersOfMount(const std::string& mount_point) {
   if (::stat(mount_point.c_str(), &root) != 0) return {};
   auto holders = HeldByAll([&](const struct stat& st) { return st.st_dev == root.st_dev; });
   AddLoops([&](const std::string& file) { return file.starts_with(mount_point + "/"); }, holders);
-  for (const MountedPlace& place : ReadMounts("/proc/self/mountinfo")) {
-    if (place.mount_point.starts_with(mount_point + "/")) {
-      holders.push_back("something is mounted on " + Printable(place.mount_point, 100));
+  for (const MountEntry& place : MountsIn("/proc/self/mountinfo")) {
+    if (place.target.starts_with(mount_point + "/")) {
+      holders.push_back("something is mounted on " + Printable(place.target, 100));
     }
   }
   return Cut(std::move(holders));

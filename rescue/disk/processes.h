@@ -37,12 +37,6 @@ std::vector<std::string> HoldersOfDevice(dev_t device);
 // "process 812 (sleep) has ... open; ..." or "nobody that could be found".
 std::string HoldersText(const std::vector<std::string>& holders);
 
-// What is mounted, as /proc/PID/mountinfo says it.
-struct MountedPlace {
-  std::string device;  // "8:1"
-  std::string mount_point;
-};
-std::vector<MountedPlace> ReadMounts(const std::filesystem::path& mountinfo);
 std::string DeviceWord(dev_t device);  // "8:1"
 
 // What is in a folder; nothing when it cannot be read.

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "rescue/base/mount_table.h"
 #include "rescue/base/text_encoding.h"
 #include "rescue/base/unique_fd.h"
 
@@ -126,23 +127,6 @@ std::vector<std::string> ReadWords(const std::string& path) {
   return words;
 }
 
-struct Mounted {
-  std::string device;
-  std::string root;  // which of its directories is mounted
-  std::string at;
-};
-
-// "36 35 98:0 /root /at rw ...", proc_pid_mountinfo(5).
-std::vector<Mounted> ReadMounted(const std::string& process) {
-  std::vector<Mounted> mounts;
-  std::ifstream file(fmt::format("/proc/{}/mountinfo", process));
-  for (std::string line; std::getline(file, line);) {
-    const auto words = WordsOf(line);
-    if (words.size() > 4) mounts.push_back({words[2], words[3], words[4]});
-  }
-  return mounts;
-}
-
 // What a container runtime leaves beside each of its containers, whoever has asked for it (kubelet,
 // Docker, podman, ctr, Talos).
 bool IsInContainer(std::string process) {
@@ -190,18 +174,19 @@ std::string PathHere(pid_t process, std::string path) {
   };
   if (is_it(path)) return fs::canonical(path);
   // The last one that covers a path is on top.
-  const Mounted* top = nullptr;
-  const auto theirs = ReadMounted(std::to_string(process));
-  for (const Mounted& mount : theirs) {
-    const bool covers = After(path, mount.at).has_value();
-    if (covers && (top == nullptr || mount.at.size() >= top->at.size())) top = &mount;
+  const MountEntry* top = nullptr;
+  const auto theirs = MountsIn(fmt::format("/proc/{}/mountinfo", process));
+  for (const MountEntry& mount : theirs) {
+    const bool covers = After(path, mount.target).has_value();
+    if (covers && (top == nullptr || mount.target.size() >= top->target.size())) top = &mount;
   }
   if (top == nullptr) return {};
-  const std::string on_device = NormalPath(fmt::format("{}/{}", top->root, *After(path, top->at)));
-  for (const Mounted& mount : ReadMounted("self")) {
+  const std::string on_device =
+      NormalPath(fmt::format("{}/{}", top->root, *After(path, top->target)));
+  for (const MountEntry& mount : MountsIn("/proc/self/mountinfo")) {
     const auto rest = mount.device == top->device ? After(on_device, mount.root) : std::nullopt;
     if (!rest) continue;
-    std::string here = NormalPath(fmt::format("{}/{}", mount.at, *rest));
+    std::string here = NormalPath(fmt::format("{}/{}", mount.target, *rest));
     if (is_it(here)) return here;
   }
   return {};

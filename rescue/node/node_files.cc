@@ -1,8 +1,8 @@
 #include "rescue/node/node_files.h"
 
 #include <ranges>
-#include <sstream>
 
+#include "rescue/base/mount_table.h"
 #include "rescue/base/text_encoding.h"
 #include "rescue/node/manifest.h"
 
@@ -123,11 +123,9 @@ std::vector<NodeMount> NodeFiles::ReadMounted() const {
     if (!is_seen && (mount.from == From::kElsewhere || !above_))
       mounted.push_back(std::move(mount));
   };
-  std::istringstream table(Text("/etc/fstab").value_or(""));
-  for (std::string line; std::getline(table, line);) {
-    const auto words = WordsOf(line);
-    if (words.size() < 2 || words[0].starts_with('#')) continue;
-    add(words[0], words[1], words.size() > 3 ? words[3] : "");
+  for (const MountEntry& entry :
+       ParseMountTable(Text("/etc/fstab").value_or(""), MountTableFormat::kFstab)) {
+    add(entry.source, entry.target, entry.options);
   }
   constexpr std::string_view kUnits = "/etc/systemd/system";
   for (const std::string& name : Names(kUnits)) {

@@ -1,9 +1,9 @@
 #include "rescue/secret/tpm_places.h"
 
 #include <fcntl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 
+#include "rescue/base/mount.h"
 #include "rescue/base/signals_wait.h"
 #include "rescue/base/unique_fd.h"
 #include "rescue/base/whole_file.h"
@@ -37,19 +37,12 @@ std::unexpected<Error> FailEsp(std::string_view what, int error) {
 // The partition, mounted for this process alone: it is unmounted when the descriptor is closed,
 // whatever ends the process. Paths in it begin with PathIn.
 Result<UniqueFd> MountEsp(const std::string& device, bool writable) {
-  const UniqueFd context(::fsopen("vfat", FSOPEN_CLOEXEC));
-  const auto set = [&](unsigned command, const char* name, const char* value) {
-    return ::fsconfig(context.get(), command, name, value, 0) == 0;
-  };
-  const bool is_there = context && set(FSCONFIG_SET_STRING, "source", device.c_str()) &&
-                        set(FSCONFIG_SET_STRING, "umask", "0077") &&
-                        (writable || set(FSCONFIG_SET_FLAG, "ro", nullptr)) &&
-                        set(FSCONFIG_CMD_CREATE, nullptr, nullptr);
-  constexpr unsigned kPrivate =
-      MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSYMFOLLOW;
-  UniqueFd mount(is_there ? ::fsmount(context.get(), FSMOUNT_CLOEXEC, kPrivate) : -1);
-  if (!mount) return FailEsp("mount", errno);
-  return mount;
+  if (kIsOneFile) return NeedsFullProgram("mount the ESP");
+  auto esp = MountDetached(
+      {device, "vfat",
+       fmt::format("{},nosuid,nodev,noexec,nosymfollow,umask=0077", writable ? "rw" : "ro")});
+  if (!esp) return FailEsp("mount", esp.error());
+  return *std::move(esp);
 }
 
 std::string PathIn(const UniqueFd& esp, std::string_view name) {

@@ -9,7 +9,7 @@ from etcdlab.syscalls import CALL
 
 MOMENTS = 3  # of each kind in a run; the seed is in the case's name
 WRITABLE_SECONDS = 2, 3, 4  # the disk itself is opened after some 2.4
-CALLS = ["openat2", "pwrite64", "fsync", "ioctl", "mount", "umount2", "pread64"]
+CALLS = ["openat2", "pwrite64", "fsync", "ioctl", "mount", "fsopen", "fsconfig", "fsmount", "move_mount", "umount2", "pread64"]
 FAULTS = ["error=EIO:when={}", "error=EIO:when={}+", "signal=KILL:when={}"]
 FLUSH, FUA, DISCARD, MARK = 1, 2, 4, 8  # what the kernel's log-writes target calls its entries (Documentation: dm-log-writes)
 LOG_MAGIC = 0x6A736677736872

@@ -84,6 +84,10 @@ NODES = {
         (Volume(1), Volume(24, "ext4", "", {**KUBEADM, "etc/kubernetes/manifests/etcd.yaml": MANIFEST.replace("{path: /var/lib/etcd", "{path: /data/k8s/etcd"),
                                             "etc/fstab": "LABEL=data /data ext4 defaults 0 2\n", "var/lib/etcd": {}, "data": {}}),
          Volume(112, "ext4", "data", {"k8s/etcd": ETCD, "registry": {}})),), "k8s/etcd"),
+    "data-on-a-path-with-a-space": Node("kubeadm", (
+        (Volume(1), Volume(24, "ext4", "", {**KUBEADM, "etc/kubernetes/manifests/etcd.yaml": MANIFEST.replace("{path: /var/lib/etcd", "{path: /my data/k8s/etcd"),
+                                            "etc/fstab": "LABEL=data /my\\040data ext4 defaults 0 2\n", "var/lib/etcd": {}}),
+         Volume(112, "ext4", "data", {"k8s/etcd": ETCD, "registry": {}})),), "k8s/etcd"),
     # The data disk is the one that is named; what it is for stands on the root disk.
     "data-beside-its-root": Node("kubeadm", (Volume(112, "ext4", "etcd", {"": ETCD}), Volume(24, "ext4", "", {
         **KUBEADM, "etc/fstab": "LABEL=etcd /var/lib/etcd ext4 defaults,nofail 0 2\n", "var/lib/etcd": {}})), ""),
@@ -233,6 +237,7 @@ keep "%(device)s" "%(table)s" "%(data)s" undone
         steps[step].expect(0)
     next_steps = " ".join(steps["apply"].json()["next_steps"])
     check(("kubeadm" in next_steps) == (node.kind == "kubeadm"), "next steps of another kind of node: %s" % next_steps)
+    check("constellation" not in next_steps, "Constellation's steps for another kind of node: %s" % next_steps)
     left = folder.differences(*(folder.fingerprint(bench.path(when)) for when in ("before", "undone")), ignore=("ctime",))
     check(not left, "undo did not give everything back: %s" % "; ".join(left))
     starts(bench, bench.path("applied"), "3.5" if node.start == ETCD else "3.6")

@@ -286,6 +286,32 @@ def help_fits_on_a_screen(bench):
     return "%d commands" % len(commands)
 
 
+# A process named etcd has its own root, with "my disk/etcd data" at /data. Both mountinfo files write the spaces as \040.
+IN_A_CONTAINER = """
+set -e
+cd "$1"
+mkdir -p "my disk" "its root/data" "its root/usr"
+mount -t tmpfs none "my disk" && cp -a "$2" "my disk/etcd data"
+mount --bind "my disk/etcd data" "its root/data"
+mount --bind -o ro /usr "its root/usr" && cp -P /lib /lib64 "its root" && cp /bin/sleep "its root/etcd"
+ETCD_DATA_DIR=/data chroot "its root" /etcd 600 &
+until [ "$(cat /proc/$!/comm)" = etcd ]; do sleep 0.05; done
+"$3" apply --yes
+"""
+
+
+def a_mount_point_may_contain_a_space(bench):
+    """The data directory of an etcd in a container is found through both processes' mountinfo."""
+    host = bench.path("host")
+    os.makedirs(host)
+    done = subprocess.run(["unshare", "--mount", "--pid", "--fork", "--mount-proc", "sh", "-c", IN_A_CONTAINER, "sh", host, bench.survivor(),
+                           os.path.realpath(bench.program)], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
+    # --yes needs the directory as an argument, so the refusal names the one that was found.
+    check(done.returncode == 2 and "/my disk/etcd data" in " ".join((done.stdout + done.stderr).split()),
+          "exit %d: %s%s" % (done.returncode, done.stdout, done.stderr))
+    return "found in 'my disk/etcd data'"
+
+
 def a_placeholder_is_no_consent(bench):
     job = bench.path("job.json")
     with open(job, "w") as file:
@@ -304,6 +330,7 @@ ALL = {
     "command-backup-has-its-date": a_backup_has_its_date,
     "command-placeholder-is-no-consent": a_placeholder_is_no_consent,
     "command-node-says-where-etcd-is": the_node_says_where_etcd_is,
+    "command-mount-point-with-a-space": a_mount_point_may_contain_a_space,
     "command-new-machine-knows-its-names": a_new_machine_knows_its_names,
     "command-disk-wants-device-mapper": a_disk_wants_device_mapper,
     "command-compares-nodes": what_others_have_is_compared_by_node,
