@@ -95,6 +95,7 @@ void Story::DressUp(session::Outcome& outcome) const {
   auto& facts = outcome.disk.emplace();
   facts.found = Disk("/dev/vdb", kUuid);
   facts.key_slot = 0;
+  outcome.kind = &node::KindOf("constellation");
   report::BootSafety boot;
   boot.answer = report::BootSafety::Answer::kYes;
   boot.basis = report::BootSafety::Basis::kVolume;

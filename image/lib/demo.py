@@ -130,6 +130,8 @@ class Demo:
         missing = [name for name in ("unlock", "inspect", "apply", "verify", "seal") if name not in self.stages]
         if missing:
             raise Failure(f"the console shows no stage {', '.join(missing)}")
+        if b"constellation recover" not in console:
+            raise Failure("the console does not say how the node gets its disk key")
         self.stages = {"boot (power-on to first line)": first, **self.stages,
                        "power-on to power-off": total}
 

@@ -206,11 +206,29 @@ constexpr NodeKind kKops = {
 
 // The first that fits counts. tests/README.md names each row's source, or the case that ran it.
 constexpr NodeKind kKinds[] = {
-    With(kPod, {.name = "constellation",
-                .signs = {"/run/state/constellation", "/run/state/kubernetes"},
-                .others = "there: start it with an empty state disk: it joins by itself",
-                .places = kStateDisk,
-                .checks_disk = true}),
+    With(kPod,
+         {.name = "constellation",
+          .signs = {"/run/state/constellation", "/run/state/kubernetes"},
+          // A volume with etc/ is the root file system of some other node.
+          .others_signs = {"/run/state/etc"},
+          // /root is on the read-only root file system.
+          .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
+          .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
+          .unlock = "it waits for its disk key until you run constellation recover\n"
+                    "when its serial console shows \"Starting RecoveryServer\", run this on your "
+                    "workstation, in the directory with constellation-mastersecret.json, "
+                    "constellation-conf.yaml and constellation-state.yaml:\n"
+                    "constellation recover",
+          .shell = "log in over emergency SSH (see constellation ssh --help):",
+          .restart = "in the cloud: reboot the worker VMs, one at a time\n"
+                     "only if this node was not rebooted, over emergency SSH:\n"
+                     "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet",
+          .others = "only after kubectl works again:\n"
+                    "in the cloud: delete the VM of NAME with its state disk\n"
+                    "kubectl delete node NAME\n"
+                    "in the cloud: add one control-plane VM; it joins by itself",
+          .places = kStateDisk,
+          .checks_disk = true}),
     {.name = "talos",
      .data_directory = "/var/lib/etcd",
      .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},

@@ -57,6 +57,11 @@ struct NodeKind {
   std::string_view is_stopped = {};  // how to see it
   std::string_view start = {};
   bool is_restarted = true;  // whenever it ends, and when the node starts
+  // Set if the node does not boot from its disk without the operator: what it waits for, and on
+  // further lines how to provide that.
+  std::string_view unlock = {};
+  // Set if the node has no login: how to get a shell for the commands that are typed on it.
+  std::string_view shell = {};
   // On a machine that was no node yet, with data that came from a backup.
   std::string_view first_start = {};
   // Kubernetes' own programs; lines as in `others`.

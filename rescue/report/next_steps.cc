@@ -85,6 +85,16 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   if (auto change = ChangeVersion(outcome); !change.empty()) steps.push_back(std::move(change));
   if (!outcome.full_disk.empty()) steps.push_back(outcome.full_disk);
   const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
+  std::vector<Member> started = lost;  // the others have no data
+  std::erase_if(started, [](const auto& member) { return member.name.empty(); });
+  const bool has_old_data = !started.empty() || plan.former_cluster_id != plan.cluster_id;
+  const std::string keep_off =
+      fmt::format("never start {} with old data again", NamesOf(started, " or "));
+  // Removed members that wait for their keys would get them too, and could form a second cluster.
+  const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
+  if (has_old_data && unlocks_all) {
+    steps.push_back(keep_off + ": stop those VMs now, or the next step unlocks them too");
+  }
   if (outcome.leads != true) {
     steps.push_back(WithNumber(is_elsewhere ? StartNodeStep(kind)
                                : outcome.new_machine && plan.former_cluster_id == 0
@@ -106,11 +116,7 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
     steps.push_back(FreeSpaceStep(kind, survivor, is_known ? *found->backend : etcd::Backend(),
                                   plan.lists_again ? 0 : plan.revision_after));
   }
-  std::vector<Member> started = lost;  // the others have no data
-  std::erase_if(started, [](const auto& member) { return member.name.empty(); });
-  if (!started.empty() || plan.former_cluster_id != plan.cluster_id) {
-    steps.push_back(fmt::format("never start {} with old data again", NamesOf(started, " or ")));
-  }
+  if (has_old_data && !unlocks_all) steps.push_back(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
   if (!lost.empty() || outcome.backup) {
     const unsigned version = found != nullptr ? found->MinorVersion() : 0;

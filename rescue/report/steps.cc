@@ -151,6 +151,7 @@ std::string WithNumber(std::string step, std::string_view member) {
 }
 
 std::string StartNodeStep(const node::NodeKind& kind) {
+  if (!kind.unlock.empty()) return fmt::format("start the node with this disk: {}", kind.unlock);
   return kind.is_restarted
              ? "start the node with this disk or copy: etcd starts by itself"
              : fmt::format("start the node with this disk, and there etcd: {}", kind.start);
@@ -161,6 +162,7 @@ std::string FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
                           const etcd::Backend& backend, std::uint64_t revision) {
   constexpr std::uint64_t kUsual = std::uint64_t{8} << 30;  // what etcd's documentation goes up to
   std::string step = "free space, or nothing can be written:";
+  if (!kind.shell.empty()) step += fmt::format("\n{}", kind.shell);
   if (!kind.no_etcdctl.empty()) {
     const std::string name = Printable(survivor.name, 100);
     const StandIn word[] = {{"SURVIVOR", name}};

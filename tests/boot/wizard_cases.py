@@ -148,6 +148,7 @@ def the_wizard_on_a_serial_line(bench):
         line.enter()
         report = from_diagnosis_to_report(line)
         check("safe to boot: yes" in report, "the report does not say that it is safe to boot:\n" + report)
+        check("constellation recover" in report, "the last screen does not say how the node gets its key:\n" + report)
         screens.keep(bench, "wizard-final.txt", report, screens.ANSWERS_BEGIN)
         line.type("o")
         check(running.wait_off(OFF_PATIENCE), "the machine did not power off")

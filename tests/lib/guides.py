@@ -2,7 +2,7 @@
 
 Links lead somewhere; indented blocks are commands that bash can read and that begin with a word we know, or JSON, or a
 drawing; variables that commands use were exported before, in the same file, and what else they need stands there, too; libvirt's domains
-fit its schema."""
+fit its schema. The tables below hold what the guides must say for a rescue to end with a running node."""
 import glob
 import json
 import os
@@ -10,11 +10,28 @@ import re
 import subprocess
 import sys
 
-COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc", "image/boot", "image/export",
+COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc", "grep", "image/boot", "image/export",
             "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh"}
 # {a command: what an account needs before it}
 NEEDS = {"aws ec2 import-snapshot": "aws iam get-role --role-name vmimport",
          "aws ec2-instance-connect send-serial-console-ssh-public-key": "aws ec2 enable-serial-console-access"}
+# {a command: the options that make its VM confidential and give it a TPM}
+OPTIONS = {"az vm create": ("--security-type ConfidentialVM", "--enable-vtpm true"),
+           "az sig image-definition create": ("SecurityType=ConfidentialVMSupported", "--hyper-v-generation V2"),
+           "gcloud compute instances create": ("--confidential-compute-type", "--maintenance-policy TERMINATE", "--shielded-vtpm"),
+           "gcloud compute images create": ("UEFI_COMPATIBLE", "GVNIC", "SEV_CAPABLE", "SEV_SNP_CAPABLE"),
+           "aws ec2 run-instances": ("AmdSevSnp=enabled",),
+           "aws ec2 register-image": ("--boot-mode uefi", "--tpm-support v2.0")}
+# {a pattern: why no command may match it}
+FORBIDDEN = {"abandon-instances": "the load balancer reaches only members of the instance group",
+             "^az .*automaticRepairsPolicy.enabled=true": "repairs may be turned on only if they were on before",
+             "--enable-automatic-repairs": "this option also resets the grace period and the repair action",
+             "--protect-from-[a-z-]+ false": "protection must be restored to its recorded value"}
+# These guides can end with a Constellation node that waits for its disk key.
+RECOVER_GUIDES = {"aws.md", "azure.md", "constellation.md", "gcp.md", "libvirt.md", "openstack.md"}
+RECOVER_STEP = ("constellation recover", "Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
+                "constellation-conf.yaml", "constellation-state.yaml")
+SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "README.md")
 # It replaces the container's whole command, the program too.
 TALOS_WITHOUT_PROGRAM = re.compile(r"talosctl .* debug .* --args (?!/etcd-rescue,)")
 DRAWING = re.compile("[├└│]")
@@ -41,6 +58,9 @@ def check_commands(where, lines, exported):
         word = line.split()[0]
         if TALOS_WITHOUT_PROGRAM.search(line):
             problems.append(f"{where}: --args has to begin with /etcd-rescue")
+        problems += [f"{where}: {command} needs {option}" for command, options in OPTIONS.items() for option in options
+                     if line.startswith(command) and option not in line]
+        problems += [f"{where}: {reason}" for pattern, reason in FORBIDDEN.items() if re.search(pattern, line)]
         if word not in COMMANDS:
             problems.append(f"{where}: no command that we know: {word}")
         for name in re.findall(r"\$([A-Z_]+)", line.split("=", 1)[1] if word == "export" else line):
@@ -54,10 +74,23 @@ def check_commands(where, lines, exported):
     return problems
 
 
+def check_statements(path: str, text: str) -> list[str]:
+    """Returns what the guide fails to say, and the steps of the Constellation page that have no source."""
+    name, words = os.path.basename(path), " ".join(text.split())
+    needed = ("**not run**", "uncertain", *(RECOVER_STEP if name in RECOVER_GUIDES else ()))
+    problems = [f"{path}: does not mention {phrase}" for phrase in needed if phrase not in words]
+    if name == "constellation.md":
+        with open(SOURCES, encoding="utf-8") as file:
+            table = file.read().partition("\n## Constellation")[2].partition("\n## ")[0]
+        problems += [f"{path}: tests/README.md lists no source for step {step}"
+                     for step in re.findall(r"^## (\d+)\. ", text, re.MULTILINE) if f"\n| {step}. " not in table]
+    return problems
+
+
 def check_guide(path):
     with open(path, encoding="utf-8") as file:
         text = file.read()
-    problems, exported = [], set()
+    problems, exported = check_statements(path, text), set()
     for target in LINK.findall(text):
         if "://" not in target and not os.path.exists(os.path.join(os.path.dirname(path), target)):
             problems.append(f"{path}: the link to {target} leads nowhere")
@@ -66,7 +99,8 @@ def check_guide(path):
             problems.append(f"{path}: before {command}: {need}")
     for number, lines in blocks(text):
         where = f"{path}:{number}"
-        lines = [line for line in lines if line.strip()]
+        # A line that ends with a backslash or && continues on the next one.
+        lines = [line for line in re.sub(r"(?:\\|(?<=&&))\n +", " ", "\n".join(lines)).splitlines() if line.strip()]
         if any(DRAWING.search(line) for line in lines):
             continue
         if lines[0].startswith("{"):
