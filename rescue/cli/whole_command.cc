@@ -130,6 +130,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   } else if (code == "address-unclear" && outcome.node && outcome.node->layout.etcd) {
     attempt.SetPeerUrls(outcome.node->layout.etcd->initial_advertise_peer_urls);
   } else if (error.kind == ErrorKind::kRefused && etcd::CheckAcceptable(code)) {
+    if (!error.hint.contains("--accept " + code)) return {};  // the refusal offers no override
     attempt.Accept(code);
     attempt.command.overrides = true;
   } else if (attempt.request.disk && std::ranges::contains(disk::AcceptableCodes(), code)) {

@@ -61,7 +61,16 @@ std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
   return urls;
 }
 
-Status Refuse(const Target& target, const std::vector<Peer>& peers, bool has_data) {
+bool HasWal(const etcd::Findings* findings) {
+  return findings != nullptr && findings->log && findings->LastIndex() > 0;
+}
+
+Status Refuse(const Target& target, const std::vector<Peer>& peers,
+              const etcd::Findings* findings) {
+  const bool has_wal = HasWal(findings);
+  // An override could only start an empty second cluster, so none is offered.
+  const bool is_empty = !has_wal && (findings == nullptr || !findings->backend ||
+                                     findings->backend->latest.main <= 1);
   Presence most = Presence::kNobody;
   for (const Peer& peer : peers) most = std::max(most, peer.presence);
   if (most == Presence::kNobody) return {};
@@ -75,30 +84,31 @@ Status Refuse(const Target& target, const std::vector<Peer>& peers, bool has_dat
   const std::string names = report::NamesOf(members, " and ");
   const bool one = members.size() == 1;
   const auto refuse = [&](std::string_view message, std::string_view hint) {
-    return Fail(ErrorKind::kRefused, "members-answer", fmt::format("plan: {}", message),
-                fmt::format("{}{}", hint,
-                            has_data ? ". To discard the writes that only they have: --accept "
-                                       "members-answer"
-                                     : ""));
+    return Fail(
+        ErrorKind::kRefused, "members-answer", fmt::format("plan: {}", message),
+        fmt::format("{}{}", hint,
+                    is_empty
+                        ? ""
+                        : ". To discard the writes that only they have: --accept members-answer"));
   };
   if (most == Presence::kServes) {
-    return refuse(
-        fmt::format("the cluster is alive: {} {} a leader{}", names, one ? "has" : "have",
-                    is_known ? " without this member" : ", and removed this member"),
-        has_data ? fmt::format("replace this member: `etcd-rescue next {}` has the commands",
-                               target.words)
-                 : fmt::format("this member has no usable data and must rejoin the cluster: run "
-                               "`etcd-rescue next` on {} for the commands",
-                               report::NameOf(members.front())));
+    return refuse(fmt::format("the cluster is alive: {} {} a leader{}", names, one ? "has" : "have",
+                              is_known ? " without this member" : ", and removed this member"),
+                  has_wal
+                      ? fmt::format("replace this member: `etcd-rescue next {}` has the commands",
+                                    target.words)
+                      : fmt::format("this member has no WAL and must rejoin the cluster: run "
+                                    "`etcd-rescue next` on {} for the commands",
+                                    report::NameOf(members.front())));
   }
   if (most == Presence::kAnswers) {
     return refuse(fmt::format("{} {} alive, without a leader, and may have newer data", names,
                               one ? "is" : "are"),
-                  has_data ? "start etcd here to restore quorum. If that fails, stop all members "
-                             "and rescue the one that `etcd-rescue compare` recommends"
-                           : fmt::format("this member has no usable data: run `etcd-rescue next` "
-                                         "on {}",
-                                         report::NameOf(members.front())));
+                  has_wal ? "start etcd here to restore quorum. If that fails, stop all members "
+                            "and rescue the one that `etcd-rescue compare` recommends"
+                          : fmt::format("this member has no WAL: run `etcd-rescue next` "
+                                        "on {}",
+                                        report::NameOf(members.front())));
   }
   return refuse(fmt::format("{} {} connections, and {} not answer", names, one ? "takes" : "take",
                             one ? "does" : "do"),
@@ -162,9 +172,8 @@ LiveMembers FindLiveMembers(const Target& target, const etcd::Findings* findings
 
   std::vector<Peer> peers = ProbePeers(target, stored.self, stored.cluster_id, to_probe);
   std::ranges::move(skipped, std::back_inserter(peers));
-  const bool has_data = findings != nullptr && findings->log && findings->LastIndex() > 0;
-  return {.refusal = Refuse(target, peers, has_data),
-          .is_alone = has_data && stored.others.empty() && !stored.self.peer_urls.empty(),
+  return {.refusal = Refuse(target, peers, findings),
+          .is_alone = HasWal(findings) && stored.others.empty() && !stored.self.peer_urls.empty(),
           .unchecked = DescribeUnchecked(peers),
           .knows_members = !peers.empty()};
 }

@@ -93,17 +93,20 @@ def emptied(bench, version):
     cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
     ill = cluster.others(cluster.leader)[0]
     ill.kubelet = lambda: None
+    ill.client.reads()
+    ill.client.snapshot()  # commits the database
     ill.stop()
     data = ill.path(cluster.data)
 
-    def check_refused(*commands):
+    def check_refused(*commands, has_keys=False):
         for command in commands:
             said = " ".join(ill.type("etcd-rescue " + command, status=7).split())
             check("the cluster is alive" in said and " next etcd-rescue" not in said, "%s: %s" % (command, said))
+            check(has_keys == ("--accept members-answer" in said), "an override needs data to rescue: " + said)
 
     commands = ("plan", "plan " + cluster.data, "apply --yes --strategy restore " + cluster.data)
     shutil.rmtree(os.path.join(data, "member/wal"))
-    check_refused(*commands)
+    check_refused(*commands, has_keys=True)
     shutil.copy(os.path.join(data, "member/snap/db"), ill.path("/root/backup.db"))
     shutil.rmtree(os.path.join(data, "member"))
     check_refused(*commands)
