@@ -33,7 +33,8 @@ MountEntry ToMountEntry(libmnt_fs* line, MountTableFormat format) {
             .target = text(mnt_fs_get_target(line)),
             .options = text(mnt_fs_get_options(line))};
   }
-  return {.target = text(mnt_fs_get_target(line)),
+  return {.source = text(mnt_fs_get_source(line)),
+          .target = text(mnt_fs_get_target(line)),
           .root = text(mnt_fs_get_root(line)),
           .device = mnt_fs_get_devno(line)};
 }

@@ -13,7 +13,7 @@ enum class MountTableFormat { kMountInfo, kFstab, kSwaps };
 // One line of a table, with octal escapes such as \040 decoded. Fields that the format does not
 // provide are empty.
 struct MountEntry {
-  std::string source = {};   // fstab and swaps: "LABEL=etcd", a device, or a bind mount's directory
+  std::string source = {};   // "LABEL=etcd", a device, or a bind mount's directory
   std::string target = {};   // fstab and mountinfo: the mount point
   std::string options = {};  // fstab: separated by commas
   std::string root = {};     // mountinfo: the directory of the file system that is mounted

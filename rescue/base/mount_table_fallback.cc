@@ -65,7 +65,10 @@ std::optional<MountEntry> MountInfoEntry(const MountFields& fields) {
   const auto high = MountNumber<unsigned>(device.substr(0, colon));
   const auto low = MountNumber<unsigned>(device.substr(colon + 1));
   if (!high || !low) return std::nullopt;
-  return MountEntry{.target = DecodeOctal(fields[4]),
+  const auto separator = std::ranges::find(fields.begin() + 6, fields.end(), "-");
+  const bool has_source = fields.end() - separator > 3;
+  return MountEntry{.source = has_source ? DecodeOctal(separator[2]) : "",
+                    .target = DecodeOctal(fields[4]),
                     .root = DecodeOctal(fields[3]),
                     .device = makedev(*high, *low)};
 }

@@ -46,18 +46,26 @@ TEST_CASE("TheFirstLineOfAnFstabDoesNotChangeItsFormat") {
 }
 
 TEST_CASE("MountInfoEscapesAreDecoded") {
-  CHECK(
-      ParseWithBoth("36 35 98:0 /etcd\\040data /mnt/my\\040disk rw shared:1 master:2 - ext4 "
-                    "/dev/sda rw\n"
-                    "37 35 259:65536 / /no-source rw - tmpfs  rw\n"
-                    "38 35 0:4 net:[4026531840] /run/netns/a rw - nsfs nsfs rw\n"
-                    "39 35 8:1 /old//deleted /gone rw - ext4 /dev/sda1 rw\n"
-                    "40 35 8:1 / /cut-off rw\n",
-                    MountTableFormat::kMountInfo) ==
-      MountEntries{{.target = "/mnt/my disk", .root = "/etcd data", .device = makedev(98, 0)},
-                   {.target = "/no-source", .root = "/", .device = makedev(259, 65536)},
-                   {.target = "/run/netns/a", .root = "net:[4026531840]", .device = makedev(0, 4)},
-                   {.target = "/gone", .root = "/old//deleted", .device = makedev(8, 1)}});
+  CHECK(ParseWithBoth("36 35 98:0 /etcd\\040data /mnt/my\\040disk rw shared:1 master:2 - ext4 "
+                      "/dev/sda rw\n"
+                      "37 35 259:65536 / /no-source rw - tmpfs  rw\n"
+                      "38 35 0:4 net:[4026531840] /run/netns/a rw - nsfs nsfs rw\n"
+                      "39 35 8:1 /old//deleted /gone rw - ext4 /dev/sda1 rw\n"
+                      "40 35 8:1 / /cut-off rw\n",
+                      MountTableFormat::kMountInfo) ==
+        MountEntries{{.source = "/dev/sda",
+                      .target = "/mnt/my disk",
+                      .root = "/etcd data",
+                      .device = makedev(98, 0)},
+                     {.target = "/no-source", .root = "/", .device = makedev(259, 65536)},
+                     {.source = "nsfs",
+                      .target = "/run/netns/a",
+                      .root = "net:[4026531840]",
+                      .device = makedev(0, 4)},
+                     {.source = "/dev/sda1",
+                      .target = "/gone",
+                      .root = "/old//deleted",
+                      .device = makedev(8, 1)}});
 }
 
 TEST_CASE("SwapsEscapesAreDecoded") {

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "rescue/base/mount_table.h"
+#include "rescue/disk/btrfs_mounts.h"
 #include "rescue/disk/leftovers.h"
 #include "rescue/disk/processes.h"
 
@@ -40,12 +41,13 @@ bool IsSwap(dev_t device, const SystemPaths& system) {
 
 void FindUser(const std::string& name, const std::string& path, const SystemPaths& system,
               DiskState& state) {
-  for (const MountEntry& place : MountsIn(system.mountinfo)) {
-    if (place.device != state.device) continue;
-    state.in_use = "mounted on " + Printable(place.target);
-    state.way = place.target == "/"
+  const auto mounts = MountsIn(system.mountinfo);
+  const auto mount = std::ranges::find(mounts, state.device, &MountEntry::device);
+  if (const auto target = mount != mounts.end() ? mount->target : FindBtrfsMount(name, system)) {
+    state.in_use = "mounted on " + Printable(*target);
+    state.way = *target == "/"
                     ? "this machine runs from it: leave --disk out, and its own etcd is meant"
-                    : "umount " + ShellWord(place.target);
+                    : "umount " + ShellWord(*target);
     return;
   }
   if (IsSwap(state.device, system)) {
