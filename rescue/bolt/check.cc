@@ -41,6 +41,10 @@ void CountPages(const PageTable& table, const CheckOptions& options, CheckReport
       if (!continues) bad.push_back({page, 0});
       ++bad.back().count;
     }
+    const bool is_odd = (table[page].flags & PageSummary::kOddOverflow) != 0;
+    if (used && is_odd && report.odd_overflows.size() < options.max_problems) {
+      report.odd_overflows.push_back(page);
+    }
     if (used) {
       ++report.reachable;
       add(run);

@@ -83,6 +83,9 @@ struct CheckReport {
   // Some value, perhaps an old one, holds a whole disk sector of zeros: so do values with zeros in
   // them, and what disks and rescue tools leave in the place of a sector that they could not read.
   bool holds_zero_sector = false;
+  // Leaves in use whose overflow pages may hold old content (JudgeValue), at most CheckOptions::max_problems.
+  // Only with CheckOptions::records.
+  std::vector<std::uint64_t> odd_overflows;
   // The longest runs of `free` pages, at most CheckOptions::max_free_runs, in ascending order. What
   // hangs below a damaged page cannot be reached, so it counts as free.
   std::vector<PageRun> free_runs;

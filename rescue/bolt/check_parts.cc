@@ -210,7 +210,13 @@ class Surveyor {
     if (scan.has_buckets) summary.flags |= PageSummary::kHasBuckets;
     if (info.is_leaf()) {
       summary.kind = PageKind::kLeaf;
-      if (AllReadable(info, elements, bytes)) summary.flags |= PageSummary::kReadable;
+      if (AllReadable(info, elements, bytes)) {
+        summary.flags |= PageSummary::kReadable;
+        for (std::uint32_t i = 0; info.overflow > 0 && i < info.count; ++i) {
+          if (JudgeValue(info, bytes, i) == OverflowState::kPlausible) continue;
+          summary.flags |= PageSummary::kOddOverflow;
+        }
+      }
       if (info.count == 0) return;
       summary.SetWord(HashKey(scan.first));
       summary.last = PackedKey(scan.last);

@@ -105,6 +105,8 @@ class Database {
   // Forces one meta page (0 or 1), to see what one transaction back would give. When it is not
   // valid the error's code is the one of MetaProblem; problem() is then about the other slot.
   static Result<Database> OpenAt(const ReadableFile& file, int slot);
+  // Reads the buckets below `meta.root_page`, whether a meta page names that page or not.
+  static Database WithRoot(const ReadableFile& file, const Meta& meta) { return {file, meta, {}}; }
 
   const Meta& meta() const { return meta_; }
   const std::optional<MetaProblem>& problem() const { return problem_; }

@@ -71,6 +71,32 @@ std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_
   return "unknown damage";
 }
 
+OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t index) {
+  constexpr std::size_t kProbe = 16;
+  const Element element = DecodeElement(bytes.subspan(sizeof(PageHeader)), index, true);
+  const std::size_t page_size = info.page_size;
+  const std::size_t end = element.value_at() + element.value_size;
+  OverflowState state = OverflowState::kPlausible;
+  for (std::size_t at = (element.key_at / page_size + 1) * page_size; at < end; at += page_size) {
+    const auto header = *ByteReader(bytes.subspan(at)).Read<PageHeader>();
+    const bool is_node = header.flags == kLeafPage || header.flags == kBranchPage;
+    if (is_node && header.id == info.id + at / page_size) return OverflowState::kStale;
+    // A key after the value proves the last page.
+    const bool is_last = at + page_size >= end;
+    if (is_last && index + 1 < info.count && end < at + page_size) break;
+    if (is_last && index + 1 == info.count &&
+        !IsZero(bytes.subspan(end, std::min(kProbe, bytes.size() - end)))) {
+      return OverflowState::kStale;
+    }
+    const ByteView part = bytes.subspan(at, std::min(page_size, end - at));
+    if (part.size() >= 4 && IsZero(part.last(std::min(kProbe, part.size()))) &&
+        !IsZero(bytes.subspan(at - kProbe, kProbe))) {
+      state = OverflowState::kTurnsToZeros;
+    }
+  }
+  return state;
+}
+
 Result<LoadedPage> LoadedPage::Load(const ReadableFile& file, const Meta& meta,
                                     std::uint64_t page) {
   if (page < 2 || page >= meta.high_water_mark) {

@@ -150,6 +150,16 @@ ElementScan ScanElements(const PageInfo& info, ByteView table, std::uint64_t ext
   return scan;
 }
 
+// Overflow pages have no header and no checksum. But bbolt writes zeros after the last value, and
+// never a page header inside one, so old content in such a page usually shows.
+enum class OverflowState : std::uint8_t {
+  kPlausible,
+  kTurnsToZeros,  // as in a page that was empty or shorter before, or in a padded value
+  kStale,
+};
+// `bytes` is a leaf with its overflow pages, and element `index` is in bounds.
+OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t index);
+
 // One line about damage, without the page number.
 std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_t element);
 
