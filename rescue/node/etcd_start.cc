@@ -221,6 +221,7 @@ void FollowConfigFile(const NodeFiles& files, Said& said) {
   }
   config->image = manifest.image;
   config->version = manifest.version;
+  config->program = manifest.program;
   config->mounts = manifest.mounts;
   config->flags = manifest.flags;
   config->directory = manifest.directory;

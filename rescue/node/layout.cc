@@ -3,6 +3,7 @@
 #include "rescue/node/etcd_start.h"
 #include "rescue/node/etcdctl.h"
 #include "rescue/node/node_files.h"
+#include "rescue/node/program_version.h"
 #include "rescue/node/unit.h"
 
 namespace rescue::node {
@@ -287,6 +288,10 @@ class Search {
     if (sqlite) layout.sqlite = files.Shown(*sqlite);
     if (!found.manifest) return layout;
     layout.kind = &WithArguments(kind, *found.manifest);
+    if (found.manifest->mounts.empty() && found.manifest->program.starts_with('/')) {
+      const auto program = files.PathOf(found.manifest->program);
+      if (program) layout.etcd->version = ReadEtcdVersion(files.view(), *program);
+    }
     if (const std::string& named = found.manifest->wal_dir; !named.empty()) {
       // Without a mount there, what etcd wrote is lost with its container.
       const auto host =

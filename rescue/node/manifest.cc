@@ -293,6 +293,7 @@ Result<Manifest> FromPod(const YAML::Node& pod, std::string_view path, ManifestF
   Manifest manifest = ManifestOf(words, variables, path);
   manifest.image = Text(Field(container, "image"));
   manifest.version = VersionOf(manifest.image);
+  manifest.program.clear();
   manifest.mounts = ReadMounts(pod, container);
   manifest.directory = Text(Field(container, "workingDir"));
   return manifest;
@@ -505,6 +506,8 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
       place, settings);
   if (const auto arguments = ArgumentsOfEtcd(inner)) {
     manifest.flags = *arguments;
+    if (FindRunner(inner) == inner.size())
+      manifest.program = inner[inner.size() - arguments->size() - 1];
   } else if (command.size() > 1 && command[1].starts_with("--")) {
     manifest.flags.assign(command.begin() + 1, command.end());  // etcd by another name
   } else {

@@ -23,7 +23,8 @@ struct Manifest {
   std::string data_dir;  // --data-dir, a path inside the container
   std::string wal_dir;   // --wal-dir, a path inside the container
   std::string image;     // the container's image
-  std::string version;   // "3.5.16" from a tag such as "3.5.16-0"; empty without a usable tag
+  std::string version;   // "3.5.16" from a tag such as "3.5.16-0" or from the program; else empty
+  std::string program;   // etcd's path in the command; empty in a pod
   std::vector<std::string> initial_advertise_peer_urls;
   std::vector<std::string> initial_cluster;  // entries of the form NAME=PEER-URL
   std::vector<std::string> listen_peer_urls;
