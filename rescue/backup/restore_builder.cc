@@ -60,6 +60,12 @@ Result<std::uint64_t> CountUnknown(const FileView& data, const std::string& back
   return unknown;
 }
 
+std::unexpected<Error> RejectMember(Error error) {
+  error.kind = ErrorKind::kDataDamaged;
+  if (error.hint.empty()) error.hint = "use another backup";
+  return Fail(std::move(error.Within("judge the restored member")));
+}
+
 }  // namespace
 
 Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit) {
@@ -140,11 +146,8 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
 
 // Membership, log and .snap, as a restore of a survivor's own backend makes them.
 Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
-  ASSIGN_OR_RETURN(auto findings, etcd::Inspect(both, {false, {}}));
-  etcd::PlanOptions options = plan_.options;
-  // A backup alone has no log that could be lost.
-  options.accept_loss = options.accept_loss || !plan_.carries_log;
-  ASSIGN_OR_RETURN(auto made, etcd::PlanNewMember(both, findings, options));
+  ASSIGN_OR_RETURN(auto findings, etcd::Inspect(both, QuickInspection(plan_)));
+  ASSIGN_OR_RETURN(auto made, etcd::PlanNewMember(both, findings, plan_.options));
   // As etcdutl does: before 3.6 etcd reads it there, and refuses one that is newer than itself. The
   // new cluster finds its own within seconds.
   if (!plan_.carries_log) made.snapshot.store.cluster_version.clear();
@@ -160,22 +163,35 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
 Status RestoreBuilder::FinishMember(FileSystem& data, const std::string& place) {
   MemberAt member(data, place);
   if (plan_.carries_log) {
-    const BackendWithLog both(data, [&] { return member.Open(etcd::kBackendPath); });
+    const BackendWithLog both(&data, [&] { return member.Open(etcd::kBackendPath); });
     RETURN_IF_ERROR(MakeMember(member, both));
   } else {
     RETURN_IF_ERROR(MakeMember(member, member));
   }
-  etcd::InspectOptions whole;
+  etcd::InspectOptions whole = QuickInspection(plan_);
+  whole.check_backend = true;
   whole.progress = [&](std::uint64_t done, std::uint64_t total) {
     if (progress_) progress_("check of what was built", done, total);
   };
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(member, whole));
   const auto verdict = etcd::Verify(findings);
-  if (verdict) return {};
-  Error error = verdict.error();
-  error.kind = ErrorKind::kDataDamaged;
-  if (error.hint.empty()) error.hint = "use another backup";
-  return Fail(std::move(error.Within("judge the restored member")));
+  return verdict ? Status() : RejectMember(verdict.error());
+}
+
+Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore) {
+  const BackendWithLog both(restore.carries_log ? &data : nullptr,
+                            [&] { return OpenPlainBase(source); });
+  etcd::InspectOptions whole = QuickInspection(restore);
+  whole.check_backend = true;
+  ASSIGN_OR_RETURN(etcd::Findings findings, etcd::Inspect(both, whole));
+  // The new WAL begins after this database, so nothing is compared with the old one.
+  findings.mended = {};
+  if (const Status intact = etcd::VerifyBackend(findings); !intact) {
+    return RejectMember(intact.error());
+  }
+  findings.check.reset();
+  RETURN_IF_ERROR(etcd::PlanNewMember(both, findings, restore.options));
+  return {};
 }
 
 }  // namespace rescue::backup

@@ -24,7 +24,8 @@ inline constexpr std::string_view kFreshMember = "member.new";
 struct RestorePlan {
   etcd::Plan plan;
   etcd::PlanOptions options;  // complete: name, peer URLs and token are set
-  Attributes file;            // of the files that are built
+  etcd::NodeEtcd node;
+  Attributes file;  // of the files that are built
   // The survivor's log leads on from the base: its entries take the place of the deltas.
   bool carries_log = false;
   // The survivor has written something else than the backup holds (past.h).
@@ -38,8 +39,8 @@ struct RestorePlan {
 class BackendWithLog final : public FileView {
  public:
   using OpenBackend = std::function<Result<std::unique_ptr<ReadableFile>>()>;
-  // `data` must outlive it.
-  BackendWithLog(const FileView& data, OpenBackend backend)
+  // `data` must outlive it. If it is null, the member consists of the backend alone.
+  BackendWithLog(const FileView* data, OpenBackend backend)
       : data_(data), backend_(std::move(backend)) {}
 
   Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override;
@@ -47,7 +48,7 @@ class BackendWithLog final : public FileView {
   Result<std::vector<DirectoryEntry>> List(std::string_view path) const override;
 
  private:
-  const FileView& data_;
+  const FileView* data_;
   OpenBackend backend_;
 };
 
@@ -60,7 +61,13 @@ class BackendWithLog final : public FileView {
 // "bad-peer-url", "not-for-strategy"; kRefused "name-taken".
 Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
                                     const Source& source, const etcd::PlanOptions& options,
-                                    bool recommend = false);
+                                    bool recommend = false, const etcd::NodeEtcd& node = {});
+
+// How the database of a backup is inspected: as it is, without a search for a better state.
+etcd::InspectOptions QuickInspection(const RestorePlan& restore);
+
+// Fails where building the member would fail, without writing anything. `data` is the data directory.
+Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore);
 
 // Says of what comes from a backup what a plan says of a survivor: alarms, a downgrade. `restored` is
 // that, as etcd::Inspect sees it.

@@ -6,6 +6,7 @@
 #include "rescue/backup/restore_builder.h"
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/identity.h"
+#include "rescue/etcd/loss.h"
 #include "rescue/etcd/new_member.h"
 #include "rescue/etcd/plan_parts.h"
 #include "rescue/etcd/strategies.h"
@@ -143,12 +144,13 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
         "everything after the backup; the survivor holds revision {} and up to {} more in its log",
         plan.revision_before, old->tail.may_write));
     plan.loss.unknown = true;
-  } else if (most > reached) {
-    plan.loss.revisions = most - reached;
-    plan.lost.push_back(fmt::format(
-        "up to {} revisions: the survivor reaches {}, the backup {}; if the survivor is sound, "
-        "restore from it instead (leave --from out)",
-        plan.loss.revisions, most, reached));
+  } else if (etcd::WritesBetween(reached, most) > 0) {
+    plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
+    plan.lost.push_back(
+        fmt::format("up to {} writes: the survivor reaches revision {}, the backup {}; if the "
+                    "survivor is sound, "
+                    "restore from it instead (leave --from out)",
+                    plan.loss.revisions, most, reached));
   } else {
     plan.lost.emplace_back("nothing that this survivor holds; everything after the backup");
   }
@@ -163,8 +165,8 @@ Status CarryLog(const FileView& data, const etcd::Findings* old, const Source& s
   const bool wanted =
       old != nullptr && old->log && etcd::BackendIsLost(*old) && !source.options.to_revision;
   if (!wanted) return {};
-  const BackendWithLog both(data, [&] { return OpenPlainBase(source); });
-  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(both, {false, {}}));
+  const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
+  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(both, QuickInspection(restore)));
   const std::string reason = etcd::WhyNotCarried(findings);
   if (findings.backend_error || !reason.empty()) {
     restore.plan.warnings.push_back(
@@ -172,12 +174,15 @@ Status CarryLog(const FileView& data, const etcd::Findings* old, const Source& s
                     findings.backend_error ? findings.backend_error->message : reason));
     return {};
   }
-  ASSIGN_OR_RETURN(const bool was_raised, etcd::WasRaisedSince(both, findings));
-  if (was_raised) {
-    restore.options.bump_revision = etcd::kUsualRaise;
-    restore.options.mark_compacted = true;
+  ASSIGN_OR_RETURN(const bool names_bumped, etcd::WasRaisedSince(both, findings));
+  const std::uint64_t rescued_at =
+      std::max(findings.LedAloneFrom(), etcd::LastEntryBeforeRescue(*findings.log));
+  if (names_bumped || (rescued_at != 0 && rescued_at >= findings.ConsistentIndex())) {
+    restore.options.bump_revision.reset();
+    restore.options.mark_compacted = restore.options.wal_spans_bumps = true;
   }
   ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(both, findings, restore.options));
+  RETURN_IF_ERROR(etcd::SummarizeLoss(both, findings, member.plan));
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
   restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
@@ -188,15 +193,26 @@ Status CarryLog(const FileView& data, const etcd::Findings* old, const Source& s
   return {};
 }
 
+// A compressed snapshot file has to be read for it.
+Result<std::uint64_t> RevisionOf(const Source& source) {
+  if (source.reached() != 0) return source.reached();
+  ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*plain));
+  ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
+  return bounds.latest;
+}
+
 // Clients of the old cluster must not see a revision again that they know with another content.
-void ChooseBump(bool recommend, RestorePlan& restore) {
+void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
   etcd::PlanOptions& options = restore.options;
   if (options.bump() > 0) return;
-  std::uint64_t bump = etcd::kUsualRaise;
-  while (bump < restore.plan.loss.revisions && bump < (std::uint64_t{1} << 60)) bump *= 10;
+  // What is wrong with a backup is reported when all of it is read.
+  const bool needs_revision = recommend && !options.bump_revision;
+  const std::uint64_t revision = needs_revision ? RevisionOf(source).value_or(0) : source.reached();
+  const std::uint64_t bump = etcd::ChooseRevisionBump(revision, options.bump_basis);
   const std::string flags =
       fmt::format("--bump-revision {}{}", bump, options.mark_compacted ? "" : " --mark-compacted");
-  if (recommend && !options.bump_revision) {
+  if (needs_revision) {
     options.bump_revision = bump;
     options.mark_compacted = true;
     restore.added = flags;
@@ -230,20 +246,28 @@ void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd:
 }  // namespace
 
 Result<std::unique_ptr<ReadableFile>> BackendWithLog::Open(std::string_view path) const {
-  return path == etcd::kBackendPath ? backend_() : data_.Open(path);
+  if (path == etcd::kBackendPath) return backend_();
+  return data_ != nullptr ? data_->Open(path) : FailErrno("open", path, ENOENT);
 }
 
 Result<FileStatus> BackendWithLog::Stat(std::string_view path) const {
-  if (path != etcd::kBackendPath) return data_.Stat(path);
-  ASSIGN_OR_RETURN(const auto file, backend_());
   FileStatus status;
+  if (path != etcd::kBackendPath) {
+    if (data_ != nullptr) return data_->Stat(path);
+    if (path != kMember) return FailErrno("stat", path, ENOENT);
+    status.type = FileType::kDirectory;
+    return status;
+  }
+  ASSIGN_OR_RETURN(const auto file, backend_());
   status.type = FileType::kRegular;
   status.size = file->size();
   return status;
 }
 
 Result<std::vector<DirectoryEntry>> BackendWithLog::List(std::string_view path) const {
-  if (path != etcd::kSnapDirectory) return data_.List(path);
+  if (path != etcd::kSnapDirectory) {
+    return data_ != nullptr ? data_->List(path) : FailErrno("list", path, ENOENT);
+  }
   return std::vector<DirectoryEntry>{{LastName(etcd::kBackendPath), FileType::kRegular}};
 }
 
@@ -254,9 +278,13 @@ void ExplainRestored(const etcd::Findings& restored, const RestorePlan& restore,
   etcd::ExplainState(restored, restore.options, plan);
 }
 
+etcd::InspectOptions QuickInspection(const RestorePlan& restore) {
+  return {.check_backend = false, .progress = {}, .recover = false, .node = restore.node};
+}
+
 Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
                                     const Source& source, const etcd::PlanOptions& options,
-                                    bool recommend) {
+                                    bool recommend, const etcd::NodeEtcd& node) {
   if (options.keep_ids) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
                 "plan restore: a backup does not keep the IDs of the cluster that it was made of",
@@ -270,6 +298,12 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   restore.options = options;
   restore.options.strategy = etcd::Strategy::kRestore;
   restore.bytes = source.restored_bytes();
+  restore.node = node;
+  etcd::BumpBasis& basis = restore.options.bump_basis;
+  basis.predates_rescues = true;
+  if (old != nullptr && old->backend && old->backend->latest.main < etcd::kRevisionLimit) {
+    basis.highest_revision = std::max(basis.highest_revision, old->backend->latest.main);
+  }
   etcd::Plan& plan = restore.plan;
   RETURN_IF_ERROR(CarryLog(data, old, source, restore));
   if (!restore.carries_log) {
@@ -281,7 +315,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
     plan.token = restore.options.token;
     RETURN_IF_ERROR(ExplainLoss(data, old, source, restore));
-    ChooseBump(recommend, restore);
+    ChooseBump(source, recommend, restore);
   }
 
   ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));

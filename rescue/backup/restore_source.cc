@@ -140,6 +140,7 @@ Status OpenPath(const std::string& path, Source& source) {
 Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
                            StoreObject& reading) {
   Verified verified;
+  verified.source = std::make_shared<const Source>(source);
   verified.notes = source.avoided;
   ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
   JudgeOptions options;

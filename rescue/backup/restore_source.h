@@ -99,6 +99,7 @@ std::function<void(const StoreObject&, std::uint64_t)> ProgressOf(const Source& 
                                                                   const SourceProgress& progress);
 
 struct Verified : Followed {
+  std::shared_ptr<const Source> source;  // without the damaged objects that were avoided
   SnapshotFile base;
   std::vector<std::string> notes;  // for people, one line each
   etcd::Findings restored;         // what etcd will find: only the backend is there

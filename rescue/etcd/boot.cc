@@ -89,10 +89,10 @@ Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_t
   return {};
 }
 
-const Version* NearestVersion(const Findings& findings) {
+const Version* NearestVersion(unsigned minor) {
   const Version* nearest = std::begin(kVersions);
   for (const Version& version : kVersions) {
-    if (version.minor <= findings.MinorVersion()) nearest = &version;
+    if (version.minor <= minor) nearest = &version;
   }
   return nearest;
 }
@@ -103,10 +103,14 @@ std::string_view Name(BootRule rule) {
   return WordFor(rule, {"etcd 3.4/3.5", "etcd 3.6", "etcd 3.7"});
 }
 
-BootRule RuleFor(const Findings& findings) { return NearestVersion(findings)->rule; }
+BootRule RuleFor(const Findings& findings) { return NearestVersion(findings.MinorVersion())->rule; }
+
+BootRule StartingRule(const Findings& findings) {
+  return NearestVersion(std::max(findings.MinorVersion(), findings.node.minor))->rule;
+}
 
 std::vector<BootRule> RulesToCheck(const Findings& findings) {
-  const Version* const version = NearestVersion(findings);
+  const Version* const version = NearestVersion(findings.MinorVersion());
   std::vector<BootRule> rules = {version->rule};
   // A server may already be one minor version ahead of the cluster version.
   const Version* const next = version + 1;
@@ -211,6 +215,18 @@ bool JoinerWouldLack(const Findings& findings, const BootState& state) {
   return findings.backend->latest.main > findings.applied_requests + 1;
 }
 
+// etcd 3.6: storage/util.go, AssertNoV2StoreContent, and etcdserver/apply_v2.go, v2ToV3Request.
+std::string FindRejectedV2Data(const Findings& findings, BootRule rule) {
+  if (rule == BootRule::kStoreV2 || findings.MinorVersion() >= 3006 || !findings.log) return {};
+  const Start start = ChooseSnap(findings, findings.CommitIndex());
+  if (rule == BootRule::kBackend36 && !findings.node.skips_v2_check && start.snap != nullptr &&
+      start.snap->store.has_user_keys) {
+    return "the snapshot holds keys of the v2 API";
+  }
+  if (findings.last_v2_request <= start.index) return {};
+  return fmt::format("WAL entry {} is a request of the v2 API", findings.last_v2_request);
+}
+
 BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
   BootVerdict verdict;
   verdict.state.rule = rule;
@@ -226,6 +242,9 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
   if (findings.log->end.kind == raftlog::LogEndKind::kCorruptLastRecord) {
     return refuse("log-tail-unlike-torn",
                   fmt::format("etcd refuses the last log record: {}", findings.log->end.reason));
+  }
+  if (std::string v2 = FindRejectedV2Data(findings, rule); !v2.empty()) {
+    return refuse("v2-data", std::move(v2));
   }
   const BootState& state = verdict.state;
   const std::string self = Hex16(verdict.self);
@@ -256,6 +275,12 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
   }
   verdict.leads_alone = true;
   return verdict;
+}
+
+BootVerdict SimulateNextStart(const Findings& findings) {
+  BootVerdict verdict = SimulateBoot(findings, RuleFor(findings));
+  if (!verdict.leads_alone || StartingRule(findings) == RuleFor(findings)) return verdict;
+  return SimulateBoot(findings, StartingRule(findings));
 }
 
 }  // namespace rescue::etcd

@@ -36,6 +36,9 @@ inline constexpr Version kVersions[] = {{3004, BootRule::kStoreV2},
 BootRule RuleFor(const Findings& findings);
 std::vector<BootRule> RulesToCheck(const Findings& findings);
 
+// The rule of the etcd that the node will start, if that is newer than the data; otherwise RuleFor.
+BootRule StartingRule(const Findings& findings);
+
 struct BootState {
   BootRule rule = BootRule::kStoreV2;
   std::uint64_t snapshot_index = 0;
@@ -58,13 +61,16 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
 // on: true when that cannot be the whole story, by its length.
 bool JoinerWouldLack(const Findings& findings, const BootState& state);
 
+// Returns why an etcd with this rule would exit over data of the v2 API, or an empty string.
+std::string FindRejectedV2Data(const Findings& findings, BootRule rule);
+
 struct BootVerdict {
   BootState state;
   std::uint64_t self = 0;
   bool leads_alone = false;  // single voter, single member, not removed: it will elect itself
   // Why not, as in Error::code; empty when leads_alone. Besides those of Replay:
   // "survivor-removed", "survivor-not-a-voter", "other-voters", "learners-left",
-  // "membership-disagrees", "log-tail-unlike-torn", "joiner-incomplete" (it would start, but lose
+  // "membership-disagrees", "log-tail-unlike-torn", "v2-data", "joiner-incomplete" (it would start, but lose
   // data on the next member).
   std::string code;
   std::string reason;  // one line
@@ -72,5 +78,7 @@ struct BootVerdict {
 
 // Replays up to the commit index on disk, as etcd does, and judges the outcome.
 BootVerdict SimulateBoot(const Findings& findings, BootRule rule);
+// The same for the version that wrote the data, and then for the one that the node will start.
+BootVerdict SimulateNextStart(const Findings& findings);
 
 }  // namespace rescue::etcd

@@ -233,6 +233,21 @@ TEST_CASE("AZombieInTheBackendIsNotMistakenForAMember") {
   CHECK(state.backend_store.members.size() == 3);
 }
 
+TEST_CASE("Etcd36RefusesV2DataThatEtcd35Accepts") {
+  BootSample sample(10);
+  sample.BackendMembers({MakeMember(kSelf)});
+  sample.Snap(5, {MakeMember(kSelf)});
+  sample.findings.node.minor = 3006;
+  sample.findings.last_v2_request = 5;
+  CHECK(SimulateNextStart(sample.findings).leads_alone);
+
+  SECTION("a request after the snapshot") { sample.findings.last_v2_request = 6; }
+  SECTION("keys in the snapshot") { sample.findings.snaps.front().store.has_user_keys = true; }
+  CHECK_FALSE(SimulateNextStart(sample.findings).leads_alone);
+  sample.findings.node.minor = 3005;
+  CHECK(SimulateNextStart(sample.findings).leads_alone);
+}
+
 TEST_CASE("ADamagedLogIsNotReplayed") {
   BootSample sample(20);
   sample.AddThree();
@@ -261,6 +276,7 @@ TEST_CASE("AnUnstartedMemberIsRemovedLikeTheOthers") {
   sample.BackendMembers({MakeMember(1), MakeMember(2), MakeMember(3), unstarted});
   // Its backend is not looked at when it has applied nothing.
   sample.findings.backend->consistent_index = 0;
+  sample.findings.applied_requests = 1;
   const auto plan = MakePlan(rescue::testing::MemoryFileSystem(), sample.findings, PlanOptions{});
   REQUIRE(plan);
   REQUIRE(plan->removed.size() == 3);

@@ -78,6 +78,7 @@ bool MustBeEmptied(const raftlog::Entry& entry, const CarryOptions& options) {
   const auto request = DecodeRequest(entry.data);
   if (!request) return false;
   if (request->published) return request->published->member_id != options.self;
+  if (request->v2_request) return options.without_v2;
   return options.without_alarms && request->alarm && request->alarm->activate;
 }
 
@@ -117,12 +118,18 @@ CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
 Result<bool> WasRaisedSince(const FileView& data, const Findings& findings) {
   const std::uint64_t reachable =
       std::max<std::uint64_t>(findings.backend->latest.main, 1) + findings.tail.may_write;
+  return NeedsRenumbering(data, findings, {reachable, 1});
+}
+
+Result<bool> NeedsRenumbering(const FileView& data, const Findings& findings,
+                              const Renumbering& renumbering) {
+  if (!findings.log || renumbering.by == 0) return false;
   raftlog::EntryReader reader(data, *findings.log);
   for (const auto& ref : findings.log->entries) {
     if (ref.index <= findings.ConsistentIndex() || ref.type != raftlog::EntryType::kNormal)
       continue;
     ASSIGN_OR_RETURN(const raftlog::Entry entry, reader.Read(ref));
-    const auto newer = ShiftRevisions(entry.data, {reachable, 1});
+    const auto newer = ShiftRevisions(entry.data, renumbering);
     if (newer && *newer) return true;
   }
   return false;

@@ -17,6 +17,7 @@ struct CarryOptions {
   // where a restore by etcd 3.4 left a former cluster's term in the backend.
   std::uint64_t first_term = 0;
   bool without_alarms = false;  // requests that set an alarm lose their content
+  bool without_v2 = false;      // and so do requests of the v2 API
   Renumbering renumbering;      // of revisions that the requests name
   // The member ID that stays, when it stays: what it published about itself is kept.
   std::optional<std::uint64_t> self;
@@ -28,6 +29,10 @@ std::string WhyNotCarried(const Findings& findings);
 // Whether a request after the backend names a revision that no write of this log can have made: then
 // the revision was raised since, by a rescue, and has to be raised again for the log to lead on.
 Result<bool> WasRaisedSince(const FileView& data, const Findings& findings);
+
+// Returns true if `renumbering` changes a request that the backend has not applied.
+Result<bool> NeedsRenumbering(const FileView& data, const Findings& findings,
+                              const Renumbering& renumbering);
 
 struct CarriedTail {
   std::uint64_t through =

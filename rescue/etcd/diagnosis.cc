@@ -33,6 +33,10 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
                                "cut off",
                                FormatSize(findings.missing_bytes), findings.backend_path)});
   }
+  if (!findings.recovery.cause.empty()) {
+    out.push_back(
+        {"backend-damaged", kDamage, "the database is corrupt: " + findings.recovery.cause});
+  }
   if (!backend.meta_problem.empty()) {
     out.push_back(
         {"backend-older-state", kWarning,

@@ -8,6 +8,7 @@
 #include "rescue/etcd/history.h"
 #include "rescue/etcd/member_changes.h"
 #include "rescue/etcd/mend.h"
+#include "rescue/etcd/salvage.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/raftlog/snap.h"
 
@@ -32,7 +33,27 @@ struct LogTail {
   std::uint64_t undecodable = 0;
 };
 
+// How a usable state of the database was found, if its newest commit is corrupt (recovery.h).
+struct Recovery {
+  enum class Method { kNone, kPreviousCommit, kPageScan };
+  Method method = Method::kNone;
+  std::string cause;  // what is wrong with the newest commit; empty if nothing is
+  std::optional<bolt::CheckReport> original_check;
+  std::uint64_t applied_index = 0;   // the consistent index of the newest commit, if it is readable
+  std::vector<Gap> gaps;             // revisions that no page holds
+  std::uint64_t missing_writes = 0;  // that are lost besides, at most
+  std::vector<std::string> doubts;   // what the result cannot prove, one sentence each
+};
+
+// The etcd that the node will start, as far as its configuration shows.
+struct NodeEtcd {
+  unsigned minor = 0;           // as MinorOf returns it; 0: unknown
+  bool skips_v2_check = false;  // --v2-deprecation=write-only-skip-check
+};
+
 struct Findings {
+  NodeEtcd node;
+
   // What could not be read: everything below may be wrong. Only where that was asked for
   // (InspectOptions::partial).
   std::optional<Error> read_error;
@@ -48,7 +69,8 @@ struct Findings {
   edit::EditList amends;
   std::uint64_t missing_bytes = 0;         // at its end, as in a copy that was cut off
   std::optional<bolt::CheckReport> check;  // absent when a quick inspection was asked for
-  MendedKeys mended;                       // of what the check found
+  Recovery recovery;
+  MendedKeys mended;  // of what the check found
 
   std::optional<raftlog::Log> log;
   std::optional<Error> log_error;
@@ -69,9 +91,11 @@ struct Findings {
 
   // Signs that more was here than there is now: somebody began anew, or put an older state in place.
   std::string newer_past;
-  bool has_skipped = false;  // of these, writes that the log has and the backend lacks
+  bool has_skipped = false;        // of these, writes that the log has and the backend lacks
+  std::uint64_t newer_writes = 0;  // how many writes these signs show at most
 
   bool v2_keys_in_log = false;                      // requests of the v2 API were seen
+  std::uint64_t last_v2_request = 0;                // its entry, also if it wrote no key
   std::vector<raftlog::SnapFile> snaps;             // readable ones, newest first
   std::vector<raftlog::SnapName> unreadable_snaps;  // newest first
   std::vector<std::string> notes;  // files that were passed over and why, odd records
@@ -83,12 +107,18 @@ struct Findings {
   // The first error that is no damage (a read error, a limit), nullptr when there is none: it is
   // not known what is there, so nothing may be decided from these findings.
   const Error* Unknown() const;
+  // The check of the database as it is on disk, where `check` is that of a recovered state.
+  const std::optional<bolt::CheckReport>& CheckAsFound() const {
+    return recovery.original_check ? recovery.original_check : check;
+  }
   // Cluster version, from the backend, else the newest .snap, else the log; "" when unknown.
   std::string ClusterVersion() const;
   // Of the downgrade that is on when all of the log is applied; "" without one.
   std::string DowngradeTarget() const;
   // For people: "etcd 3.5". Which patch release runs is not in the data.
   std::string Release() const;
+  // The same for the etcd that starts next: the node's, if that is newer than the data.
+  std::string StartingRelease() const;
   // Of its first two numbers: 3005 for "3.5.0"; 0 when unknown. A new cluster says 3.0 until all its
   // members have answered once: then what its data looks like counts.
   unsigned MinorVersion() const;
@@ -110,6 +140,9 @@ struct Findings {
 // 3005 of "3.5.0"; 0 of what is no version.
 unsigned MinorOf(const std::string& version);
 
+// "etcd 3.5" of 3005.
+std::string ReleaseOf(unsigned minor);
+
 // Paths inside a data directory.
 inline constexpr std::string_view kBackendPath = "member/snap/db";
 inline constexpr std::string_view kSnapDirectory = "member/snap";
@@ -129,6 +162,10 @@ struct InspectOptions {
   // In the place of the check: an earlier one that found all pages sound. Only etcd may have written
   // since. Records are compared with the log as after any check.
   const bolt::CheckReport* checked = nullptr;
+  // Whether to compare the database with the WAL, and to look for a usable state if it is corrupt
+  // (recovery.h). The default is `check_backend`.
+  std::optional<bool> recover = {};
+  NodeEtcd node = {};
 };
 
 // `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails

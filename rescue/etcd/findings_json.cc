@@ -212,7 +212,7 @@ json ToJson(const Findings& findings) {
                    {"notes", findings.notes}};
   if (findings.backend) document["backend"] = BackendJson(*findings.backend);
   if (findings.backend_error) document["backend_error"] = rescue::ToJson(*findings.backend_error);
-  if (findings.check) document["backend_check"] = CheckJson(*findings.check);
+  if (const auto& check = findings.CheckAsFound()) document["backend_check"] = CheckJson(*check);
   if (findings.log) document["log"] = LogJson(findings);
   if (findings.log_error) document["log_error"] = rescue::ToJson(*findings.log_error);
   document["snapshots"] = List(findings.snaps, SnapJson);
@@ -226,7 +226,8 @@ json ToJson(const Findings& findings) {
 json ToJson(const Loss& loss) {
   return {{"entries", loss.entries}, {"chosen_entries", loss.chosen}, {"revisions", loss.revisions},
           {"pages", loss.pages},     {"records", loss.records},       {"v2_keys", loss.v2_keys},
-          {"unknown", loss.unknown}, {"text", Describe(loss)}};
+          {"unknown", loss.unknown}, {"writes", loss.writes},         {"keys", loss.keys},
+          {"text", Describe(loss)}};
 }
 
 json ToJson(const Advice& advice) {
@@ -280,6 +281,7 @@ json ToJson(const Plan& plan) {
           {"bytes_to_write", bytes},
           {"kept", plan.kept},
           {"lost", plan.lost},
+          {"lost_details", plan.lost_details},
           {"warnings", plan.warnings},
           {"refuses_writes", plan.refuses_writes}};
 }
@@ -311,6 +313,7 @@ void from_json(const json& run, TermRun& terms) {
 json ToJson(const SurvivorSummary& survivor) {
   json document;
   ForEachField(survivor, FieldWriter{document});
+  document["corrupt_members"] = Ids(survivor.corrupt_members);
   if (survivor.hash) {
     document["hash"] = survivor.hash->hash;
     document["hash_revision"] = survivor.hash->revision;
@@ -324,6 +327,10 @@ Result<SurvivorSummary> ReadSummary(const json& document) {
   const char* field = "";
   try {
     ForEachField(survivor, FieldReader{document, field});
+    // Earlier releases did not write this field.
+    for (const json& id : document.value(field = "corrupt_members", json::array())) {
+      survivor.corrupt_members.push_back(ParseHex16(id.get<std::string>()).value_or(0));
+    }
     if (document.contains("hash")) {
       KeySpaceHash& hash = survivor.hash.emplace();
       document.at("hash").get_to(hash.hash);

@@ -130,9 +130,9 @@ LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange&
   raftlog::HardState& state = change.hard_state;
   state = log.hard_state.value_or(raftlog::HardState{});
   state.term = std::max(state.term, log.last_term());
-  if (drops) {
+  if (drops || plan.bumps_term) {
     // An index and a term name one entry only, for ever.
-    ++state.term;
+    state.term = plan.bumps_term ? BumpedTerm(state.term, plan.revision_after) : state.term + 1;
     state.vote = 0;
   }
   std::uint64_t index = change.through;
@@ -288,8 +288,8 @@ Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const 
 }
 
 // Everything that a joining member must not miss: anything but the membership itself.
-Result<bolt::TransactionRequest> ChangeBackend(const Findings& findings, const PlanOptions& options,
-                                               Plan& plan) {
+Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
+                                               const PlanOptions& options, Plan& plan) {
   bolt::TransactionRequest request;
   RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
   PlanOptions raise = options;
@@ -297,7 +297,7 @@ Result<bolt::TransactionRequest> ChangeBackend(const Findings& findings, const P
   if (findings.ConsistentIndex() == 0 && !raise.bump_revision && !raise.mark_compacted) {
     raise.bump_revision = 0;
   }
-  RETURN_IF_ERROR(AddRaise(findings, raise, plan, request));
+  RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
   AddAlarmChanges(findings, options, plan, request);
   return request;
 }
@@ -328,10 +328,20 @@ Status CheckLogFits(const Findings& findings, const PlanOptions& options) {
   return Unsuitable(Strategy::kForceNewCluster, "log-foreign", message, RestoreHint(findings));
 }
 
+Status NeedNoRejectedV2Data(const Findings& findings) {
+  const std::string reason = FindRejectedV2Data(findings, StartingRule(findings));
+  if (reason.empty()) return {};
+  return Unsuitable(Strategy::kForceNewCluster, "v2-data",
+                    fmt::format("this node starts {}, which exits because {}",
+                                findings.StartingRelease(), reason),
+                    "strategy restore with --keep-ids drops the v2 data");
+}
+
 // Its writes were made for another key space, and their conditions may not hold in this one.
 void NoteForeignLog(const Findings& findings, Plan& plan) {
   if (!LogIsForeign(findings)) return;
   plan.loss.unknown = true;
+  plan.drops_entries_after = 0;
   plan.lost.push_back(fmt::format(
       "of the writes in the log, those that do not fit this backend, which is of another past: {}",
       findings.history->reason));
@@ -345,10 +355,12 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   RETURN_IF_ERROR(NeedBackend(findings, Strategy::kForceNewCluster));
   RETURN_IF_ERROR(CheckLogFits(findings, options));
   RETURN_IF_ERROR(NeedUsableTail(findings, options));
+  RETURN_IF_ERROR(NeedNoRejectedV2Data(findings));
   const raftlog::Log& log = *findings.log;
   Plan plan;
   plan.strategy = Strategy::kForceNewCluster;
   const std::uint64_t through = ChooseEnd(findings, options.commit, plan.loss, plan.lost);
+  if (through < log.last_index()) plan.drops_entries_after = through;
   NoteForeignLog(findings, plan);
   ASSIGN_OR_RETURN(const BootState state, ReplayAll(findings, through));
   const std::uint64_t self = log.metadata.node_id;
@@ -377,26 +389,29 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   plan.ends_downgrade =
       !plan.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
 
-  ASSIGN_OR_RETURN(auto request, ChangeBackend(findings, options, plan));
+  ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, plan));
   bool joiner_needs_snapshot = false;
   if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
     ASSIGN_OR_RETURN(const auto same, LogMakesBackend(data, findings));
     joiner_needs_snapshot =
         !request.buckets.empty() || (same ? !*same : JoinerWouldLack(findings, state));
   }
-  RETURN_IF_ERROR(NeedAcceptedLoss(options, plan));
   AddMembershipFix(state, plan, request, plan.warnings);
   ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));
 
   ASSIGN_OR_RETURN(auto rewritten, EntriesToRewrite(data, findings, plan.renumbering, through));
   if (!rewritten.empty()) plan.rewritten_from = rewritten.front().index;
   const LogChange change = ChangeLog(findings, plan, own, through, std::move(rewritten));
-  const bool alone = SimulateBoot(findings, RuleFor(findings)).leads_alone;
-  if (alone && commit.edits.empty() && change.entries.empty()) {
+  const bool alone = SimulateNextStart(findings).leads_alone;
+  if (alone && commit.edits.empty() && change.entries.empty() && findings.amends.empty() &&
+      plan.loss.none()) {
     plan.commit_after = plan.commit_before;
     plan.kept.emplace_back("everything: the survivor already is the only member");
-    const bool is_whole = !findings.log || findings.log->end.kind == raftlog::LogEndKind::kClean;
-    if (!findings.newer_past.empty() || !is_whole) plan.lost.push_back(NothingLost(findings));
+    if (log.end.kind != raftlog::LogEndKind::kClean) {
+      plan.warnings.emplace_back(
+          "the WAL ends inside a record, which etcd cuts off at its start. Such a write was never "
+          "acknowledged, unless the disk lost data that it had confirmed");
+    }
     return plan;
   }
   raftlog::AppendOptions how;

@@ -2,11 +2,10 @@
 
 #include <ranges>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "rescue/etcd/backend.h"
 #include "rescue/etcd/findings.h"
-#include "rescue/etcd/replay.h"
+#include "rescue/etcd/wal_window.h"
 #include "rescue/raftlog/snap.h"
 
 namespace rescue::etcd {
@@ -52,30 +51,6 @@ std::vector<SeenRevision> SeenBy(const KeyRequest& request) {
   return seen;
 }
 
-// What some requests may have changed; they must outlive it.
-class Changes {
- public:
-  void Add(const KeyRequest& request) {
-    ends_lease_ = ends_lease_ || request.kind == RequestKind::kLeaseRevoke;
-    ForEachWrite(request, [this](const Operation& it) {
-      if (it.range_end.empty()) keys_.insert(it.key);
-      if (!it.range_end.empty()) ranges_.push_back(&it);
-    });
-  }
-  bool Name(std::string_view key) const {
-    return keys_.contains(key) || std::ranges::any_of(ranges_, [&](const Operation* it) {
-             return IsInRange(it->key, it->range_end, key);
-           });
-  }
-  // And with it any key that is gone.
-  bool end_lease() const { return ends_lease_; }
-
- private:
-  bool ends_lease_ = false;
-  std::unordered_set<std::string_view> keys_;
-  std::vector<const Operation*> ranges_;
-};
-
 // The two, walked back side by side.
 struct Alignment {
   std::vector<LoggedWrites> logged;  // newest first
@@ -84,8 +59,9 @@ struct Alignment {
   std::uint64_t found = 0;
   std::uint64_t found_first = 0;  // before the first one that is missing
   std::uint64_t missing = 0;
-  std::uint64_t undecided = 0;  // requests that need not have written
-  std::uint64_t in_doubt = 0;   // of these, for users only
+  std::uint64_t newest_missing = 0;  // its entry
+  std::uint64_t undecided = 0;       // requests that need not have written
+  std::uint64_t in_doubt = 0;        // of these, for users only
   std::string difference;
 };
 
@@ -210,12 +186,12 @@ class HistoryComparison {
     }
     // A request that wrote nothing left its keys as they were; and what no later one has changed is as
     // it was then. If etcd's rules say that it wrote all the same, it was skipped.
-    Changes later;
+    TouchedKeys later;
     const auto was = [&](std::string_view key) -> std::optional<KeyState> {
       const auto it = newest.find(key);
-      if (later.Name(key) || (it == newest.end() && !both.held_all)) return std::nullopt;
+      if (later.Contains(key) || (it == newest.end() && !both.held_all)) return std::nullopt;
       const KeyState state = it == newest.end() ? KeyState() : *it->second;
-      return state.created == 0 && later.end_lease() ? std::nullopt : std::optional(state);
+      return state.created == 0 && later.revokes_leases() ? std::nullopt : std::optional(state);
     };
     const KeySpace space(was, Users());
     for (std::size_t i = 0; i < logged.size(); ++i) {
@@ -248,10 +224,11 @@ class HistoryComparison {
       std::string_view key;
       ForEachWrite(request, [&](const Operation& it) { key = key.empty() ? it.key : key; });
       const std::uint64_t before = at < held.size() ? held[at].main : 0;
-      if (before < compacted_ && (later.Name(key) || later.end_lease())) continue;
+      if (before < compacted_ && (later.Contains(key) || later.revokes_leases())) continue;
       if (!both.held_all && next - before > 1) continue;
       if (both.missing++ > 0) continue;
       both.found_first = both.found;
+      both.newest_missing = logged[i].entry.index;
       both.difference = fmt::format("log entry {} puts key {}, which the backend does not hold",
                                     logged[i].entry.index, Printable(key, 60));
     }
@@ -268,7 +245,9 @@ class HistoryComparison {
         ASSIGN_OR_RETURN(const auto is_true, WasSeen(seen));
         if (!is_true) continue;
         ++history_.named;
-        if (!*is_true) ++history_.unseen;
+        if (*is_true) continue;
+        ++history_.unseen;
+        history_.newest_misfit = std::max(history_.newest_misfit, it.entry.index);
       }
     }
     const bool most = history_.named == kEnough && 3 * history_.unseen > 2 * kEnough;
@@ -292,6 +271,7 @@ class HistoryComparison {
     // Beyond so many writes in a row, others belong to a past that etcd itself has left behind.
     const bool left_behind = !few_missing && both_.found_first >= kEnough;
     history_.missing = left_behind ? 0 : both_.missing;
+    history_.newest_misfit = std::max(history_.newest_misfit, both_.newest_missing);
     if (!few_missing && !left_behind) return false;
     return Answer(
         Continuity::kContinues,

@@ -34,6 +34,7 @@ struct HistoryVerdict {
   // and both are 0.
   std::uint64_t named = 0;
   std::uint64_t unseen = 0;
+  std::uint64_t newest_misfit = 0;  // The newest entry that `missing` or `unseen` counts.
 };
 
 // A new cluster writes its members first, at term 1. So does a restore, for which these entries

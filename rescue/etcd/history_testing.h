@@ -5,9 +5,24 @@
 #include "rescue/base/base.h"
 #include "rescue/bolt/database.h"
 #include "rescue/bolt/file_testing.h"
+#include "rescue/etcd/findings.h"
 #include "rescue/etcd/key_record.h"
 
 namespace rescue::etcd::testing {
+
+using Records = std::map<Bytes, Bytes>;
+
+// Returns the readable records of the key space in a data directory.
+inline Records RecordsOf(const FileView& data) {
+  Records records;
+  const auto file = data.Open(kBackendPath).value();
+  const auto database = bolt::Database::Open(*file).value();
+  (void)ForEachKeyRecord(database, [&](const KeyRecord& record) {
+    records[ToBytes(record.raw_key)] = ToBytes(record.raw_value);
+    return true;
+  });
+  return records;
+}
 
 struct Write {
   Revision revision;

@@ -3,8 +3,10 @@
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/meta.h"
 #include "rescue/edit/overlay.h"
+#include "rescue/etcd/bump.h"
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/records.h"
+#include "rescue/etcd/recovery.h"
 #include "rescue/etcd/renewal.h"
 
 namespace rescue::etcd {
@@ -127,6 +129,7 @@ void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) 
     return;
   }
   if (request->v2_key) findings.v2_keys_in_log = true;
+  if (request->v2_request) findings.last_v2_request = entry.index;
   if (request->published) findings.published.push_back({entry.index, *request->published});
   if (!request->cluster_version.empty()) {
     findings.log_was_downgraded =
@@ -149,6 +152,8 @@ void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) 
 Status InspectEntries(const FileView& data, Findings& findings) {
   const raftlog::Log& log = *findings.log;
   const std::uint64_t ci = findings.ConsistentIndex();
+  // A v2 request of any size stops an upgrade to etcd 3.6.
+  const bool is_upgrade = findings.node.minor >= 3006 && findings.MinorVersion() < 3006;
   raftlog::EntryReader reader(data, log);
   for (const auto& ref : log.entries) {
     const bool in_tail = ref.index > ci;
@@ -159,7 +164,7 @@ Status InspectEntries(const FileView& data, Findings& findings) {
     const bool changes_members = ref.type != raftlog::EntryType::kNormal;
     if (!in_tail && ref.has_request()) ++findings.applied_requests;
     if (!changes_members && !in_tail &&
-        (ref.data_size == 0 || ref.data_size > kLargestMembershipEntry)) {
+        (ref.data_size == 0 || (ref.data_size > kLargestMembershipEntry && !is_upgrade))) {
       continue;
     }
     ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
@@ -176,22 +181,31 @@ Status InspectEntries(const FileView& data, Findings& findings) {
 // People move member/ away, or copy a restored one over it, and start etcd before they ask.
 void LookForNewerPast(const FileView& data, Findings& findings) {
   const std::uint64_t last = std::max(findings.LastIndex(), findings.ConsistentIndex());
-  if (!findings.snaps.empty() && findings.snaps.front().metadata.index > last) {
+  // A rescue since then has bumped the term, and has reported this loss.
+  const std::uint64_t term =
+      findings.log && findings.log->hard_state ? findings.log->hard_state->term : 0;
+  if (!findings.snaps.empty() && findings.snaps.front().metadata.index > last &&
+      term < findings.snaps.front().metadata.term + kTermUnit) {
+    findings.newer_writes = findings.snaps.front().metadata.index - last;
     findings.newer_past = fmt::format(
         "perhaps the newest writes: {} was made at entry {}, but log and database end at {}, as "
         "after an older backup was put in their place",
         raftlog::FormatSnapName(findings.snaps.front().name), findings.snaps.front().metadata.index,
         last);
   }
-  std::uint64_t newest = findings.backend ? findings.backend->latest.main : 0;
+  const std::uint64_t own = findings.backend ? findings.backend->latest.main : 0;
+  std::uint64_t newest = own;
   for (const DirectoryEntry& entry : data.List("").value_or(std::vector<DirectoryEntry>())) {
     if (entry.type != FileType::kDirectory || entry.name == "member") continue;
+    // The operator gave that one up by restoring a backup.
+    if (entry.name.starts_with("member.before-restore")) continue;
     const auto aside = ReadBackend(data, JoinPath(entry.name, "snap/db"));
     if (!aside || aside->latest.main <= newest) continue;
     findings.newer_past = fmt::format(
         "what {} holds: it is at revision {}, and this member at {}. If it is what you look for, "
         "let it and member change names, and plan again",
         Printable(entry.name, 60), aside->latest.main, newest);
+    findings.newer_writes = WritesBetween(own, aside->latest.main);
     newest = aside->latest.main;
   }
 }
@@ -228,11 +242,14 @@ void LookForSkippedWrites(Findings& findings) {
   const bool is_explained = findings.mended.log_makes_backend == true;
   const bool skipped = history.missing > 0 || history.unseen > 1;
   if (!skipped || is_explained || !findings.newer_past.empty()) return;
+  // An earlier rescue has reported them.
+  if (history.newest_misfit <= LastEntryBeforeRescue(*findings.log)) return;
   if (findings.mended.log_makes_backend == false && findings.mended.is_whole()) {
     findings.mended.changed = history.missing + history.unseen;
     return;
   }
   findings.has_skipped = true;
+  findings.newer_writes = history.missing + history.unseen;
   findings.newer_past = fmt::format(
       "the newest values of some keys: {} requests in the log do not fit this database, as after "
       "etcd skipped writes (3.5.0 to 3.5.2 may when they are killed). Another member or a backup "
@@ -263,8 +280,7 @@ edit::EditList PlanWholeFile(const ReadableFile& file, const std::string& path) 
   return whole / kSmallestPart > file.size() ? edit::EditList() : *std::move(edits);
 }
 
-// A disk that had not written all that it said may lack pages of the last transaction. Those of the
-// one before it are still there, and the log leads on from it.
+// For a quick inspection: the previous commit, if its small buckets can be read.
 std::optional<edit::Edit> PlanOlderState(const FileView& data, const ReadableFile& file,
                                          const std::string& path) {
   const auto edit = bolt::PlanOlderState(file, path);
@@ -276,44 +292,7 @@ std::optional<edit::Edit> PlanOlderState(const FileView& data, const ReadableFil
 }
 
 Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
-                              const InspectOptions& options);
-
-// Nothing when the backend is sound, or cannot be made readable.
-Result<std::optional<Findings>> InspectAmended(const FileView& data, const FileView& unwatched,
-                                               const InspectOptions& options,
-                                               const Findings& as_it_is) {
-  const auto& error = as_it_is.backend_error;
-  const bool is_damaged =
-      error ? error->kind == ErrorKind::kDataDamaged : !as_it_is.backend->problems.empty();
-  if (!is_damaged) return std::optional<Findings>();
-  const std::string& path = as_it_is.backend_path;
-  const auto file = data.Open(path);
-  if (!file) return std::optional<Findings>();
-  edit::EditList amends = PlanWholeFile(**file, path);
-  const bool is_cut = !amends.empty();
-  if (!is_cut) {
-    auto older = PlanOlderState(data, **file, path);
-    if (!older) return std::optional<Findings>();
-    amends.push_back(*std::move(older));
-  }
-  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, amends));
-  ASSIGN_OR_RETURN(const auto amended_unwatched, edit::MakeOverlay(unwatched, amends));
-  ASSIGN_OR_RETURN(Findings findings, InspectFiles(*amended, *amended_unwatched, options));
-  if (findings.backend_error) return std::optional<Findings>();
-  // One that was received takes its place.
-  if (findings.received_index) return std::optional(std::move(findings));
-  findings.amends.insert(findings.amends.begin(), amends.begin(), amends.end());
-  if (is_cut) {
-    findings.missing_bytes = std::get<edit::Truncate>(amends.front()).size - (*file)->size();
-  } else {
-    findings.backend->meta_problem = "the newest one cannot be read: " +
-                                     (error ? error->message : as_it_is.backend->problems.front());
-  }
-  return std::optional(std::move(findings));
-}
-
-Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
-                              const InspectOptions& options) {
+                              const InspectOptions& options, Recovery recovery) {
   const auto member = data.Stat("member");
   if (!member || member->type != FileType::kDirectory) {
     if (!member && !IsNotFound(member.error())) return Fail(member.error());
@@ -322,10 +301,10 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
                 "name etcd's --data-dir, the directory that holds member/");
   }
   Findings findings;
+  findings.node = options.node;
+  findings.recovery = std::move(recovery);
   findings.backend_path = kBackendPath;
   Keep(ReadBackend(data, kBackendPath), findings.backend, findings.backend_error);
-  ASSIGN_OR_RETURN(auto amended, InspectAmended(data, unwatched, options, findings));
-  if (amended) return *std::move(amended);
   const auto received = InspectSnaps(data, findings);
   Keep(raftlog::ReadLog(data, kLogDirectory), findings.log, findings.log_error);
   if (findings.log) std::ranges::copy(findings.log->notes, std::back_inserter(findings.notes));
@@ -338,6 +317,64 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   RETURN_IF_ERROR(CompareWithBackend(data, findings));
   RETURN_IF_ERROR(MendBackend(data, findings));
   LookForSkippedWrites(findings);
+  return findings;
+}
+
+// Inspects the directory as it is after `amends`.
+Result<Findings> InspectAmended(const FileView& data, const FileView& unwatched,
+                                const InspectOptions& options, edit::EditList amends,
+                                Recovery recovery = {}) {
+  if (amends.empty()) return InspectFiles(data, unwatched, options, std::move(recovery));
+  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, amends));
+  ASSIGN_OR_RETURN(const auto amended_unwatched, edit::MakeOverlay(unwatched, amends));
+  ASSIGN_OR_RETURN(Findings findings,
+                   InspectFiles(*amended, *amended_unwatched, options, std::move(recovery)));
+  // A database that was received from a leader replaces the amended one.
+  if (!findings.received_index) {
+    findings.amends = std::move(amends);
+  } else {
+    findings.recovery = {};
+  }
+  return findings;
+}
+
+Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatched,
+                                   const InspectOptions& options) {
+  if (!options.recover.value_or(options.check_backend)) {
+    const auto file = data.Open(kBackendPath);
+    const auto backend = file ? ReadBackend(**file, kBackendPath) : Fail(file.error());
+    const bool is_unreadable = file && (!backend || !backend->problems.empty());
+    const auto older = is_unreadable && !options.recover
+                           ? PlanOlderState(data, **file, std::string(kBackendPath))
+                           : std::nullopt;
+    if (!older) return InspectFiles(data, unwatched, options, {});
+    ASSIGN_OR_RETURN(Findings findings, InspectAmended(data, unwatched, options, {*older}));
+    if (!findings.amends.empty()) findings.backend->meta_problem = "the last commit is corrupt";
+    return findings;
+  }
+  ASSIGN_OR_RETURN(Findings found, InspectFiles(data, unwatched, options, {}));
+  InspectOptions thorough = options;
+  thorough.check_backend = true;
+  thorough.checked = nullptr;
+  return RecoverDatabase(
+      data, unwatched, std::move(found), [&](edit::EditList edits, Recovery recovery) {
+        return InspectAmended(data, unwatched, thorough, std::move(edits), std::move(recovery));
+      });
+}
+
+// A database file that was cut off is first filled up with zeros.
+Result<Findings> InspectWholeFile(const FileView& data, const FileView& unwatched,
+                                  const InspectOptions& options) {
+  const auto file = data.Open(kBackendPath);
+  const auto extension = file ? PlanWholeFile(**file, std::string(kBackendPath)) : edit::EditList();
+  if (extension.empty()) return InspectAndRecover(data, unwatched, options);
+  ASSIGN_OR_RETURN(const auto whole, edit::MakeOverlay(data, extension));
+  ASSIGN_OR_RETURN(const auto whole_unwatched, edit::MakeOverlay(unwatched, extension));
+  ASSIGN_OR_RETURN(Findings findings, InspectAndRecover(*whole, *whole_unwatched, options));
+  if (findings.backend_error) return InspectFiles(data, unwatched, options, {});
+  if (findings.received_index) return findings;
+  findings.amends.insert(findings.amends.begin(), extension.begin(), extension.end());
+  findings.missing_bytes = std::get<edit::Truncate>(extension.front()).size - (*file)->size();
   return findings;
 }
 
@@ -363,10 +400,15 @@ std::string Findings::DowngradeTarget() const {
   return backend ? backend->downgrade : "";
 }
 
-std::string Findings::Release() const {
-  const unsigned version = MinorVersion();
-  if (version == 0) return "etcd of unknown version";
-  return fmt::format("etcd {}.{}", version / 1000, version % 1000);
+std::string ReleaseOf(unsigned minor) {
+  if (minor == 0) return "etcd of unknown version";
+  return fmt::format("etcd {}.{}", minor / 1000, minor % 1000);
+}
+
+std::string Findings::Release() const { return ReleaseOf(MinorVersion()); }
+
+std::string Findings::StartingRelease() const {
+  return ReleaseOf(std::max(node.minor, MinorVersion()));
 }
 
 unsigned MinorOf(const std::string& version) {
@@ -424,7 +466,7 @@ bool Findings::HasV2Keys() const {
 
 Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
   const WatchedView watched(data);
-  auto findings = InspectFiles(watched, data, options);
+  auto findings = InspectWholeFile(watched, data, options);
   const Status read = watched.WasRead();
   if (read) return findings;
   if (!findings || !options.partial) return Fail(read.error());

@@ -91,6 +91,7 @@ class KeyMender {
         latest_(findings.backend->latest.main),
         file_(file) {
     if (findings.check) gaps_ = FindGaps(file, *findings.check, latest_);
+    if (gaps_.empty()) gaps_ = findings.recovery.gaps;
     if (!findings.log) return;
     entries_ = findings.log->entries;
     const auto applied = std::ranges::upper_bound(entries_, findings.ConsistentIndex(), {},

@@ -18,20 +18,10 @@ namespace rescue::etcd {
 namespace {
 
 using rescue::testing::Unpacked;
-using Records = std::map<Bytes, Bytes>;
+using testing::Records;
+using testing::RecordsOf;
 
 constexpr std::uint64_t kPage = 4096;
-
-Records RecordsOf(const FileView& data) {
-  Records records;
-  const auto file = data.Open(kBackendPath).value();
-  const auto database = bolt::Database::Open(*file).value();
-  (void)ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    records[ToBytes(record.raw_key)] = ToBytes(record.raw_value);
-    return true;
-  });
-  return records;
-}
 
 // But for when the key was created, and how often it was written since: a log may begin later.
 bool IsSame(const Bytes& key, const Bytes& a, const Bytes& b) {
@@ -151,14 +141,14 @@ TEST_CASE("ABackendWithoutOtherDamageStaysAsItIs") {
   const Unpacked survivor("3516-leader");
   const Bytes whole = rescue::testing::ReadFileBytes(survivor.backend());
   const Records records = RecordsOf(*survivor.Files());
-  const auto& [key, raw] = *std::prev(records.end(), 4);
+  const auto& [key, raw] = *std::next(records.begin(), 20);  // in a page of both commits
   const auto record = DecodeKeyRecord(key, raw).value();
   REQUIRE(record.value.size() > 8);
   const std::size_t at = AsText(whole).find(std::string(AsText(key)) + std::string(AsText(raw)));
   const auto inside = static_cast<std::size_t>(record.value.data() - raw.data()) + 2;
   const Outcome outcome = Damage(survivor, at + key.size() + inside, Bytes(4, std::byte{0x55}));
   CHECK(outcome.mended.records.empty());
-  CHECK(outcome.mended.changed == 1);
+  CHECK(outcome.mended.changed > 0);
   CHECK(outcome.mended.log_is_whole);
 }
 

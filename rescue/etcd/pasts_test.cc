@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <format>
 
-#include "rescue/bolt/transaction.h"
+#include "rescue/bolt/both_metas_testing.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/plan.h"
@@ -13,6 +13,7 @@
 namespace rescue::etcd {
 namespace {
 
+using bolt::testing::PlanCommitToBothMetas;
 using rescue::testing::Unpacked;
 
 // A real survivor as it would be with other records in its backend.
@@ -26,9 +27,7 @@ struct ChangedSurvivor {
     }
     bolt::TransactionRequest request;
     request.buckets.push_back({bucket, false, {{key, std::move(value)}}});
-    const auto file = files->Open(kBackendPath).value();
-    const auto commit = bolt::PlanCommit(*file, std::string(kBackendPath), request).value();
-    data = edit::MakeOverlay(*files, commit.edits).value();
+    data = edit::MakeOverlay(*files, PlanCommitToBothMetas(*files, kBackendPath, request)).value();
     findings = Inspect(*data).value();
   }
   Result<RehearsedPlan> Rescue(const PlanOptions& options = {}) const {
@@ -80,7 +79,11 @@ TEST_CASE("WhoJoinsGetsTheBackendWhereTheLogWouldMakeAnother") {
 // A member that was added before the leader had ended it would be refused for ever.
 TEST_CASE("ADowngradeThatIsOverIsEnded") {
   const Bytes to_35 = BytesOfText(R"({"target-version":"3.5.0","enabled":true})");
-  const ChangedSurvivor over("3516-leader", "cluster", BytesOfText("downgrade"), to_35);
+  ChangedSurvivor over("3516-leader", "cluster", BytesOfText("downgrade"), to_35);
+  // etcd 3.6 would raise the cluster version again, and the older one could never start.
+  over.findings.node.minor = 3006;
+  CHECK_FALSE(over.Rescue().value().plan().ends_downgrade);
+  over.findings.node.minor = 3005;
   const auto rescued = over.Rescue();
   REQUIRE(rescued);
   CHECK(rescued->plan().ends_downgrade);
@@ -161,7 +164,7 @@ TEST_CASE("ALeaseOrUserThatEtcdCannotReadIsFound") {
   CHECK(lease.findings.check->unreadable_count == 1);
   const ChangedSurvivor user("371-learner", "authUsers", BytesOfText("root"),
                              BytesOfText("\x0a\x7f"));
-  CHECK(user.findings.check->unreadable_count == 1);
+  CHECK(user.findings.CheckAsFound()->unreadable_count == 1);
 }
 
 // The backend came from a snapshot, and the log still starts at its first entry: a member that
@@ -187,8 +190,8 @@ TEST_CASE("ABackendOfAnotherPastIsMadeAnewFromTheLog") {
   const Advice advice = Advise(*survivor.data, survivor.findings, {}).value();
   REQUIRE(advice.recommended);
   const Alternative& way = advice.alternatives[*advice.recommended];
-  CHECK(way.flags == "--strategy rebuild");
-  CHECK(way.loss.none());
+  CHECK(way.flags == "--strategy rebuild --accept-loss");
+  CHECK(way.loss.diverged);
 }
 
 // etcd would start, lead alone, and put the writes of one past on top of the other.
@@ -205,6 +208,8 @@ TEST_CASE("ALogOfAnotherPastIsNotLeftBesideABackendThatLeadsAlone") {
   options.token_is_random = true;
   CHECK(MakePlan(*rescued, findings, options).value().nothing_to_do());
   findings.history->answer = Continuity::kDiffers;
+  CHECK(MakePlan(*rescued, findings, options).error().code == "loss-not-accepted");
+  options.accept_loss = true;
   const Plan restored = MakePlan(*rescued, findings, options).value();
   CHECK_FALSE(restored.nothing_to_do());
   CHECK(restored.carried_entries == 0);
@@ -257,8 +262,7 @@ std::unique_ptr<FileView> WithRevisions(
         return true;
       }));
   for (auto& [key, value] : changed) keys.push_back({BytesOfText(key), std::move(value)});
-  const auto commit = bolt::PlanCommit(*file, std::string(kBackendPath), request).value();
-  return edit::MakeOverlay(data, commit.edits).value();
+  return edit::MakeOverlay(data, PlanCommitToBothMetas(data, kBackendPath, request)).value();
 }
 
 // Somebody put an older db beside a whole log, and etcd applied all of it a second time.
@@ -305,8 +309,8 @@ TEST_CASE("WritesThatEtcdSkippedAreNotCalledSafe") {
   const Advice advice =
       Advise(*without_many, Inspect(*without_many).value(), PlanOptions()).value();
   const Alternative& way = advice.alternatives.at(advice.recommended.value());
-  CHECK(way.options.strategy == Strategy::kRebuild);
   CHECK(way.loss.none());
+  CHECK(Inspect(*without_many).value().recovery.method == Recovery::Method::kPageScan);
 }
 
 // member/ was moved away, and etcd began anew.
@@ -332,8 +336,12 @@ TEST_CASE("ASnapThatIsNewerThanAllElseTellsOfAnOlderBackup") {
   const auto data = survivor.Files();
   const Findings findings = Inspect(*data).value();
   REQUIRE(findings.snaps.front().metadata.index > findings.LastIndex());
-  const Plan plan = MakePlan(*data, findings, {}).value();
-  CHECK(plan.lost.front().contains(".snap was made at entry"));
+  CHECK(MakePlan(*data, findings, {}).error().code == "loss-not-accepted");
+  PlanOptions options;
+  options.accept_loss = true;
+  const Plan plan = MakePlan(*data, findings, options).value();
+  CHECK(plan.loss.newer_data);
+  CHECK(fmt::to_string(fmt::join(plan.warnings, "\n")).contains(".snap was made at entry"));
 }
 
 void ReplaceLog(FileSystem& data, const raftlog::Log& old, const raftlog::FreshLog& log) {

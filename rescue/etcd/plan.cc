@@ -4,6 +4,7 @@
 
 #include "rescue/base/watched_view.h"
 #include "rescue/edit/overlay.h"
+#include "rescue/etcd/loss.h"
 #include "rescue/etcd/plan_parts.h"
 #include "rescue/etcd/strategies.h"
 
@@ -18,6 +19,10 @@ constexpr std::string_view kNoWay =
 std::unexpected<Error> RehearsalFailed(std::string_view reason) {
   return Fail(ErrorKind::kDataDamaged, kRehearsalFailed,
               fmt::format("rehearse the plan: {}", reason), kNoWay);
+}
+
+std::unexpected<Error> VerificationFailed(const std::string& code, const std::string& reason) {
+  return Fail(ErrorKind::kVerificationFailed, code, fmt::format("verify: {}", reason));
 }
 
 // Every entry that the plan keeps is there, with its content, and in no earlier term.
@@ -102,17 +107,28 @@ Status MendFreePages(const Findings& findings, Plan& plan) {
 using Planner = Result<Plan> (*)(const FileView&, const Findings&, const PlanOptions&);
 constexpr Planner kPlanners[] = {PlanForceNewCluster, PlanRestore, PlanRebuild};
 
-// Of a new member, to which a leader sends all at once; or etcd made another database where somebody
-// had removed it.
+// An empty database is no source: it would found a cluster without any key. It is left by a member
+// that never got its data, or by an etcd that was started after its files were removed.
 Status NeedData(const Findings& findings, Strategy strategy) {
-  const bool is_empty = findings.backend && findings.backend->latest.main <= 1 &&
-                        findings.ConsistentIndex() == 0 && findings.log;
-  if (!is_empty || findings.log->Find(1) != nullptr || findings.HasV2Keys()) return {};
-  if (findings.LastIndex() == 0) {
-    return Unsuitable(strategy, "no-data",
-                      "this member was added to its cluster, and had not received anything yet",
-                      "use another survivor, or restore from a backup (--from)");
+  const auto& backend = findings.backend;
+  const bool is_empty = backend && !findings.backend_error &&
+                        (backend->problems.empty() || backend->consistent_index == 0) &&
+                        backend->latest.main <= 1 && backend->compacted == 0 &&
+                        backend->users.administrators.empty() && !findings.HasV2Keys();
+  if (!is_empty) return {};
+  const bool has_requests = findings.applied_requests > 0 || !findings.tail.requests.empty();
+  if (findings.LastIndex() == 0 || (backend->consistent_index <= findings.conf_changes.size() &&
+                                    !has_requests && findings.conf_changes.size() > 1)) {
+    return Unsuitable(
+        strategy, "no-data",
+        "the database is empty, and no WAL has any write: this directory was emptied, or etcd "
+        "never "
+        "got beyond its first start",
+        "if the cluster had data, use another member or restore a backup (--from). For a new "
+        "cluster, move member/ away and start etcd again; a member that was to join others has to "
+        "be removed and added again first");
   }
+  if (findings.ConsistentIndex() != 0 || findings.log->Find(1) != nullptr) return {};
   return Unsuitable(
       strategy, "no-data",
       "the database is empty, as after it was removed and etcd started again, and the log does not "
@@ -131,6 +147,7 @@ Result<Plan> PlanAmended(const FileView& files, const Findings& findings,
   ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(files, findings.amends));
   ASSIGN_OR_RETURN(Plan plan, planned(*amended, findings, options));
   plan.edits.insert(plan.edits.begin(), findings.amends.begin(), findings.amends.end());
+  plan.backend_pages += findings.amends.size();
   if (findings.missing_bytes > 0) {
     plan.warnings.push_back(
         fmt::format("the last {} of the backend are missing: if this is a copy that was cut off, "
@@ -151,12 +168,16 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   auto overlay = edit::MakeOverlay(data, shown);
   if (!overlay) return RehearsalFailed(overlay.error().message);
   InspectOptions options;
+  options.node = before.node;
   const bool only_commit = OnlyCommitIsNew(before, plan);
   // One that is made anew is small.
   options.check_backend = plan.backend_pages > 0 && !only_commit &&
                           (before.check || plan.strategy == Strategy::kRebuild);
   ASSIGN_OR_RETURN(Findings after, Inspect(**overlay, options));
   if (after.backend_error) return RehearsalFailed(after.backend_error->message);
+  if (!after.amends.empty()) {
+    return RehearsalFailed("the database would still be corrupt");
+  }
   if (!options.check_backend) after.check = before.check;
   if (only_commit && plan.backend_pages > 0) {
     ASSIGN_OR_RETURN(const auto backend, (*overlay)->Open(after.backend_path));
@@ -183,10 +204,10 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   }
 
   const auto rules = RulesToCheck(after);
-  const BootVerdict verdict = SimulateBoot(after, rules.front());
+  const BootVerdict verdict = SimulateNextStart(after);
   if (!verdict.leads_alone) {
     return RehearsalFailed(
-        fmt::format("{} would not lead alone: {}", Name(rules.front()), verdict.reason));
+        fmt::format("{} would not lead alone: {}", Name(verdict.state.rule), verdict.reason));
   }
   if (!plan.nothing_to_do()) RETURN_IF_ERROR(CheckMembership(plan, verdict));
   for (std::size_t i = 1; i < rules.size(); ++i) {
@@ -282,7 +303,7 @@ auto Weight(const Alternative& way) {
   const Loss& loss = way.loss;
   const bool mixes = loss.unknown && way.options.accepted.contains("log-foreign");
   return std::tuple(mixes, loss.unknown, loss.pages, loss.records, loss.entries - loss.chosen,
-                    loss.v2_keys);
+                    loss.diverged ? loss.writes : 0, loss.skipped, loss.unproven, loss.v2_keys);
 }
 
 // The one that loses least; of these the one that changes least.
@@ -353,8 +374,9 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
   return ReadAll(data, [&](const FileView& files) -> Result<Plan> {
     ASSIGN_OR_RETURN(Plan plan, PlanAmended(files, findings, options));
     RETURN_IF_ERROR(MendFreePages(findings, plan));
+    RETURN_IF_ERROR(SummarizeLoss(files, findings, plan));
+    RETURN_IF_ERROR(NeedAcceptedLoss(findings, options, plan));
     plan.fingerprint = edit::Fingerprint(plan.edits);
-    plan.loss.skipped = findings.has_skipped && options.strategy != Strategy::kRebuild;
     return plan;
   });
 }
@@ -366,62 +388,49 @@ bool OnlyCommitIsNew(const Findings& before, const Plan& plan) {
          plan.strategy != Strategy::kRebuild;
 }
 
-Result<BootVerdict> Verify(const Findings& findings) {
-  const auto failed = [](const std::string& code, const std::string& reason) {
-    return Fail(ErrorKind::kVerificationFailed, code, fmt::format("verify: {}", reason));
-  };
+Status VerifyBackend(const Findings& findings) {
   if (findings.backend_error) {
-    return failed(findings.backend_error->code, findings.backend_error->message);
+    return VerificationFailed(findings.backend_error->code, findings.backend_error->message);
   }
   if (!findings.amends.empty()) {
-    return failed("backend-damaged", "the backend can be read only in part");
+    const std::string& cause = findings.recovery.cause;
+    return VerificationFailed("backend-damaged", "the database is corrupt: " +
+                                                     (cause.empty() ? "it is incomplete" : cause));
   }
   if (findings.check) {
     const auto& problems = findings.check->problems;
     const auto damage = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
     if (damage != problems.end()) {
-      return failed("backend-damaged", fmt::format("the backend's page {} is damaged: {}",
-                                                   damage->page, damage->reason));
+      return VerificationFailed(
+          "backend-damaged",
+          fmt::format("the backend's page {} is damaged: {}", damage->page, damage->reason));
     }
   }
   if (findings.check && findings.check->unreadable_count > 0) {
-    return failed("record-unreadable", fmt::format("etcd ends when it starts: it cannot read {}",
-                                                   findings.check->unreadable.front().reason));
+    return VerificationFailed("record-unreadable",
+                              fmt::format("etcd ends when it starts: it cannot read {}",
+                                          findings.check->unreadable.front().reason));
   }
   if (findings.mended.corrected + findings.mended.changed > 0) {
-    return failed("values-damaged", "records are not as the log wrote them");
+    return VerificationFailed("values-damaged", "records are not as the log wrote them");
   }
   if (findings.check && !findings.check->unreadable_free.empty()) {
-    return failed("free-pages-unreadable",
-                  fmt::format("free page {} of the backend cannot be read: no member could join",
-                              findings.check->unreadable_free.front().first));
+    return VerificationFailed(
+        "free-pages-unreadable",
+        fmt::format("free page {} of the backend cannot be read: no member could join",
+                    findings.check->unreadable_free.front().first));
   }
-  BootVerdict verdict = SimulateBoot(findings, RuleFor(findings));
-  if (!verdict.leads_alone) {
-    return failed(verdict.code, fmt::format("{} would not lead alone: {}", Name(verdict.state.rule),
-                                            verdict.reason));
-  }
-  return verdict;
+  return {};
 }
 
-std::string Describe(const Loss& loss) {
-  std::vector<std::string> parts;
-  if (loss.entries > 0) {
-    parts.push_back(
-        fmt::format("{} log entries (up to {} revisions)", loss.entries, loss.revisions));
+Result<BootVerdict> Verify(const Findings& findings) {
+  RETURN_IF_ERROR(VerifyBackend(findings));
+  BootVerdict verdict = SimulateNextStart(findings);
+  if (!verdict.leads_alone) {
+    return VerificationFailed(verdict.code, fmt::format("{} would not lead alone: {}",
+                                                        Name(verdict.state.rule), verdict.reason));
   }
-  if (loss.pages > 0) {
-    parts.push_back(loss.records > 0 ? fmt::format("at most {} records on {} damaged pages",
-                                                   loss.records, loss.pages)
-                                     : fmt::format("{} damaged pages", loss.pages));
-  } else if (loss.records > 0) {
-    parts.push_back(fmt::format("{} unreadable records", loss.records));
-  }
-  if (loss.v2_keys) parts.emplace_back("keys of the v2 API");
-  if (loss.unknown) parts.emplace_back("what the log alone held, which cannot be counted");
-  if (loss.skipped) parts.emplace_back("the newest values of some keys");
-  return parts.empty() ? "nothing that reached this disk"
-                       : fmt::format("{}", fmt::join(parts, ", "));
+  return verdict;
 }
 
 Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,

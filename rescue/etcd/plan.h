@@ -8,6 +8,7 @@
 #include "rescue/base/base.h"
 #include "rescue/edit/edit.h"
 #include "rescue/etcd/boot.h"
+#include "rescue/etcd/bump.h"
 #include "rescue/etcd/findings.h"
 
 namespace rescue::edit {
@@ -48,10 +49,6 @@ inline constexpr Acceptable kAcceptable[] = {
 // Error: kUsage "unknown-accept", which names all of them.
 Status CheckAcceptable(std::string_view code);
 
-// By how much the revision is raised where nobody has said it: more than any cluster writes in the time
-// that may be missing, as etcd's own guide has it ("Restoring with revision bump").
-inline constexpr std::uint64_t kUsualRaise = 1'000'000'000;
-
 // What the operator asked for.
 struct PlanOptions {
   Strategy strategy = Strategy::kForceNewCluster;
@@ -68,13 +65,17 @@ struct PlanOptions {
   std::vector<std::string> peer_urls;
   // Added to the newest revision, which is marked compacted when asked for, so that watchers list
   // again (etcdutl snapshot restore --bump-revision --mark-compacted). Nothing: nobody has said it.
-  // Then it is kUsualRaise, and marked, unless no other member can have acknowledged more than this
+  // Then bump.h chooses it, and it is marked, unless no other member can have acknowledged more than this
   // disk has. API servers that were not restarted would wait for revisions that come later, and go
   // on with objects that do not exist.
   std::optional<std::uint64_t> bump_revision;
   std::uint64_t bump() const { return bump_revision.value_or(0); }
   bool mark_compacted = false;
   bool clear_alarms = false;
+
+  // Not options of the operator: the caller and the strategies fill these in.
+  BumpBasis bump_basis;
+  bool wal_spans_bumps = false;  // The WAL was written across bumps that the database lacks.
 
   // Of kRestore only.
   bool keep_ids = false;         // cluster and member ID stay
@@ -98,7 +99,13 @@ struct Loss {
   bool v2_keys = false;         // keys of the v2 API
   // Etcd itself has skipped writes: they are not there, whatever is done but for a rebuild.
   bool skipped = false;
-  bool none() const { return *this == Loss{.skipped = skipped}; }
+  bool diverged = false;    // The WAL and the database each hold writes, and one side is dropped.
+  bool newer_data = false;  // Other files in the directory show a newer state.
+  bool unproven = false;    // Some of what is kept may be outdated or corrupt.
+  // All of the above that can be counted, at most.
+  std::uint64_t writes = 0;
+  std::uint64_t keys = 0;
+  bool none() const { return *this == Loss(); }
   bool operator==(const Loss&) const = default;
 };
 
@@ -141,11 +148,14 @@ struct Plan {
       0;  // pieces of the backend that are written, its meta page included
   // Alarm NOSPACE is or was set: etcd leads, and refuses every write until space was freed.
   bool refuses_writes = false;
+  bool bumps_term = false;
   Loss loss;
+  std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
 
   // One line each, for people.
   std::vector<std::string> kept;
   std::vector<std::string> lost;
+  std::vector<std::string> lost_details;  // if `lost` is a summary
   std::vector<std::string> warnings;
 
   bool nothing_to_do() const { return edits.empty(); }
@@ -189,6 +199,9 @@ bool OnlyCommitIsNew(const Findings& before, const Plan& plan);
 // damaged. For verify. Errors: kVerificationFailed with the reason's code.
 Result<BootVerdict> Verify(const Findings& findings);
 
+// The part of Verify that concerns the database alone.
+Status VerifyBackend(const Findings& findings);
+
 // Which strategy to use: every one is planned, and what each would lose is laid side by side.
 
 struct Alternative {
@@ -216,7 +229,7 @@ struct Advice {
 Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,
                       bool all = false);
 
-// "nothing that reached this disk", "12 log entries (up to 12 revisions)", "2 damaged pages".
+// "nothing that reached this disk", "up to 12 writes to 7 keys".
 std::string Describe(const Loss& loss);
 
 }  // namespace rescue::etcd

@@ -1,6 +1,8 @@
 #include "rescue/etcd/plan_parts.h"
 
+#include "rescue/etcd/carry.h"
 #include "rescue/etcd/findings.h"
+#include "rescue/etcd/loss.h"
 #include "rescue/raftlog/proto.h"
 
 namespace rescue::etcd {
@@ -120,10 +122,7 @@ Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Pla
     const bool newest = record.bucket == kKeyBucket && revision == findings.backend->latest;
     SetKey(request, record.bucket, record.key, newest ? std::optional(ByteView()) : std::nullopt);
   }
-  if (options.accept_loss) return {};
-  return Unsuitable(
-      options.strategy, "record-unreadable", message,
-      "use another survivor or a backup; --accept-loss goes on without these records");
+  return {};
 }
 
 // What becomes of the keys on damaged pages.
@@ -174,6 +173,41 @@ Renumbering FormerRaise(const Findings& findings) {
   if (!backend.latest_is_marker || backend.latest.main <= above + findings.tail.may_write)
     return {};
   return Raise(findings, above, backend.latest.main - above, above);
+}
+
+// The newer etcd has lowered the cluster version, so the older one accepts the data.
+bool IsReadyToDowngrade(const Findings& findings) {
+  const std::string target = findings.DowngradeTarget();
+  const std::string& newest = findings.log_cluster_version;
+  return !target.empty() && target == findings.ClusterVersion() &&
+         (newest.empty() || newest == target);
+}
+
+std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
+  const unsigned minor = MinorOf(findings.DowngradeTarget());
+  const std::string target = ReleaseOf(minor);
+  if (plan.ends_downgrade) return fmt::format("this completes the downgrade to {}", target);
+  const std::string finish =
+      IsReadyToDowngrade(findings)
+          ? "start " + target
+          : fmt::format("first run {} until it logs \"ready to downgrade\", and then {}",
+                        ReleaseOf(minor + 1), target);
+  return fmt::format(
+      "a downgrade to {} stays in progress, and no member can join until it ends. To finish it, "
+      "{}; "
+      "to abandon it, run `etcdctl downgrade cancel`",
+      target, finish);
+}
+
+std::string DescribeRecovery(const Findings& findings) {
+  const Recovery& recovery = findings.recovery;
+  const std::uint64_t replayed = findings.tail.entries;
+  return fmt::format(
+      "the database is corrupt, as after a power cut: {}. {}{}", recovery.cause,
+      recovery.method == Recovery::Method::kPreviousCommit
+          ? "Its previous commit is intact and is used"
+          : "It is reassembled from its pages",
+      replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at its start", replayed));
 }
 
 }  // namespace
@@ -233,7 +267,6 @@ std::string NothingLost(const Findings& findings) {
                            "What others had by then, and it had not, is gone",
                            from);
   }
-  if (!findings.newer_past.empty()) return findings.newer_past;
   if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
     return "nothing that can be read, but the log ends inside a record: if this disk lost what it "
            "had confirmed (a power cut), acknowledged writes are missing, and nobody can say how "
@@ -275,7 +308,10 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
 
 Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
                        bolt::TransactionRequest& request) {
-  if (!findings.check) return {};
+  if (!findings.check) {
+    AddDatabaseLoss(findings, plan);
+    return {};
+  }
   const auto& check = *findings.check;
   bool freelist = false;
   bool damaged = false;
@@ -292,17 +328,10 @@ Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Pla
   }
   AddMendedKeys(findings, plan, request);
   RETURN_IF_ERROR(AddRecordRepair(findings, options, plan, request));
+  AddDatabaseLoss(findings, plan);
   // Below a damaged page nothing can be reached and all counts as free: what may still be salvaged
   // from there by hand is not written over.
-  if (!damaged) request.free_runs = check.free_runs;
-  if (plan.loss.pages > 0 && !options.accept_loss) {
-    return Unsuitable(
-        options.strategy, "backend-damaged",
-        fmt::format("the backend has {} damaged places; {}", check.problem_count,
-                    plan.lost.front()),
-        "use another survivor or a backup; --accept-loss goes on without the damaged pages "
-        "(inspect lists all of them)");
-  }
+  if (!damaged && plan.loss.none()) request.free_runs = check.free_runs;
   if (check.problem_count > check.problems.size()) {
     return Unsuitable(options.strategy, "backend-damaged",
                       fmt::format("the backend has {} damaged places, more than can be repaired",
@@ -317,15 +346,19 @@ Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Pla
   return {};
 }
 
-Status AddRaise(const Findings& findings, const PlanOptions& options, Plan& plan,
-                bolt::TransactionRequest& request) {
+Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
+                Plan& plan, bolt::TransactionRequest& request) {
   const Backend& backend = *findings.backend;
   const std::uint64_t latest = std::max<std::uint64_t>(backend.latest.main, 1);  // of no key at all
   plan.revision_before = plan.revision_after = latest;
   plan.renumbering = FormerRaise(findings);
   plan.misleads_clients = ClientsMayKnowMore(findings, plan);
+  plan.bumps_term =
+      plan.misleads_clients || !plan.removed.empty() || options.bump_basis.predates_rescues;
+  const bool clients_may_be_ahead = plan.misleads_clients || options.bump_basis.predates_rescues;
   const bool is_usual = !options.bump_revision && (options.mark_compacted || plan.misleads_clients);
-  const std::uint64_t by = is_usual ? kUsualRaise : options.bump();
+  const std::uint64_t by =
+      is_usual ? ChooseRevisionBump(latest, options.bump_basis) : options.bump();
   const bool compacts = is_usual || options.mark_compacted;
   if (by == 0) {
     if (!compacts) return {};
@@ -339,8 +372,11 @@ Status AddRaise(const Findings& findings, const PlanOptions& options, Plan& plan
   }
   plan.lists_again = compacts;
   if (compacts) plan.misleads_clients = false;
-  // The same was asked for before, and nothing was written since.
-  if (backend.latest_is_marker && (!compacts || backend.compacted >= latest)) {
+  // The newest revision is a bump already. It is enough unless other members went on from it. It also
+  // has to stay if the WAL still has the numbers from before it.
+  ASSIGN_OR_RETURN(const bool wal_lags, NeedsRenumbering(data, findings, plan.renumbering));
+  if (backend.latest_is_marker && (!compacts || backend.compacted >= latest) &&
+      (wal_lags || !clients_may_be_ahead)) {
     if (is_usual) return {};
     plan.warnings.push_back(fmt::format(
         "revision {} already is a bump that nothing was written after: not bumped again", latest));
@@ -348,6 +384,7 @@ Status AddRaise(const Findings& findings, const PlanOptions& options, Plan& plan
   }
   plan.revision_after = latest + by;
   plan.renumbering = Raise(findings, latest, by, std::max<std::uint64_t>(backend.compacted, 1));
+  if (options.wal_spans_bumps) plan.renumbering.earlier_bump_unit = kRevisionUnit;
   const auto encoded = EncodeRevision({plan.revision_after, 0});
   const ByteView key = ByteView(encoded).first(kRevisionSize);
   SetKey(request, kKeyBucket, key, ByteView());
@@ -466,7 +503,8 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
   const std::uint64_t last = findings.LastIndex();
   if (limit == CommitLimit::kLogEnd) return last;
   const std::uint64_t known =
-      std::min(last, std::max(findings.CommitIndex(), findings.ConsistentIndex()));
+      std::min(last, std::max({findings.CommitIndex(), findings.ConsistentIndex(),
+                               findings.recovery.applied_index}));
   loss.entries = loss.chosen = loss.revisions = last - known;
   if (last > known) {
     lost.push_back(fmt::format("{} entries above the last known commit index {}, as asked",
@@ -476,10 +514,7 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
 }
 
 bool DowngradeIsOver(const Findings& findings) {
-  const std::string target = findings.DowngradeTarget();
-  const std::string& newest = findings.log_cluster_version;
-  return !target.empty() && target == findings.ClusterVersion() &&
-         (newest.empty() || newest == target);
+  return IsReadyToDowngrade(findings) && findings.node.minor == findings.MinorVersion();
 }
 
 void ExplainState(const Findings& findings, const PlanOptions& options, Plan& plan) {
@@ -491,7 +526,9 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
       full || std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
         return at.request.activate && no_space(at.request.alarm);
       });
-  if (!backend.meta_problem.empty()) {
+  if (findings.recovery.method != Recovery::Method::kNone) {
+    plan.warnings.insert(plan.warnings.begin(), DescribeRecovery(findings));
+  } else if (!backend.meta_problem.empty()) {
     plan.warnings.push_back("the backend's older state is used: " + backend.meta_problem);
   }
   if (full && options.clear_alarms) {
@@ -509,32 +546,17 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
         "start `etcdctl alarm disarm`");
   }
   // In the same breath, so that "nothing" stays what a plan without losses says.
-  if (plan.lists_again && plan.revision_after > plan.revision_before && !plan.lost.empty()) {
+  if (plan.lists_again && plan.revision_after > plan.revision_before && plan.loss.none() &&
+      !plan.lost.empty()) {
     plan.lost.back() += ". Former revisions of keys can no longer be read";
   }
-  // etcdctl knows how to cancel one from 3.6 on only, and whoever joins before the end is refused.
-  if (const std::string to = findings.DowngradeTarget(); !to.empty()) {
-    const std::string target = to.substr(0, to.rfind('.'));
-    plan.warnings.push_back(fmt::format(
-        "a downgrade to {0} is in progress: {1}start etcd {0}{2}", target,
-        plan.ends_downgrade ? "it is ended with this; " : "",
-        plan.ends_downgrade ? ""
-                            : ", which finishes it within seconds; only then can others join"));
-  }
+  if (!findings.DowngradeTarget().empty())
+    plan.warnings.push_back(DescribeDowngrade(findings, plan));
   for (const auto& url : plan.survivor.peer_urls) {
     if (url.find("localhost") == std::string::npos) continue;
     plan.warnings.push_back(fmt::format(
         "peer URL {} reaches only this machine: members elsewhere cannot join (--peer-url)", url));
   }
-}
-
-Status NeedAcceptedLoss(const PlanOptions& options, const Plan& plan) {
-  const bool certain = plan.loss.entries > plan.loss.chosen || plan.loss.pages > 0 ||
-                       plan.loss.records > 0 || plan.loss.v2_keys;
-  if (!certain || options.accept_loss) return {};
-  return Unsuitable(plan.strategy, "loss-not-accepted",
-                    fmt::format("it would lose {}", fmt::join(plan.lost, "; ")),
-                    "look for a better survivor first (compare); --accept-loss goes on");
 }
 
 }  // namespace rescue::etcd

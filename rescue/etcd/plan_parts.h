@@ -25,15 +25,14 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options);
 void SetKey(bolt::TransactionRequest& request, std::string_view bucket, ByteView key,
             std::optional<ByteView> value);
 
-// Damaged pages leave the tree when the operator accepts what goes with them; a wrong list of free
-// pages is dropped in any case. Adds to the request and to the plan's losses.
+// Damaged pages leave the tree, and a wrong list of free pages is dropped. Adds to the request and to the plan's losses.
 Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
                        bolt::TransactionRequest& request);
 // Raises the backend's newest revision: by what was asked for, or where it is needed
-// (PlanOptions::bump_revision). Not when that is what was last written there. The plan's losses are
-// known by now. Error: kUsage "bad-bump".
-Status AddRaise(const Findings& findings, const PlanOptions& options, Plan& plan,
-                bolt::TransactionRequest& request);
+// (PlanOptions::bump_revision). Also decides whether the term is bumped. The plan's losses and
+// removed members are known by now. Error: kUsage "bad-bump".
+Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
+                Plan& plan, bolt::TransactionRequest& request);
 // Clears alarms where that was asked for, and sets those again that etcd 3.4 needs for its next start.
 void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan& plan,
                      bolt::TransactionRequest& request);
@@ -71,13 +70,12 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
 
 // What a plan that drops nothing says about loss.
 std::string NothingLost(const Findings& findings);
-// The cluster has the version that it was to go back to, and only the leader has not said so yet.
-// It looks every 5 s whether all members have that version, and whoever was added before is refused
+// The cluster and this node have the target version of a downgrade, and only the leader has not ended
+// it yet. A newer etcd would upgrade the cluster again if the downgrade were ended.
+// The leader looks every 5 s whether all members have that version, and whoever was added before is refused
 // for ever ("incompatible with current running cluster"; tried with 3.5.30).
 bool DowngradeIsOver(const Findings& findings);
 // Alarms, a downgrade, an older state of the backend: what stays true whatever the strategy.
 void ExplainState(const Findings& findings, const PlanOptions& options, Plan& plan);
-// Fails ("loss-not-accepted") when the plan gives something up and the operator has not agreed.
-Status NeedAcceptedLoss(const PlanOptions& options, const Plan& plan);
 
 }  // namespace rescue::etcd

@@ -135,7 +135,7 @@ void CheckPostconditions(const std::filesystem::path& archive, bool is_37) {
     log.Record(2, EntryOf(entry, is_37));
   }
   const std::uint64_t last = before.LastIndex();
-  if (last != index || last_term != term) log.Record(3, StateOf(last_term, id, last));
+  log.Record(3, StateOf(last_term + kTermUnit, id, last));
   const Bytes written =
       ReadWhole(*after, "member/wal/0000000000000000-0000000000000000.wal", kGiB).value();
   CHECK(AsText(written) == log.bytes());

@@ -56,8 +56,8 @@ TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain") {
   CHECK(raised.plan.lists_again);
   CHECK_FALSE(raised.plan.misleads_clients);
   CHECK(raised.plan.lost.back().contains("can no longer be read"));
-  CHECK(raised.findings.backend->latest == Revision{latest + kUsualRaise, 0});
-  CHECK(raised.findings.backend->compacted == latest + kUsualRaise);
+  CHECK(raised.findings.backend->latest == Revision{latest + kRevisionUnit, 0});
+  CHECK(raised.findings.backend->compacted == latest + kRevisionUnit);
   CHECK(raised.findings.backend->raised_from == latest);
   // Not once more.
   options.token_is_random = true;
@@ -142,7 +142,9 @@ TEST_CASE("EveryStepOfARaiseIsOneThatAnEtcdCanStartFromAndAnApplyGoesOnFrom") {
       CHECK(findings.CommitIndex() <= findings.ConsistentIndex());
     }
     const auto again = Rehearsed(*view, findings, {});
-    CHECK(again.findings.backend->latest.main == latest + kUsualRaise);
+    // A bump that is already there may be that of an earlier rescue, so there can be a second one.
+    const std::uint64_t bump = again.findings.backend->latest.main - latest;
+    CHECK((bump == kRevisionUnit || (is_raised && bump == 2 * kRevisionUnit)));
     CHECK(entries_of(*again.overlay, again.findings, last) == wanted);
     CHECK(again.plan.lists_again != alone);
   }

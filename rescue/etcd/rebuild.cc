@@ -4,6 +4,7 @@
 #include "rescue/etcd/identity.h"
 #include "rescue/etcd/plan_parts.h"
 #include "rescue/etcd/strategies.h"
+#include "rescue/etcd/wal_check.h"
 #include "rescue/raftlog/continuation.h"
 
 namespace rescue::etcd {
@@ -19,14 +20,19 @@ Status CheckRebuild(const PlanOptions& options) {
               "leave --clear-alarms out; `etcdctl alarm disarm` clears alarms after the start");
 }
 
+bool WasRescuedBefore(const Findings& findings) {
+  return findings.LedAloneFrom() != 0 || LastEntryBeforeRescue(*findings.log) != 0;
+}
+
 // Requests name revisions: what they compare, what they compact. One that no entry before it can
 // have made was made by something that is not in the log; or a former rescue has raised it.
 Status CheckRevisions(const FileView& data, const Findings& findings) {
   const raftlog::Log& log = *findings.log;
   raftlog::EntryReader reader(data, log);
   std::uint64_t reachable = 1;  // an empty key space
-  // What was in the log alone then has its new numbers already.
-  const std::uint64_t raised_by = findings.LedAloneFrom() == 0 ? 0 : kUsualRaise;
+  const auto without_bumps = [was_bumped = WasRescuedBefore(findings)](std::uint64_t revision) {
+    return was_bumped ? revision % kRevisionUnit : revision;
+  };
   const auto lacks = [&](std::uint64_t index, std::string_view what) {
     return Unsuitable(Strategy::kRebuild, "log-lacks-base",
                       fmt::format("the log is not all that the cluster wrote: up to entry {} it "
@@ -39,12 +45,9 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
       ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
       const auto request = DecodeRequest(entry.data);
       if (request && request->MayWrite()) ++reachable;
-      const auto names = [&](const Renumbering& any) {
-        const auto shifted = ShiftRevisions(entry.data, any);
-        return shifted && *shifted;
-      };
-      if (names({reachable + raised_by, 1}) ||
-          (raised_by > 0 && names({reachable, 1, kUsualRaise}))) {
+      const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
+      if (std::ranges::any_of(named,
+                              [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
         return lacks(ref.index, "this one names a newer one");
       }
     }
@@ -53,7 +56,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
     const bool is_last_applied =
         findings.backend && !findings.mended.is_end_guessed() &&
         ref.index == (LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex());
-    if (is_last_applied && findings.backend->latest.main > reachable + raised_by) {
+    if (is_last_applied && without_bumps(findings.backend->latest.main) > reachable) {
       return lacks(ref.index,
                    fmt::format("the backend has {} there", findings.backend->latest.main));
     }
@@ -249,6 +252,34 @@ bool WasRebuilt(const Findings& findings) {
   return holds_no_key && SimulateBoot(findings, RuleFor(findings)).leads_alone;
 }
 
+// A database that has diverged from the WAL holds acknowledged writes of its own.
+Status AddDivergedWrites(const FileView& data, const Findings& findings, Plan& plan) {
+  if (!LogIsForeign(findings) || findings.backend_error) return {};
+  constexpr WindowLimits kCompared{10'000, 16 * kMiB};
+  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
+  const auto database = bolt::Database::Open(*file);
+  const auto revisions =
+      database ? ReadNewestRevisions(*database, {1000, kMiB}) : Fail(database.error());
+  if (!revisions) return {};
+  ASSIGN_OR_RETURN(const auto window,
+                   ReadWalWindow(data, *findings.log, findings.LastIndex(), kCompared));
+  std::vector<NamedWrites> writes;
+  writes.reserve(window.size());
+  for (const WalRequest& it : window) writes.emplace_back(it.request);
+  const auto own = std::ranges::count_if(*revisions, [&](const RevisionRecords& revision) {
+    return !revision.is_bump() && std::ranges::none_of(writes, [&](const NamedWrites& write) {
+      return write.MayLeaveAll(revision.records);
+    });
+  });
+  // A single one is a corrupt record, and so may be more where pages are corrupt.
+  if (own < 2 || (findings.check && !findings.check->clean())) return {};
+  plan.loss.diverged = true;
+  plan.loss.records = static_cast<std::uint64_t>(own);
+  plan.lost = {fmt::format("{} of the newest {} revisions of the database are not in the WAL", own,
+                           revisions->size())};
+  return {};
+}
+
 PlanOptions Onward(PlanOptions options) {
   options.strategy = Strategy::kForceNewCluster;
   return options;
@@ -259,7 +290,8 @@ PlanOptions Onward(PlanOptions options) {
 bool BackendIsLost(const Findings& findings) {
   if (findings.backend_error || LogIsForeign(findings)) return true;
   if (findings.check && findings.check->unreadable_count > 0) return true;
-  if (findings.mended.changed > 0) return true;
+  if (findings.mended.changed > 0 || findings.has_skipped) return true;
+  if (!findings.recovery.cause.empty()) return true;
   return findings.check &&
          std::ranges::any_of(findings.check->problems, &bolt::PageProblem::is_damage);
 }
@@ -283,12 +315,19 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   // As if nothing had ever been applied: from there on it is force-new-cluster.
   ASSIGN_OR_RETURN(Emptied emptied, PlanEmpty(data, findings));
   ASSIGN_OR_RETURN(auto fresh, edit::MakeOverlay(data, emptied.edits));
-  ASSIGN_OR_RETURN(Findings unapplied, Inspect(*fresh, {/*check_backend=*/false, {}}));
+  const InspectOptions quick{.check_backend = false, .progress = {}, .node = findings.node};
+  ASSIGN_OR_RETURN(Findings unapplied, Inspect(*fresh, quick));
   PlanOptions options = given;
   // What was written since a former rescue has its numbers from there; now all before it gets them.
-  const bool was_raised = findings.LedAloneFrom() != 0;
+  const bool was_raised = WasRescuedBefore(findings);
+  if (findings.backend && !findings.mended.is_end_guessed() &&
+      findings.backend->latest.main < kRevisionLimit) {
+    std::uint64_t& highest = options.bump_basis.highest_revision;
+    highest = std::max(highest, findings.backend->latest.main);
+  }
   if (was_raised) {
-    options.bump_revision = kUsualRaise;
+    options.bump_revision.reset();
+    options.bump_basis.predates_rescues = options.wal_spans_bumps = true;
     options.mark_compacted = true;
   }
   const std::uint64_t founding = options.bump_revision == 0 ? 0 : FoundingEntries(unapplied);
@@ -302,10 +341,12 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
     ASSIGN_OR_RETURN(auto founded, PlanFounded(*fresh, unapplied, founding));
     std::ranges::move(founded, std::back_inserter(emptied.edits));
     ASSIGN_OR_RETURN(fresh, edit::MakeOverlay(data, emptied.edits));
-    ASSIGN_OR_RETURN(unapplied, Inspect(*fresh, {/*check_backend=*/false, {}}));
+    ASSIGN_OR_RETURN(unapplied, Inspect(*fresh, quick));
   }
   // The backend is made from this very log.
   if (unapplied.history) unapplied.history->answer = Continuity::kContinues;
+  unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
+  unapplied.newer_writes = findings.newer_writes;
   ASSIGN_OR_RETURN(Plan plan, PlanForceNewCluster(*fresh, unapplied, Onward(options)));
   plan.strategy = Strategy::kRebuild;
   std::ranges::move(plan.edits, std::back_inserter(emptied.edits));
@@ -314,8 +355,10 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   plan.tail_entries = 0;   // nothing is newer than a backend that is given up
   const std::uint64_t raised_by = plan.revision_after - plan.revision_before;
   plan.revision_before = findings.backend ? findings.backend->latest.main : 0;
-  plan.revision_after = plan.revision_before + raised_by;
-  if (plan.lost.empty()) plan.lost.push_back(NothingLost(unapplied));
+  plan.revision_after =
+      (was_raised ? plan.revision_before % kRevisionUnit : plan.revision_before) + raised_by;
+  RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
+  if (plan.loss.none() && plan.lost.empty()) plan.lost.push_back(NothingLost(unapplied));
   Explain(findings, emptied.aside, plan);
   return plan;
 }

@@ -75,7 +75,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   CHECK(after.ConsistentIndex() == kMembers);
   REQUIRE(after.snaps.size() == 1);
   CHECK(after.snaps.front().metadata.index == kMembers);
-  CHECK(after.backend->latest.main == 1 + kUsualRaise);
+  CHECK(after.backend->latest.main == 1 + kRevisionUnit);
   CHECK(after.LastIndex() == findings.LastIndex() + plan->appended_entries);
   CHECK(Verify(after));
   // Nothing names a revision of before: the survivor's last one is far below.
@@ -87,7 +87,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
     const Bytes data = reader.Read(entry).value().data;
     const bool names_any = ShiftRevisions(data, {1, 1}).value().has_value();
     if (names_any) ++named;
-    CHECK_FALSE(ShiftRevisions(data, {1, 1, latest + kUsualRaise / 2}).value());
+    CHECK_FALSE(ShiftRevisions(data, {1, 1, latest + kRevisionUnit / 2}).value());
   }
   CHECK(named > 0);
   CHECK(MakePlan(*view, after, Rebuild()).value().nothing_to_do());
@@ -100,7 +100,7 @@ TEST_CASE("ALogThatAFormerRescueHasRaisedMakesTheBackendAnew") {
   const Findings found = Inspect(*files).value();
   const std::uint64_t latest = found.backend->latest.main;
   const Plan rescue = MakePlan(*files, found, {}).value();
-  REQUIRE(rescue.revision_after == latest + kUsualRaise);
+  REQUIRE(rescue.revision_after == latest + kRevisionUnit);
   const auto rescued = edit::MakeOverlay(*files, rescue.edits).value();
   const raftlog::Log log = raftlog::ReadLog(*rescued, kLogDirectory).value();
   // InternalRaftRequest{put = 4}, then {compaction = 7: {revision = 1}} of what that made.
@@ -127,11 +127,14 @@ TEST_CASE("ALogThatAFormerRescueHasRaisedMakesTheBackendAnew") {
   if (!plan) FAIL(plan.error().message);
   const auto rehearsed = Rehearse(*lost, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
-  // That number stays.
+  // It follows the new bump.
   const Findings& after = rehearsed->after();
   const auto view = edit::MakeOverlay(*lost, plan->edits).value();
   raftlog::EntryReader reader(*view, *after.log);
-  CHECK(reader.Read(*after.log->Find(entries[1].index)).value().data == entries[1].data);
+  const auto named = NamedRevisions(reader.Read(*after.log->Find(entries[1].index)).value().data);
+  const std::uint64_t bump = after.backend->latest.main / kRevisionUnit * kRevisionUnit;
+  CHECK(bump > rescue.revision_after);
+  CHECK(named.value() == std::vector{bump + rescue.revision_before + 1});
 }
 
 // An etcd 3.5 ends at the entry that sets version 3.6, and nobody can join while a downgrade is on.
@@ -160,7 +163,8 @@ TEST_CASE("AfterADowngradeTheLogSetsTheOlderVersionOnly") {
   const auto appended = raftlog::PlanAppend(*newer.log, entries, state).value();
   const auto data = edit::MakeOverlay(*files, appended.edits).value();
 
-  const Findings findings = Inspect(*data).value();
+  Findings findings = Inspect(*data).value();
+  findings.node.minor = 3005;
   CHECK(findings.log_was_downgraded);
   CHECK(findings.DowngradeTarget() == "3.5.0");
   const Plan plan = MakePlan(*data, findings, Rebuild()).value();

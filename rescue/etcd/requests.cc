@@ -12,6 +12,8 @@ using raftlog::ProtoWriter;
 using raftlog::ReadMessage;
 
 constexpr std::string_view kMessage = "log entry's request";
+// Authenticate, AuthStatus, AuthUserGet, AuthUserList, AuthRoleList and AuthRoleGet.
+constexpr std::uint32_t kReadOnlyAuthFields[] = {1012, 1013, 1101, 1106, 1107, 1201};
 
 Result<PublishedAttributes> DecodeMemberAttributes(ByteView message) {
   PublishedAttributes published;
@@ -31,10 +33,12 @@ Status DecodeV2(ByteView message, Request& request) {
   RETURN_IF_ERROR(
       ReadMessage(message, kMessage, Field{2, method}, Field{3, path}, Field{4, value}));
   request.kind = RequestKind::kOther;
-  request.v2_key = path == "/1" || path.starts_with("/1/");
+  request.v2_request = true;
+  request.v2_key = !path.starts_with("/0") && (method == "PUT" || method == "POST");
   if (method != "PUT") return {};
   if (path == "/0/version") {
     request.kind = RequestKind::kMembership;
+    request.v2_request = false;
     request.cluster_version = value;
     return {};
   }
@@ -49,6 +53,7 @@ Status DecodeV2(ByteView message, Request& request) {
   const auto attributes = raftlog::ParseMemberJson(value);
   if (!id || !attributes) return {};
   request.kind = RequestKind::kMembership;
+  request.v2_request = false;
   request.published = PublishedAttributes{*id, attributes->name, attributes->client_urls};
   return {};
 }
@@ -95,7 +100,11 @@ Result<Request> DecodeInternal(ByteView data) {
       inner = DecodeClusterVersion(message, request);
     } else if (tag == kDowngradeField) {
       inner = DecodeDowngrade(message, request);
+    } else if (tag == kCompactionField) {
+      inner = ReadMessage(message, kMessage, Field{1, request.compaction});
     }
+    request.changes_users =
+        request.kind == RequestKind::kAuth && !std::ranges::contains(kReadOnlyAuthFields, tag);
     return inner.has_value();
   }));
   // A request asks for one thing. In damaged bytes with several fields the last one counts, and
@@ -156,6 +165,7 @@ class Shifter {
  public:
   explicit Shifter(const Renumbering& to) : to_(to) {}
   bool changed() const { return changed_; }
+  const std::vector<std::uint64_t>& named() const { return named_; }
 
   Result<std::string> Rewrite(Message message, ByteView data, int depth) {
     if (depth > 4 * kDeepestTransaction) {
@@ -175,6 +185,12 @@ class Shifter {
  private:
   // A negative one is never reached and stays.
   std::uint64_t Shift(std::uint64_t revision) {
+    if (to_.earlier_bump_unit != 0 && revision > to_.above && revision <= kLargestRevision) {
+      const std::uint64_t shifted =
+          to_.above + to_.by + (revision - to_.above) % to_.earlier_bump_unit;
+      changed_ = changed_ || shifted != revision;
+      return shifted;
+    }
     if (revision <= to_.above || revision > std::min(to_.through, kLargestRevision - to_.by)) {
       return revision;
     }
@@ -190,6 +206,7 @@ class Shifter {
   }
   std::uint64_t Renumbered(Message message, std::uint32_t tag, std::uint64_t value) {
     if (!IsRevision(message, tag)) return value;
+    if (value <= kLargestRevision) named_.push_back(value);
     return message == Message::kRange && tag == kReadAt ? ReadAt(value) : Shift(value);
   }
 
@@ -229,6 +246,7 @@ class Shifter {
 
   const Renumbering& to_;
   bool changed_ = false;
+  std::vector<std::uint64_t> named_;
 };
 
 }  // namespace
@@ -288,6 +306,13 @@ Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& re
   ASSIGN_OR_RETURN(const std::string rewritten, shifter.Rewrite(Message::kInternal, data, 0));
   if (!shifter.changed()) return std::optional<Bytes>();
   return std::optional<Bytes>(raftlog::EncodedBytes(rewritten));
+}
+
+Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data) {
+  const Renumbering unchanged{.above = kLargestRevision};
+  Shifter shifter(unchanged);
+  RETURN_IF_ERROR(shifter.Rewrite(Message::kInternal, data, 0));
+  return shifter.named();
 }
 
 }  // namespace rescue::etcd

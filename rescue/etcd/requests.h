@@ -91,6 +91,9 @@ struct Request : AnyRequest {
   std::string cluster_version;           // kMembership only: set by this request; empty otherwise
   std::optional<std::string> downgrade;  // kMembership only: begins one to this version, or ends it
   bool v2_key = false;                   // a key of the v2 API, which is kept in .snap files only
+  bool v2_request = false;               // any v2 request but a member's attributes or the version
+  bool changes_users = false;            // kAuth only: it is no login and no query
+  std::uint64_t compaction = 0;          // kCompaction only: the revision to compact
   unsigned oldest_writer = 0;            // 3006: only etcd 3.6 and later write this
 };
 
@@ -112,6 +115,9 @@ struct Renumbering {
   std::uint64_t through = kLargestRevision;  // what is higher has its new number already
   // From here up to `above` the past could be read, and is compacted now.
   std::uint64_t readable_from = kLargestRevision;
+  // The requests were written across earlier bumps that this key space lacks. Multiples of this are
+  // taken out of a revision first. 0: there were none.
+  std::uint64_t earlier_bump_unit = 0;
   bool operator==(const Renumbering&) const = default;
 };
 
@@ -121,5 +127,8 @@ struct Renumbering {
 // (TxnRequest.compare), and when both writes live only in the log, a raise between backend and log
 // would let the second one fail, although it was acknowledged. Seen on 1 of 9 killed survivors.
 Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& renumbering);
+
+// Returns every revision that the request compares, reads at or compacts.
+Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data);
 
 }  // namespace rescue::etcd

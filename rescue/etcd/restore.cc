@@ -98,8 +98,9 @@ void AddMetaChanges(const Findings& findings, const Base& base, const NewIds& id
   }
 }
 
-raftlog::FreshLog DescribeLog(const Findings& findings, const NewSnapshot& snapshot,
-                              const NewIds& ids, const CarriedTail& carried) {
+raftlog::FreshLog DescribeLog(const Findings& findings, const Plan& plan,
+                              const NewSnapshot& snapshot, const NewIds& ids,
+                              const CarriedTail& carried) {
   raftlog::FreshLog log;
   log.metadata = ids;
   log.mark = MarkFor(snapshot, findings);
@@ -112,6 +113,7 @@ raftlog::FreshLog DescribeLog(const Findings& findings, const NewSnapshot& snaps
   if (findings.log && findings.log->hard_state) {
     last.term = std::max(last.term, findings.log->hard_state->term);
   }
+  if (plan.bumps_term) last.term = BumpedTerm(last.term, plan.revision_after);
   if (last != *log.first_state) log.last_state = last;
   if (findings.log) {
     log.wire_form = findings.log->wire_form;
@@ -124,6 +126,10 @@ raftlog::FreshLog DescribeLog(const Findings& findings, const NewSnapshot& snaps
 bool NothingToRestore(const Findings& findings, const PlanOptions& options,
                       const Identity& identity) {
   if (findings.received_index || options.bump() != 0 || LogIsForeign(findings)) return false;
+  if (!findings.amends.empty() || !findings.recovery.cause.empty() ||
+      !findings.newer_past.empty()) {
+    return false;
+  }
   const bool damaged =
       findings.check && (findings.check->problem_count + findings.check->unreadable_count > 0 ||
                          !findings.mended.records.empty() || !findings.mended.is_whole());
@@ -134,7 +140,7 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
   for (const BootRule rule : RulesToCheck(findings)) {
     if (!SimulateBoot(findings, rule).leads_alone) return false;
   }
-  return true;
+  return SimulateNextStart(findings).leads_alone;
 }
 
 void Explain(const Findings& findings, const PlanOptions& options, const CarriedTail& carried,
@@ -221,12 +227,25 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   carry.shift = base.shift;
   carry.first_term = base.term;
   carry.without_alarms = options.clear_alarms;
+  const std::string rejected_v2 = FindRejectedV2Data(findings, StartingRule(findings));
+  carry.without_v2 = StartingRule(findings) != BootRule::kStoreV2;
   if (options.keep_ids) carry.self = ids.node_id;
   const CarriedTail carried = FindTail(findings, carry);
   member.through = carried.through;
   member.tail_bytes = carried.bytes;
   plan.loss = carried.loss;
   plan.lost = carried.lost;
+  if (LogIsForeign(findings)) {
+    plan.drops_entries_after = 0;
+  } else if (carried.through < findings.LastIndex()) {
+    plan.drops_entries_after = carried.through;
+  }
+  if (!rejected_v2.empty()) {
+    plan.warnings.push_back(fmt::format(
+        "this node starts {}, which would exit because {}. The v2 data is dropped; to keep it, let "
+        "the node start {} and plan again",
+        findings.StartingRelease(), rejected_v2, findings.Release()));
+  }
   plan.carried_entries = plan.tail_entries = carried.entries;
   plan.commit_after = base.index + carried.entries;
   if (findings.log) plan.cut_bytes = findings.log->end.cut_bytes();
@@ -237,11 +256,10 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
 
   bolt::TransactionRequest request;
   RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
-  RETURN_IF_ERROR(NeedAcceptedLoss(options, plan));
   const std::vector<std::uint64_t> removed = RemovedAfter(options, identity);
   AddMembership({plan.survivor}, removed, request);
   AddMetaChanges(findings, base, ids, request);
-  RETURN_IF_ERROR(AddRaise(findings, options, plan, request));
+  RETURN_IF_ERROR(AddRaise(data, findings, options, plan, request));
   carry.renumbering = plan.renumbering;
   AddAlarmChanges(findings, options, plan, request);
   ASSIGN_OR_RETURN(member.backend, PlanBackend(data, findings, request, plan));
@@ -253,7 +271,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   snapshot.store.members[ids.node_id] = plan.survivor;
   snapshot.store.removed = {removed.begin(), removed.end()};
   snapshot.store.cluster_version = findings.ClusterVersion();
-  member.log = DescribeLog(findings, snapshot, ids, carried);
+  member.log = DescribeLog(findings, plan, snapshot, ids, carried);
   Explain(findings, options, carried, plan);
   ExplainState(findings, options, plan);
   return member;

@@ -119,13 +119,15 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
       {"writes", FormatSize(bytes) + (outcome.running.empty() ? "; undo takes it back" : "")});
   if (outcome.verdict && outcome.findings) {
     lines.push_back({"rehearsed", fmt::format("{} starts, and {} leads",
-                                              outcome.findings->Release(), survivor)});
+                                              outcome.findings->StartingRelease(), survivor)});
   }
   if (plan.lists_again && plan.revision_after > plan.revision_before) {
+    const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
     lines.push_back(
-        {"revisions", fmt::format("bumped above {} and marked compacted, so that watchers relist "
+        {"revisions", fmt::format("bumped to {}{} and marked compacted, so that watchers relist "
                                   "(disable with --bump-revision 0)",
-                                  plan.revision_after)});
+                                  plan.revision_after,
+                                  replays_writes ? ", plus the writes that etcd replays," : "")});
   }
   Say(lines, "warning", warnings);
   SayBoot(outcome, lines);

@@ -107,9 +107,12 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   const etcd::Findings* const found = outcome.result();
   const bool is_known = found != nullptr && found->backend.has_value();
   if (is_known && !found->DowngradeTarget().empty() && !plan.ends_downgrade) {
+    const bool runs_target =
+        etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
     steps.push_back(fmt::format(
-        "wait 10 seconds, in which etcd ends the downgrade to {}: who is added before cannot join",
-        found->DowngradeTarget()));
+        "{}wait 10 seconds, in which etcd ends the downgrade to {}: a member added earlier cannot "
+        "join",
+        runs_target ? "" : "once this member runs the older version, ", found->DowngradeTarget()));
   }
   if (IsFull(outcome)) {
     // A raised revision is compacted by etcd itself when it starts.

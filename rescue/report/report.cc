@@ -74,11 +74,10 @@ std::string BackendText(const etcd::Findings& findings) {
       fmt::format("{}, revision {}", FormatSize(backend.file_size), backend.latest.main);
   if (backend.compacted > 0) text += fmt::format(" (compacted up to {})", backend.compacted);
   text += fmt::format(", has applied log entry {}", backend.consistent_index);
-  if (findings.check) {
-    text += findings.check->clean()
-                ? fmt::format("; all {} pages checked, no damage", findings.check->pages)
-                : fmt::format("; {} DAMAGED PLACES in {} pages", findings.check->problem_count,
-                              findings.check->pages);
+  if (const auto& check = findings.CheckAsFound()) {
+    text += check->clean() ? fmt::format("; all {} pages checked, no damage", check->pages)
+                           : fmt::format("; {} DAMAGED PLACES in {} pages", check->problem_count,
+                                         check->pages);
   }
   return text;
 }
@@ -87,8 +86,8 @@ void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
   if (findings.backend_error) Row(lines, "backend", "{}", findings.backend_error->message);
   if (!findings.backend) return;
   Row(lines, "backend", "{}", BackendText(findings));
-  if (findings.check) {
-    for (const auto& problem : findings.check->problems) {
+  if (const auto& check = findings.CheckAsFound()) {
+    for (const auto& problem : check->problems) {
       Row(lines, "", "page {} {}: {}", problem.page, problem.bucket, problem.reason);
     }
   }
@@ -181,6 +180,7 @@ void DescribePlan(const Outcome& outcome, TextLines& lines) {
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
   List(lines, "kept", plan.kept);
   List(lines, "lost", plan.lost);
+  List(lines, "lost", plan.lost_details);
   List(lines, "warning", plan.warnings);
 }
 

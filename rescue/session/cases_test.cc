@@ -104,7 +104,7 @@ const std::vector<Case>& Cases() {
       {"E47_LogMissingButTheNameIsKnown37", "371-leader-snap", damage::RemoveLog, "log-missing",
        kNew, 6, "log-missing", true},
       {"LogOfAnotherClusterButTheNameIsKnown36", "3614-snap", damage::ForeignLog("3614-leader"),
-       "log-foreign", kNew, 6, "log-foreign", true},
+       "log-foreign", "--strategy restore --accept-loss", 6, "log-foreign", true},
       {"LogDirectoryMissing35", "3516-leader", damage::RemoveLogDirectory, "log-missing", kNone, 6,
        "log-missing"},
       {"LogShorterThanBackend34", "3423-leader-snap", damage::CutLogBelowBackend(20),
@@ -172,8 +172,7 @@ const std::vector<Case>& Cases() {
        "backend-older-state", kForceFlag},
       {"OlderMetaBroken35", "3516-leader", damage::BreakMeta(false, false), "backend-older-state",
        kForceFlag},
-      {"BothMetasBroken35", "3516-leader", damage::BreakBothMetas, "bolt-no-meta", kRebuild, 6,
-       "bolt-no-meta"},
+      {"BothMetasBroken35", "3516-leader", damage::BreakBothMetas, "backend-damaged", kForceFlag},
       {"E37_DamagedLeafOfKeys35", "3516-leader", damage::BreakLeaf("key"), "backend-damaged",
        kForceFlag},
       {"E37_DamagedLeafOfKeys36", "3614-leader", damage::BreakLeaf("key"), "backend-damaged",
@@ -321,7 +320,7 @@ void RunCase(const Case& row) {
   static std::set<std::pair<std::string, std::string>> seen;
   for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
     const auto& way = advice.alternatives[i];
-    if (!way.possible() || (row.exit == 0 && way.options == etcd::PlanOptions{})) continue;
+    if (!way.possible() || (row.exit == 0 && way.flags == kForceFlag)) continue;
     const bool new_on_fixture = seen.emplace(way.flags, row.fixture).second;
     const bool new_with_finding = seen.emplace(way.flags, row.finding).second;
     const bool drawn = (Catch::getSeed() + seen.size()) % 3 == 0;

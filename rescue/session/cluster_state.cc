@@ -170,8 +170,10 @@ Result<report::WayBack> FindWayBack(const Target& target) {
     way.broken = faults.refused;
     way.renew = node::RenewStep(*way.kind, faults);
   }
-  way.start = target.volume != nullptr ? report::StartNodeStep(*way.kind)
-                                       : report::StartStep(*way.kind, StartsPod(target));
+  const bool is_elsewhere =
+      target.volume != nullptr || (target.node && target.node->layout.is_mounted);
+  way.start = is_elsewhere ? report::StartNodeStep(*way.kind)
+                           : report::StartStep(*way.kind, StartsPod(target));
   const StuckEtcd etcd = HolderOf(target);
   way.runs = etcd.number != 0;
   Result<etcd::Findings> findings;

@@ -40,20 +40,19 @@ Result<Outcome> RunOn(const Unpacked& unpacked, Command command, const std::stri
 TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   const Unpacked unpacked("3614-leader");
   const auto files = unpacked.Files();
+  testing::damage::CutLogBelowBackend(0)(*files);
   testing::damage::ChangeOwnUrl(*files);
   const ub64 applied(etcd::Inspect(*files)->LastIndex());
   const ByteView index = std::as_bytes(std::span(&applied, 1));
   testing::damage::Set("meta", "consistent_index", std::string(AsText(index)))(*files);
-  // It lacks what the log has after its own last entry.
   Request request;
   request.command = kPlan;
   request.data_directory = unpacked.data();
-  request.change.options.accept_loss = true;
   Observer silent;
   Outcome planned;
   REQUIRE(Run(request, silent, planned));
   CHECK(planned.plan->survivor.peer_urls == std::vector<std::string>{"http://10.1.1.1:2380"});
-  CHECK(planned.plan->warnings.front().contains("as its log says"));
+  CHECK(fmt::to_string(fmt::join(planned.plan->warnings, "\n")).contains("as its log says"));
 }
 
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {

@@ -14,6 +14,7 @@
 #include "rescue/edit/overlay.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/steps.h"
+#include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/open_backups.h"
 
@@ -99,6 +100,7 @@ class FromElsewhere final : public Change {
   std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
   backup::Source source_;
   backup::RestorePlan restore_;
+  std::optional<etcd::BumpBasis> bump_basis_;  // once for the whole run
 };
 
 // The member that is to be replaced need not be readable, nor be there at all.
@@ -200,9 +202,30 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Target& ta
   const auto& findings = context.outcome.findings;
   const auto first = finish ? finish->edits : edit::EditList();
   ASSIGN_OR_RETURN(const auto finished, edit::MakeOverlay(*target.data, first));
-  ASSIGN_OR_RETURN(
-      restore_, backup::PlanRestoreFrom(*finished, findings ? &*findings : nullptr, source_, member,
-                                        context.request.change.recommend));
+  const ChangeRequest& change = context.request.change;
+  const auto make_plan = [&]() -> Status {
+    member.bump_basis = *bump_basis_;
+    ASSIGN_OR_RETURN(restore_,
+                     backup::PlanRestoreFrom(*finished, findings ? &*findings : nullptr, source_,
+                                             member, change.recommend, EtcdOfNode(target)));
+    restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
+    restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);
+    return {};
+  };
+  if (!bump_basis_) bump_basis_ = FindBumpBasis(target);
+  RETURN_IF_ERROR(make_plan());
+  // What was confirmed was done already: nothing else gives a member these IDs.
+  const bool is_done = !change.confirmed_plan.empty() && findings && findings->log &&
+                       findings->log->metadata.cluster_id == restore_.plan.cluster_id;
+  if (!change.confirmed_plan.empty() && !is_done &&
+      restore_.options.bump() != change.options.bump()) {
+    RETURN_IF_ERROR(RewindToApproval(*bump_basis_, [&]() -> Result<bool> {
+      RETURN_IF_ERROR(make_plan());
+      etcd::Plan prepared = restore_.plan;
+      RETURN_IF_ERROR(PrepareForNode(target, prepared));
+      return CheckConfirmed(change, prepared).has_value();
+    }));
+  }
   if (context.request.change.same_past && restore_.is_other_past) {
     return Fail(
         ErrorKind::kRefused, "another-past",
@@ -214,11 +237,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Target& ta
   context.outcome.backup = source_.moment;
   context.outcome.added = restore_.added;
   etcd::Plan& plan = restore_.plan;
-  plan.edits.insert(plan.edits.begin(), first.begin(), first.end());
-  plan.fingerprint = edit::Fingerprint(plan.edits);
-  // What was confirmed was done already: nothing else gives a member these IDs.
-  if (!context.request.change.confirmed_plan.empty() && findings && findings->log &&
-      findings->log->metadata.cluster_id == plan.cluster_id) {
+  if (is_done) {
     plan.edits.clear();
     context.outcome.plan = plan;
     return std::string("nothing to do: this backup was restored with this token before");
@@ -248,7 +267,8 @@ void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& r
                                  const std::string& node) const {
   Outcome& outcome = context.outcome;
   outcome.restored = restored;
-  backup::ExplainRestored(restored, restore_, *outcome.plan);
+  outcome.restored->node = restore_.node;
+  backup::ExplainRestored(*outcome.restored, restore_, *outcome.plan);
   if (outcome.plan->removed.empty()) outcome.plan->removed = OthersIn(restored, *outcome.plan);
   outcome.origin = OriginOf(node);
   if (const std::string other = report::OtherOrigin(outcome); !other.empty()) {
@@ -257,12 +277,15 @@ void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& r
 }
 
 // Reads all of the source and proves it.
-Result<std::string> FromElsewhere::Rehearse(const Context& context, const Target&) {
+Result<std::string> FromElsewhere::Rehearse(const Context& context, const Target& target) {
   ASSIGN_OR_RETURN(const auto verified,
                    backup::Verify(source_, TellOf(Stage::kRehearse, context.observer)));
+  RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
   context.outcome.backup->revision = verified.revision;
   std::ranges::copy(verified.notes, std::back_inserter(context.outcome.plan->warnings));
-  context.outcome.plan->revision_after = verified.revision + restore_.options.bump();
+  if (!restore_.carries_log) {
+    context.outcome.plan->revision_after = verified.revision + restore_.options.bump();
+  }
   TakeRestored(context, verified.restored, verified.node);
   return fmt::format("the backup is sound: {}, {} newer changes, revision {}",
                      Name(verified.base.verdict), verified.events, verified.revision);

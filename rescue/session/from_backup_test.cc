@@ -67,6 +67,23 @@ struct Scene {
   }
 };
 
+TEST_CASE("PlanRefusesABackupThatApplyWouldRefuse") {
+  Scene scene;
+  // etcd 3.1 and 3.3 leave versions that the simulator does not know.
+  testing::damage::Set("cluster", "clusterVersion", "3.1.0")(*scene.source.Files());
+  SaveSnapshot(scene.source, scene.snapshot);
+  scene.NameMember();
+  const std::string data = (scene.folder.path() / "new").string();
+  const Status planned = scene.Do(kPlan, data);
+  REQUIRE_FALSE(planned);
+  CHECK(planned.error().code == "unknown-version");
+  CHECK_FALSE(scene.Do(kApply, data));
+
+  scene.request.change.options.accepted.insert("unknown-version");
+  CHECK(scene.Do(kPlan, data));
+  CHECK(scene.Do(kApply, data));
+}
+
 TEST_CASE("ABackupIsRestoredBesideTheOldMemberAndUndone") {
   Scene scene;
   const Unpacked old("3530-learner");
@@ -77,7 +94,7 @@ TEST_CASE("ABackupIsRestoredBesideTheOldMemberAndUndone") {
   CHECK(scene.outcome.plan->edits.size() == 4);
   bool recommends = false;
   for (const auto& warning : scene.outcome.plan->warnings) {
-    recommends = recommends || warning.find("--bump-revision 1000000000") != std::string::npos;
+    recommends = recommends || warning.contains("000000000 --mark-compacted");
   }
   CHECK(recommends);
   // A program gets what it always got; who is asked first gets what is recommended, or says 0.
@@ -85,8 +102,10 @@ TEST_CASE("ABackupIsRestoredBesideTheOldMemberAndUndone") {
   CHECK(scene.outcome.plan->revision_after == revision);
   scene.request.change.recommend = true;
   REQUIRE(scene.Do(kPlan, old.data()));
-  CHECK(scene.outcome.plan->revision_after == revision + 1'000'000'000);
-  CHECK(scene.outcome.added == "--bump-revision 1000000000 --mark-compacted");
+  const std::uint64_t bump = scene.outcome.plan->revision_after - revision;
+  CHECK(bump > 0);
+  CHECK(bump % etcd::kRevisionUnit == 0);
+  CHECK(scene.outcome.added == fmt::format("--bump-revision {} --mark-compacted", bump));
   scene.request.change.options.bump_revision = 0;
   REQUIRE(scene.Do(kPlan, old.data()));
   CHECK(scene.outcome.plan->revision_after == revision);

@@ -5,6 +5,7 @@
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/identity.h"
 #include "rescue/node/address.h"
+#include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/survivors.h"
 
@@ -31,6 +32,7 @@ std::string PlanText(const etcd::Plan& plan) {
 etcd::PlanOptions CompleteOptions(const Context& context, const Target& target,
                                   const etcd::Findings& findings) {
   etcd::PlanOptions options = context.request.change.options;
+  options.bump_basis = FindBumpBasis(target);
   // Without a log, only the node's manifest can tell which of the members this one was.
   const bool asks_node = options.strategy == etcd::Strategy::kRestore && !findings.log;
   if (asks_node) TakeFromNode(target, options);
@@ -167,6 +169,18 @@ Result<std::string> FromItself::Plan(const Context& context, const Target& targe
     return Fail(WithAdvice(context, std::move(made).error()));
   }
   etcd::Plan& plan = context.outcome.plan.emplace(*std::move(made));
+  const ChangeRequest& change = context.request.change;
+  if (!change.confirmed_plan.empty() && plan.revision_after > plan.revision_before &&
+      !options_.bump_revision) {
+    RETURN_IF_ERROR(RewindToApproval(options_.bump_basis, [&]() -> Result<bool> {
+      ASSIGN_OR_RETURN(etcd::Plan earlier, etcd::MakePlan(*target.data, findings, options_));
+      etcd::Plan prepared = earlier;
+      RETURN_IF_ERROR(PrepareForNode(target, prepared));
+      if (!CheckConfirmed(change, prepared, MeaningOf(prepared))) return false;
+      plan = std::move(earlier);
+      return true;
+    }));
+  }
   if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(RefuseLinked(target, plan.edits));
@@ -184,7 +198,7 @@ Result<std::string> FromItself::Rehearse(const Context& context, const Target& t
   ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
   context.outcome.plan = rehearsed_->plan();
   const auto& verdict = context.outcome.verdict.emplace(rehearsed_->verdict());
-  return fmt::format("{} would start and lead alone as {}", findings.Release(),
+  return fmt::format("{} would start and lead alone as {}", findings.StartingRelease(),
                      Hex16(verdict.self));
 }
 
@@ -193,7 +207,8 @@ Status FromItself::PlanAgain(const Context& context, const Target& target) {
   // The pages are the same as they were. Where some are damaged, what can be had of them again is
   // part of the plan.
   const auto& check = context.outcome.findings->check;
-  const bool is_known = check && check->clean() && check->unreadable_count == 0;
+  const bool is_known = check && check->clean() && check->unreadable_count == 0 &&
+                        context.outcome.findings->amends.empty();
   ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
                                                     Stage::kApply, is_known ? &*check : nullptr));
   std::optional<etcd::Plan> finish;

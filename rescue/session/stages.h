@@ -23,6 +23,7 @@ Status CheckNotCancelled(const Context& context);
 // The last question of this kind: what follows cannot be left half-way.
 Status BeginWriting(const Context& context);
 
+etcd::NodeEtcd EtcdOfNode(const Target& target);
 Result<etcd::Findings> InspectData(const Context& context, const Target& target, bool check_backend,
                                    Stage stage, const bolt::CheckReport* checked = nullptr);
 // The journals that are there now.

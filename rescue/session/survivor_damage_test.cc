@@ -2,7 +2,9 @@
 #include <catch2/catch_test_macros.hpp>
 #include <stdexcept>
 
+#include "rescue/bolt/both_metas_testing.h"
 #include "rescue/bolt/format.h"
+#include "rescue/etcd/wal_check.h"
 #include "rescue/raftlog/member.h"
 #include "rescue/raftlog/proto.h"
 #include "rescue/session/survivor_damage_testing.h"
@@ -38,8 +40,7 @@ void Do(FileSystem& data, const edit::EditList& edits) {
 }
 
 void Commit(FileSystem& data, const bolt::TransactionRequest& request) {
-  const auto file = data.Open(etcd::kBackendPath).value();
-  Do(data, bolt::PlanCommit(*file, std::string(etcd::kBackendPath), request).value().edits);
+  Do(data, bolt::testing::PlanCommitToBothMetas(data, etcd::kBackendPath, request));
 }
 
 // The log's file ends in zeros where `entry` began.
@@ -445,7 +446,28 @@ void ForgetAppliedEntries(FileSystem& data) {
   const auto* mark = findings.log->newest_mark();
   Need(mark != nullptr && mark->index > 20, "no snapshot in the log");
   const ub64 index(mark->index - 10);
-  Set("meta", "consistent_index", std::string(reinterpret_cast<const char*>(&index), 8))(data);
+  bolt::TransactionRequest request;
+  request.buckets.push_back(
+      {"meta", false, {{ToBytes(AsBytes("consistent_index")), ToBytes(BytesOf(index))}}});
+  // The records of the later entries go too. Otherwise only the index would be wrong, which can be repaired.
+  constexpr etcd::WindowLimits kAll{100'000, kGiB};
+  const auto file = data.Open(etcd::kBackendPath).value();
+  const auto database = bolt::Database::Open(*file).value();
+  const auto window =
+      etcd::ReadWalWindow(data, *findings.log, findings.ConsistentIndex(), kAll).value();
+  auto revisions = etcd::ReadNewestRevisions(database, kAll).value();
+  etcd::MatchRevisions(window, revisions);
+  const auto kept = std::ranges::find_if(revisions, [&](const etcd::RevisionRecords& revision) {
+    return revision.writer && window[*revision.writer].entry.index <= index.Get();
+  });
+  Need(kept != revisions.end(), "no write before the snapshot");
+  auto& removed = request.buckets.emplace_back("key").keys;
+  Must(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
+    if (record.revision.main > kept->main)
+      removed.push_back({ToBytes(record.raw_key), std::nullopt});
+    return true;
+  }));
+  Commit(data, request);
 }
 
 void BreakNewestSnap(FileSystem& data) {

@@ -52,6 +52,9 @@ DirectoryVerdict JudgeFindings(const etcd::Findings& findings, Validation valida
     return Verdict(missing ? DirectoryState::kCorrupt : DirectoryState::kBackendCorrupt,
                    findings.backend_error->message);
   }
+  if (findings.recovery.method != etcd::Recovery::Method::kNone) {
+    return Verdict(DirectoryState::kCorrupt, "backend: " + findings.recovery.cause);
+  }
   const report::SurvivorRevisions survivor = report::RevisionsOf(findings);
   if (survivor.backend + survivor.log_only < backup_revision) {
     return Verdict(

@@ -177,7 +177,7 @@ def says_nothing_is_lost(bench, data_dir):
 
 def before_the_raise(state):
     """What only the log had is written after the revision was raised."""
-    numbers = {field: state[field] - model.RAISED_BY for field in ("create_revision", "mod_revision") if state[field] > model.RAISED_BY}
+    numbers = {field: state[field] % model.RAISED_BY for field in ("create_revision", "mod_revision") if state[field] > model.RAISED_BY}
     return {**state, **numbers}
 
 

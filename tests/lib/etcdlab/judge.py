@@ -101,7 +101,8 @@ class Judge:
 
     def before_the_raise(self, revision):
         """The revision that this would be if the rescue had not raised it: also writes that were only in the log come after that."""
-        return revision - model.RAISED_BY if revision > self.expected["acked_max_revision"] + model.RAISED_BY // 2 else revision
+        bumps = round((revision - self.expected["acked_max_revision"]) / model.RAISED_BY)
+        return revision - max(bumps, 0) * model.RAISED_BY
 
     def check_keys(self, losses_allowed):
         """Acknowledged writes: all of them; or, where losses are allowed, an exact prefix of them. Returns the store's revision."""

@@ -7,7 +7,7 @@ import lzma
 import os
 
 ABSENT = {"absent": True}
-RAISED_BY = 10**9  # revisions, by a rescue that nobody told otherwise
+RAISED_BY = 10**9  # A rescue bumps the revision by a multiple of this, unless it is given a number.
 FIELDS = ("value_sha256", "create_revision", "mod_revision", "version", "lease")
 
 
