@@ -1,0 +1,82 @@
+"""The quorum is lost while the cluster changes its version. The etcd that the node starts next has to accept the result."""
+
+import functools
+import re
+import urllib.request
+
+import people
+from bench import check, versions
+from etcdlab.client import EtcdClient
+from etcdlab.join import repeat
+
+
+def set_image(node, version, flags):
+    node.write(people.MANIFEST, flags)
+    with open(node.path(people.MANIFEST), "a") as manifest:
+        manifest.write("    image: etcd:%s-0\n" % version)
+    node.etcd_program = versions.program(version, "etcd")
+
+
+def rescue_as_planned(cluster, survivor, is_refused=False):
+    """Types the command that `plan` prints, without a kubelet that starts etcd meanwhile. Returns the plan."""
+    survivor.stop()
+    survivor.data = None
+    plan = survivor.type("etcd-rescue plan", status=6 if is_refused else 0)
+    if is_refused:
+        plan = survivor.type(re.search(r"^next +(etcd-rescue plan.*)$", plan, re.MULTILINE)[1])
+    survivor.type(re.search(r"^next +(etcd-rescue apply.*)$", plan, re.MULTILINE)[1] + " --yes")
+    survivor.data = cluster.data
+    return " ".join(plan.split())
+
+
+def check_serves(cluster, survivor):
+    survivor.kubelet()
+    survivor.etcd.wait_ready(60)
+    missing = [key for key, value in cluster.written.items() if (survivor.client.get(key) or {}).get("value") != value]
+    check(not missing, "%d keys are missing" % len(missing))
+
+
+def v2_data_case(bench, version, snapshot_count):
+    """A key of the v2 API is in a snapshot or only in the WAL, and the node is set to start etcd 3.6."""
+    cluster = people.Cluster(bench, version, people.KUBEADM_NODE, ["--enable-v2", "--snapshot-count=%d" % snapshot_count])
+    survivor = cluster.leader
+    with urllib.request.urlopen(urllib.request.Request(survivor.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
+        cluster.fill("later")
+    cluster.lose(survivor)
+    set_image(survivor, versions.newest("3.6"), [flag for flag in survivor.flags + survivor.first if flag != "--enable-v2"])
+    plan = rescue_as_planned(cluster, survivor, is_refused=True)
+    check("keys of the v2 API: this node starts etcd 3.6" in plan, "the v2 data is not stated as a loss: " + plan)
+    check_serves(cluster, survivor)
+    return "etcd 3.6 serves every v3 key"
+
+
+def downgrade_case(bench, version):
+    """The node restarts etcd 3.6 after the rescue, and is switched to 3.5 later."""
+    cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
+    survivor = cluster.leader
+    repeat("enable the downgrade", lambda: survivor.client.call("/v3/maintenance/downgrade", {"action": "ENABLE", "version": "3.5"}))
+
+    def wait_for_downgrade():
+        survivor.etcd.wait_ready(60, lambda client: client.status().get("storageVersion") == "3.5.0")
+
+    wait_for_downgrade()
+    cluster.lose(survivor)
+    set_image(survivor, version, survivor.flags + survivor.first)
+    plan = rescue_as_planned(cluster, survivor)
+    check("downgrade to etcd 3.5 stays in progress" in plan, plan)
+    check_serves(cluster, survivor)
+    wait_for_downgrade()
+    survivor.client.snapshot()  # commits the database
+    survivor.stop()
+    set_image(survivor, versions.newest("3.5"), survivor.flags + survivor.first)
+    check_serves(cluster, survivor)
+    survivor.etcd.wait_ready(60, EtcdClient.knows_version)
+    return "etcd 3.6 and then 3.5 serve every key"
+
+
+def groups():
+    if not versions.of("3.6"):
+        return []
+    v2_data = [{"v2-data-%s-%s" % (place, version): functools.partial(v2_data_case, version=version, snapshot_count=count)
+                for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", 100000))]
+    return [*v2_data, {"downgrade-" + version: functools.partial(downgrade_case, version=version) for version in versions.of("3.6")}]
