@@ -122,8 +122,7 @@ Status NeedData(const Findings& findings, Strategy strategy) {
     return Unsuitable(
         strategy, "no-data",
         "the database is empty, and no WAL has any write: this directory was emptied, or etcd "
-        "never "
-        "got beyond its first start",
+        "never got beyond its first start",
         "if the cluster had data, use another member or restore a backup (--from). For a new "
         "cluster, move member/ away and start etcd again; a member that was to join others has to "
         "be removed and added again first");

@@ -194,8 +194,7 @@ std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
                         ReleaseOf(minor + 1), target);
   return fmt::format(
       "a downgrade to {} stays in progress, and no member can join until it ends. To finish it, "
-      "{}; "
-      "to abandon it, run `etcdctl downgrade cancel`",
+      "{}. etcdctl 3.6 or later can cancel it",
       target, finish);
 }
 

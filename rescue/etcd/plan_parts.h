@@ -72,8 +72,8 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
 std::string NothingLost(const Findings& findings);
 // The cluster and this node have the target version of a downgrade, and only the leader has not ended
 // it yet. A newer etcd would upgrade the cluster again if the downgrade were ended.
-// The leader looks every 5 s whether all members have that version, and whoever was added before is refused
-// for ever ("incompatible with current running cluster"; tried with 3.5.30).
+// The leader checks the members' versions every 5 s, and permanently refuses a member that was added
+// before that ("incompatible with current running cluster"; tried with 3.5.30).
 bool DowngradeIsOver(const Findings& findings);
 // Alarms, a downgrade, an older state of the backend: what stays true whatever the strategy.
 void ExplainState(const Findings& findings, const PlanOptions& options, Plan& plan);

@@ -78,9 +78,9 @@ class Recoverer {
         !HasStaleState()) {
       return std::move(found_);
     }
-    ASSIGN_OR_RETURN(const bool can_be_mended, CanBeMended());
-    if (!can_be_mended || !found_.mended.is_whole() || !HasOnlyKeyDamage()) {
-      ASSIGN_OR_RETURN(auto scanned, TryPageScan(can_be_mended));
+    ASSIGN_OR_RETURN(const bool can_be_repaired, CanBeRepaired());
+    if (!can_be_repaired || !found_.mended.is_whole() || !HasOnlyKeyDamage()) {
+      ASSIGN_OR_RETURN(auto scanned, TryPageScan(can_be_repaired));
       if (scanned) return *std::move(scanned);
     }
     NoteMismatches();
@@ -203,7 +203,7 @@ class Recoverer {
   }
 
   // Returns true if the corrupt pages that the structure check has found are all that is wrong.
-  Result<bool> CanBeMended() const {
+  Result<bool> CanBeRepaired() const {
     if (!HasIntactRoot(found_) || LogIsForeign(found_) || !mismatches_.empty() ||
         !stale_leaves_.empty()) {
       return false;
@@ -220,8 +220,8 @@ class Recoverer {
     std::ranges::copy(found_.mended.records, std::back_inserter(records));
     const auto commit = bolt::PlanCommit(*file, found_.backend_path, request);
     if (!commit) return false;
-    ASSIGN_OR_RETURN(const auto mended, edit::MakeOverlay(data_, commit->edits));
-    ASSIGN_OR_RETURN(const auto mismatches, CheckWith(*mended, *found_.backend));
+    ASSIGN_OR_RETURN(const auto repaired, edit::MakeOverlay(data_, commit->edits));
+    ASSIGN_OR_RETURN(const auto mismatches, CheckWith(*repaired, *found_.backend));
     if (found_.mended.is_whole()) return mismatches.empty() && !found_.has_skipped;
     const auto gaps = FindGaps(*file, *found_.check, found_.backend->latest.main);
     return std::ranges::all_of(mismatches, [&](const Mismatch& mismatch) {
@@ -255,7 +255,7 @@ class Recoverer {
     return mismatches.empty();
   }
 
-  Result<std::optional<Findings>> TryPageScan(bool can_be_mended) const {
+  Result<std::optional<Findings>> TryPageScan(bool can_be_repaired) const {
     ASSIGN_OR_RETURN(auto scanned, Reconstruct(data_, found_));
     if (!scanned) return std::nullopt;
     const bool is_corrupt = !FindCorruptStructure(found_).empty() || !stale_leaves_.empty();
@@ -273,9 +273,9 @@ class Recoverer {
       ASSIGN_OR_RETURN(Findings whole, inspect_(scanned->edits, recovery));
       if (!FindCorruptStructure(whole).empty()) return std::nullopt;
       ASSIGN_OR_RETURN(const bool is_consistent, MatchesWal(whole, scanned->edits));
-      if (is_consistent && (recovery.doubts.empty() || !can_be_mended)) return whole;
+      if (is_consistent && (recovery.doubts.empty() || !can_be_repaired)) return whole;
     }
-    if ((can_be_mended || !is_corrupt) && !scanned->recovers_more) return std::nullopt;
+    if ((can_be_repaired || !is_corrupt) && !scanned->recovers_more) return std::nullopt;
     RETURN_IF_ERROR(AddSalvagedRecords(scanned->gaps));
     recovery.gaps = std::move(scanned->gaps);
     ASSIGN_OR_RETURN(Findings partial, inspect_(scanned->edits, std::move(recovery)));
