@@ -32,14 +32,49 @@ const bool kHasCrc32c = __builtin_cpu_supports("sse4.2") != 0;
 const bool kHasCrc32c = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
 #endif
 
-// Eight bytes at a time; gives how many it took.
-[[gnu::target(CRC32C_TARGET)]] std::size_t Crc32cByProcessor(std::uint32_t& state, ByteView bytes) {
-  std::size_t done = 0;
-  for (; done + 8 <= bytes.size(); done += 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, bytes.data() + done, 8);
-    state = static_cast<std::uint32_t>(CRC32C_STEP(state, word));
+// The CRC instruction has a latency of three cycles, so three lanes of this size run side by side.
+constexpr std::size_t kLaneBytes = 256;
+
+// For each byte of a state, what it becomes after kLaneBytes zeros. That is linear in its bits.
+constexpr auto kLaneShift = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> tables{};
+  for (unsigned bit = 0; bit < 32; ++bit) {
+    std::uint32_t state = 1U << bit;
+    for (std::size_t i = 0; i < kLaneBytes; ++i) state = (state >> 8U) ^ kCrcTable[state & 0xffU];
+    auto& table = tables[bit / 8];
+    const std::size_t value = std::size_t{1} << (bit % 8);
+    for (std::size_t lower = 0; lower < value; ++lower) table[value + lower] = table[lower] ^ state;
   }
+  return tables;
+}();
+
+std::uint32_t ShiftByLane(std::uint32_t state) {
+  return kLaneShift[0][state & 0xffU] ^ kLaneShift[1][(state >> 8U) & 0xffU] ^
+         kLaneShift[2][(state >> 16U) & 0xffU] ^ kLaneShift[3][state >> 24U];
+}
+
+[[gnu::target(CRC32C_TARGET)]] std::uint32_t AddWord(std::uint32_t state, const std::byte* at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, sizeof(word));
+  return static_cast<std::uint32_t>(CRC32C_STEP(state, word));
+}
+
+// Takes eight bytes at a time, and returns how many it took.
+[[gnu::target(CRC32C_TARGET)]] std::size_t Crc32cByProcessor(std::uint32_t& state, ByteView bytes) {
+  std::uint32_t first = state;
+  std::size_t done = 0;
+  for (; done + 3 * kLaneBytes <= bytes.size(); done += 3 * kLaneBytes) {
+    std::uint32_t second = 0;
+    std::uint32_t third = 0;
+    for (std::size_t at = done; at < done + kLaneBytes; at += 8) {
+      first = AddWord(first, bytes.data() + at);
+      second = AddWord(second, bytes.data() + at + kLaneBytes);
+      third = AddWord(third, bytes.data() + at + 2 * kLaneBytes);
+    }
+    first = ShiftByLane(ShiftByLane(first) ^ second) ^ third;
+  }
+  for (; done + 8 <= bytes.size(); done += 8) first = AddWord(first, bytes.data() + done);
+  state = first;
   return done;
 }
 

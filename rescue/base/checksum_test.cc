@@ -12,6 +12,16 @@ TEST_CASE("CRC-32C agrees with RFC 3720 and can be continued") {
   CHECK(Crc32c(Crc32c(0, AsBytes("1234")), AsBytes("56789")) == 0xe3069283);
 }
 
+TEST_CASE("CRC-32C of a long input is the same as byte by byte") {
+  Bytes bytes;
+  std::uint32_t expected = 0;
+  for (std::size_t size = 1; size < 2500; ++size) {
+    bytes.push_back(static_cast<std::byte>(size * size % 251));
+    expected = Crc32c(expected, ByteView(bytes).last(1));
+    REQUIRE(Crc32c(0, bytes) == expected);
+  }
+}
+
 TEST_CASE("FNV-1a agrees with its authors' vectors") {
   CHECK(Fnv1a64({}) == 0xcbf29ce484222325);
   CHECK(Fnv1a64(AsBytes("a")) == 0xaf63dc4c8601ec8c);
