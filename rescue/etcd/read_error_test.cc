@@ -177,7 +177,10 @@ TEST_CASE("KeysWithoutAnAppliedIndexAreDamage") {
   const auto file = survivor.data->Open(kBackendPath).value();
   const auto commit = bolt::PlanCommit(*file, std::string(kBackendPath), request).value();
   const auto data = edit::MakeOverlay(*survivor.data, commit.edits).value();
-  const auto findings = Inspect(*data).value();
+  CHECK(Inspect(*data).value().recovery.method == Recovery::Method::kPreviousCommit);
+  InspectOptions as_found;
+  as_found.recover = false;
+  const auto findings = Inspect(*data, as_found).value();
   REQUIRE(findings.backend_error);
   CHECK(findings.backend_error->code == "applied-index-missing");
   for (const auto& options : {PlanOptions{}, NamedRestore()}) {
