@@ -51,6 +51,7 @@ class Reconstructor {
     }
     FindLastCompaction();
     std::vector<KeyTree> trees;
+    trees.reserve(roots_.size());
     for (const RootPage& root : roots_) trees.push_back(root.keys);
     ASSIGN_OR_RETURN(keys_, MergeKeys(file_, meta_, scan_, trees, compacted_));
     RETURN_IF_ERROR(CompareWithWal());
