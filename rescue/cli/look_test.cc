@@ -165,13 +165,13 @@ TEST_CASE("SurvivorsOnOtherMachinesAreComparedByWhatInspectPrinted") {
 TEST_CASE("SurvivorsWithDifferentDataAreReported") {
   const Unpacked one;
   const Unpacked other;
-  // One byte of a value of the last record, which lies in one leaf and nowhere else.
+  // One byte of the oldest value. Both commits share its page, so neither has the original.
   const auto listed = Parsed(RunProgram({"keys", other.backend(), "--json", "--values"}));
   std::string value;
-  std::uint64_t newest = 0;
+  std::uint64_t oldest = ~std::uint64_t{0};
   for (const auto& key : listed["keys"]["keys"]) {
-    if (key["mod_revision"].get<std::uint64_t>() < newest) continue;
-    newest = key["mod_revision"];
+    if (key["mod_revision"].get<std::uint64_t>() > oldest) continue;
+    oldest = key["mod_revision"];
     value = AsText(*ParseBase64(key["value"].get<std::string>()));
   }
   Bytes bytes = rescue::testing::ReadFileBytes(other.backend());
@@ -185,6 +185,20 @@ TEST_CASE("SurvivorsWithDifferentDataAreReported") {
   CHECK(ran.status == 6);
   CHECK(Parsed(ran)["error"]["code"] == "survivors-diverge");
   CHECK(Parsed(ran)["compare"]["divergence"].size() == 1);
+}
+
+TEST_CASE("ATornCommitIsNoDivergence") {
+  const Unpacked intact;
+  const Unpacked torn;
+  const bolt::Meta meta = etcd::Inspect(*torn.Files()).value().backend->meta;
+  REQUIRE(torn.Files()->WriteAt(etcd::kBackendPath, meta.root_page * meta.page_size,
+                                Bytes(meta.page_size)));
+  const auto ran =
+      RunProgram({"compare", "--data-dir", torn.data(), "--data-dir", intact.data(), "--json"});
+  CHECK(ran.status == 0);
+  const auto survivors = Parsed(ran)["compare"]["survivors"];
+  CHECK_FALSE(survivors[0]["hash"].is_null());
+  CHECK(survivors[0]["hash"] == survivors[1]["hash"]);
 }
 
 TEST_CASE("FilesThatCannotBeLookedAtAreRefused") {

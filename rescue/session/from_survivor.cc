@@ -246,8 +246,8 @@ Result<std::string> InspectMember(const Context& context, const Target& target) 
   if (context.request.command == Command::kInspect) {
     auto summary = SummaryOf(target, findings);
     if (context.request.hash_at && summary.has_backend) {
-      ASSIGN_OR_RETURN(summary.hash,
-                       HashAt(target, findings.backend_path, *context.request.hash_at));
+      ASSIGN_OR_RETURN(summary.hash, HashAt(target, findings.backend_path, findings.amends,
+                                            *context.request.hash_at));
     }
     context.outcome.summary = std::move(summary);
   }

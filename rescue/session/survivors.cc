@@ -2,6 +2,7 @@
 
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/database.h"
+#include "rescue/edit/overlay.h"
 
 namespace rescue::session {
 namespace {
@@ -9,6 +10,7 @@ namespace {
 struct OpenSurvivor {
   const Target* target = nullptr;
   std::string backend_path;
+  edit::EditList amends;
   etcd::SurvivorSummary summary;
 };
 
@@ -20,7 +22,7 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
   if (const auto common = etcd::FindCommonRevision(summaries)) {
     for (std::size_t i = 0; i < open.size(); ++i) {
       if (!summaries[i].has_backend) continue;
-      auto hash = HashAt(*open[i].target, open[i].backend_path, *common);
+      auto hash = HashAt(*open[i].target, open[i].backend_path, open[i].amends, *common);
       if (hash) {
         summaries[i].hash = *hash;
       } else if (IsReadError(hash.error())) {
@@ -73,6 +75,7 @@ Result<std::string> Opener::Look(std::size_t number, const Target& target) {
   };
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, options));
   survivor.backend_path = findings.backend_path;
+  survivor.amends = findings.amends;
   survivor.summary = SummaryOf(target, findings);
   std::string text =
       fmt::format("log ends at term {}, index {}; revision {}", survivor.summary.last_term,
@@ -91,12 +94,14 @@ etcd::SurvivorSummary SummaryOf(const Target& target, const etcd::Findings& find
 }
 
 Result<etcd::KeySpaceHash> HashAt(const Target& target, const std::string& backend_path,
+                                  const edit::EditList& amends,
                                   const etcd::CommonRevision& common) {
   etcd::HashOptions options;
   options.revision = common.revision;
   options.compact_revision = common.compact_revision;
   return ReadAll(*target.data, [&](const FileView& data) -> Result<etcd::KeySpaceHash> {
-    ASSIGN_OR_RETURN(const auto file, data.Open(backend_path));
+    ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, amends));
+    ASSIGN_OR_RETURN(const auto file, recovered->Open(backend_path));
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
     return etcd::HashKeySpace(database, options);
   });

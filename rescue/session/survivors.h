@@ -9,9 +9,10 @@ namespace rescue::session {
 
 // What `compare` needs to know of a survivor.
 etcd::SurvivorSummary SummaryOf(const Target& target, const etcd::Findings& findings);
-// The key space of an open survivor at a revision that others have, too.
+// The key space of an open survivor at a revision that others have, too. With `amends`, it is that
+// of the recovered database, from which a rescue would start.
 Result<etcd::KeySpaceHash> HashAt(const Target& target, const std::string& backend_path,
-                                  const etcd::CommonRevision& common);
+                                  const edit::EditList& amends, const etcd::CommonRevision& common);
 
 // Opens every survivor (each disk is unlocked once), compares them while all are open, closes them
 // again. `requests` name the places (--data-dir or --disk, secret); everything else in them is
