@@ -131,6 +131,13 @@ class KeyMerger {
     return {};
   }
 
+  // A lost leaf may start inside a revision. No revision is skipped then, and only its slot shows
+  // that the revision has more records.
+  void NoteContinuation(const bolt::TreeSlot& slot) {
+    const auto first = DecodeRevision(slot.from);
+    if (first && first->sub > 0 && first->main > compacted_) continuations_.insert(*first);
+  }
+
   // Takes its intact leaves, and notes the spans between them that have to be searched.
   Status TakeNewestTree(std::uint64_t root_page) {
     Revision last{1, 0};
@@ -150,6 +157,7 @@ class KeyMerger {
       if (leaf == nullptr || leaf->first <= last) {
         merged_.tree_is_intact = false;
         tree_pages_.insert(slot.page);
+        NoteContinuation(slot);
         if (!broken_from) broken_from = DecodeRevision(slot.from).value_or(kFirstRevision);
         return;
       }
@@ -170,7 +178,7 @@ class KeyMerger {
   Status NoteOlderTree(const KeyTree& tree) {
     const auto visit = [&](const bolt::TreeSlot& slot, const bolt::LoadedPage* page) {
       const KeyLeaf* const leaf = WholeLeafAt(slot, page);
-      if (leaf == nullptr) return;
+      if (leaf == nullptr) return NoteContinuation(slot);
       if (tree.compacted >= compacted_) current_pages_.insert(leaf->page);
       const auto until = DecodeRevision(slot.until);
       if (until && until->main <= std::max(leaf->last.main, tree.compacted) + 1) {
@@ -346,8 +354,13 @@ class KeyMerger {
         } else {
           merged_.holes.push_back({first, run.first});
         }
+      } else if (last.main < run.first.main && continuations_.contains(After(last))) {
+        merged_.holes.push_back({After(last), {last.main + 1, 0}});
       }
       last = run.last;
+    }
+    if (continuations_.contains(After(last))) {
+      merged_.holes.push_back({After(last), {last.main + 1, 0}});
     }
     for (const Revision& lost : lost_values_) {
       if (lost.main <= compacted_ || lost > last) merged_.holes.push_back({lost, After(lost)});
@@ -366,6 +379,7 @@ class KeyMerger {
   std::set<std::uint64_t> tree_pages_;     // that the newest tree points to in the searched spans
   std::set<Revision> odd_values_;          // that the newest tree holds with little trust
   std::set<std::uint64_t> current_pages_;  // of older trees that had finished the last compaction
+  std::set<Revision> continuations_;       // first records of lost leaves, inside a revision
   std::vector<RevisionSpan> covered_;
   std::vector<Revision> leaf_firsts_;  // of the leaves that the copies are from
   std::vector<Revision> leaf_lasts_;
