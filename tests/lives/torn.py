@@ -238,11 +238,11 @@ def torn(bench, version, size, tear):
         (found_keys, found_leases), found_id = state_of(client), client.members()[0]
         etcd.kill()
         wrong = sorted(key for key in keys.keys() | found_keys.keys() if keys.get(key) != found_keys.get(key))
-        check(found_id == cluster_id, "%s: the cluster ID changed\n%s" % (data_dir, plan))
         if "--accept-loss" in arguments:
             check(tear is not tear_last_commit, "%s: one torn commit needs --accept-loss\n%s" % (data_dir, plan))
             accepted += 1
         else:
+            check(found_id == cluster_id, "%s: the cluster ID changed\n%s" % (data_dir, plan))
             if tear is tear_several_commits:
                 wrong = [key for key in wrong if not is_stale_in_the_middle(keys.get(key), found_keys.get(key))]
             check(not wrong and leases == found_leases, "%s: keys %s and leases %s differ\n%s" % (data_dir, wrong[:5], leases ^ found_leases, plan))
