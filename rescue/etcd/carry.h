@@ -7,6 +7,7 @@
 #include "rescue/base/base.h"
 #include "rescue/etcd/findings.h"
 #include "rescue/etcd/plan.h"
+#include "rescue/etcd/tail_revisions.h"
 
 namespace rescue::etcd {
 
@@ -25,14 +26,6 @@ struct CarryOptions {
 
 // Empty when the log can be carried from the backend on.
 std::string WhyNotCarried(const Findings& findings);
-
-// Whether a request after the backend names a revision that no write of this log can have made: then
-// the revision was raised since, by a rescue, and has to be raised again for the log to lead on.
-Result<bool> WasRaisedSince(const FileView& data, const Findings& findings);
-
-// Returns true if `renumbering` changes a request that the backend has not applied.
-Result<bool> NeedsRenumbering(const FileView& data, const Findings& findings,
-                              const Renumbering& renumbering);
 
 struct CarriedTail {
   std::uint64_t through =

@@ -1,7 +1,6 @@
 #include "rescue/etcd/diagnosis.h"
 
 #include "rescue/etcd/boot.h"
-#include "rescue/etcd/findings_json.h"
 #include "rescue/etcd/identity.h"
 
 namespace rescue::etcd {

@@ -181,12 +181,6 @@ struct FieldReader {
 
 }  // namespace
 
-std::string_view Name(AlarmType type) {
-  constexpr std::string_view kNames[] = {"none", "nospace", "corrupt"};
-  const auto index = static_cast<std::size_t>(type);  // as the data has it
-  return index < std::size(kNames) ? kNames[index] : "unknown";
-}
-
 std::string_view Name(RequestKind kind) {
   return WordFor(
       kind, {"empty", "put", "delete", "transaction", "compaction", "lease-grant", "lease-revoke",

@@ -18,7 +18,6 @@ nlohmann::json ToJson(const Plan& plan);
 nlohmann::json ToJson(const BootVerdict& verdict);
 
 // "nospace", "put", "torn": the words used there and in text.
-std::string_view Name(AlarmType type);
 std::string_view Name(RequestKind kind);
 std::string_view Name(raftlog::LogEndKind kind);
 

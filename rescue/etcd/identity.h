@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/base/base.h"
-#include "rescue/etcd/plan.h"
+#include "rescue/etcd/boot.h"
 
 namespace rescue::etcd {
 

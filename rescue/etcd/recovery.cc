@@ -3,7 +3,7 @@
 #include "rescue/bolt/meta.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/bump.h"
-#include "rescue/etcd/carry.h"
+#include "rescue/etcd/tail_revisions.h"
 #include "rescue/etcd/commit_diff.h"
 #include "rescue/etcd/identity.h"
 #include "rescue/etcd/overflow_check.h"

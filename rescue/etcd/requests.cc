@@ -315,4 +315,10 @@ Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data) {
   return shifter.named();
 }
 
+std::string_view Name(AlarmType type) {
+  constexpr std::string_view kNames[] = {"none", "nospace", "corrupt"};
+  const auto index = static_cast<std::size_t>(type);  // as the data has it
+  return index < std::size(kNames) ? kNames[index] : "unknown";
+}
+
 }  // namespace rescue::etcd

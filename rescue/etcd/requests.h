@@ -51,6 +51,7 @@ enum RequestField : std::uint32_t {
 RequestKind KindOf(std::uint32_t field);
 
 enum class AlarmType { kNone = 0, kNoSpace = 1, kCorrupt = 2 };
+std::string_view Name(AlarmType type);
 
 struct Alarm {
   std::uint64_t member_id = 0;

@@ -126,7 +126,7 @@ Status Directory::OpenToLook() {
     RETURN_IF_ERROR(RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
   }
   ASSIGN_OR_RETURN(target_, std::move(opened));
-  target_.places.may_kill_etcd = !request.change.leave_running;
+  if (!request.change.leave_running) target_.places.kill_waiting_etcd = KillWaitingEtcd;
   // Before an etcd that runs is looked at: without certificates it waits, too.
   if (NeedsPlan(request.command)) {
     RETURN_IF_ERROR(RefuseEndedCertificates(target_, request.change.options));

@@ -19,7 +19,6 @@
 #include "rescue/session/deleted_files.h"
 #include "rescue/session/interrupted.h"
 #include "rescue/session/log_place.h"
-#include "rescue/session/take_over.h"
 
 namespace rescue::session {
 namespace {
@@ -417,7 +416,7 @@ std::function<Status()> NobodyWaits(const DataPlaces& places) {
     if (!before) return {};
     const auto now = files.IdentityOf(etcd::kBackendPath);
     if (now && *now == *before) return {};
-    if (places.may_kill_etcd) KillWaitingEtcd(places);
+    if (places.kill_waiting_etcd != nullptr) places.kill_waiting_etcd(places);
     const auto holders = disk::HoldersOfFile(before->device, before->inode);
     if (holders.empty()) return {};
     return Fail(ErrorKind::kRefused, "in-use",

@@ -25,7 +25,8 @@ struct DataPlaces {
   const RealFileSystem* log = nullptr;        // rooted at the log's directory; null: member/wal
   std::string log_path;  // as the operator knows it; empty: member/wal in the data directory
   const node::NodeKind* kind = &node::NodeKinds().back();  // how its etcd is stopped and started
-  bool may_kill_etcd = false;  // one that is waiting for a lock on these files
+  // Kills an etcd that is waiting for a lock on these files. Null where that is not allowed.
+  void (*kill_waiting_etcd)(const DataPlaces&) = nullptr;
 };
 
 // Keeps an etcd (and a second etcd-rescue) away from a data directory while it lives.
