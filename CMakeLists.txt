@@ -73,10 +73,10 @@ function(share_headers target first)
   endif()
 endfunction()
 
-# rescue_library(NAME DEPENDS library...): everything in this folder is one static library, lib_NAME;
-# files named *_test.cc are its unit tests and need nothing but the library (and tests/support).
+# rescue_library(NAME DEPENDS library... [TEST_DEPENDS library...]): everything in this folder is one static library, lib_NAME.
+# Files named *_test.cc are its unit tests. They may also use tests/support and the libraries after TEST_DEPENDS.
 function(rescue_library name)
-  cmake_parse_arguments(LIB "" "" "DEPENDS" ${ARGN})
+  cmake_parse_arguments(LIB "" "" "DEPENDS;TEST_DEPENDS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   set(tests ${sources})
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
@@ -87,7 +87,7 @@ function(rescue_library name)
   share_headers(lib_${name} lib_base <rescue/base/json.h> <filesystem> <fstream> <mutex>)
   if(RESCUE_TESTS AND tests)
     add_executable(test_${name} ${tests} $<TARGET_OBJECTS:test_main>)
-    target_link_libraries(test_${name} PRIVATE lib_${name} test_support Catch2::Catch2)
+    target_link_libraries(test_${name} PRIVATE lib_${name} ${LIB_TEST_DEPENDS} test_support Catch2::Catch2)
     share_headers(test_${name} test_base <rescue/base/json.h> <filesystem> <fstream> <catch2/catch_all.hpp>)
     # Optimizing the tests themselves takes longer than it saves. The library comes first: of a template that both
     # use, the linker takes the first copy, and that should be the optimized one.

@@ -16,7 +16,7 @@ if(RESCUE_TESTS)
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE lib_etcd lib_backup lib_rpc lib_secret lib_disk
+    target_link_libraries(${name} PRIVATE lib_plan lib_backup lib_rpc lib_secret lib_disk
                           test_support)
     target_compile_options(${name} PRIVATE -fPIC)  # as the headers of a library were compiled
     share_headers(${name} lib_base)

@@ -3,8 +3,8 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 
+#include "rescue/host/rescue_image.h"
 #include "rescue/secret/prompt.h"
-#include "rescue/session/rescue_image.h"
 #include "tui/terminfo.h"
 #include "tui/view.h"
 

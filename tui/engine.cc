@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "rescue/report/report.h"
-#include "rescue/session/choose_disk.h"
+#include "rescue/session/disk/choose_disk.h"
 
 namespace rescue::tui {
 namespace {

@@ -6,10 +6,10 @@
 #pragma once
 
 #include "rescue/base/base.h"
+#include "rescue/session/disk/auxiliary_disk.h"
+#include "rescue/session/disk/secret_source.h"
 #include "rescue/session/open_file.h"
-#include "rescue/session/other_disk.h"
 #include "rescue/session/pipeline.h"
-#include "rescue/session/secret_from.h"
 #include "rescue/session/survivors.h"
 #include "rescue/session/worker.h"
 

@@ -9,8 +9,8 @@
 #include <deque>
 
 #include "rescue/base/base.h"
+#include "rescue/host/rescue_image.h"
 #include "rescue/secret/prompt.h"
-#include "rescue/session/rescue_image.h"
 #include "tui/engine.h"
 #include "tui/keyboard.h"
 #include "tui/view.h"

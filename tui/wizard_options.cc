@@ -3,8 +3,8 @@
 
 #include <cstdlib>
 
+#include "rescue/host/rescue_image.h"
 #include "rescue/secret/supply.h"
-#include "rescue/session/rescue_image.h"
 #include "tui/wizard.h"
 
 namespace rescue::tui {

@@ -7,7 +7,7 @@
 #include "rescue/backup/survey.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/database.h"
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 namespace {

@@ -13,7 +13,7 @@
 
 namespace rescue::backup {
 
-// One change of one key: what a record of bucket "key" says (etcd/key_record.h).
+// One change of one key: what a record of bucket "key" says (etcd/mvcc/key_record.h).
 struct Event {
   bool tombstone = false;
   // The revision: `sub` counts the changes within one transaction from 0; the store does not say

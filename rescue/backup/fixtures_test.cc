@@ -12,7 +12,7 @@
 #include "rescue/backup/store.h"
 #include "rescue/backup/survey.h"
 #include "rescue/base/real_file_system.h"
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 namespace {

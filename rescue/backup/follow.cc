@@ -3,7 +3,7 @@
 #include "rescue/backup/keyspace_writer.h"
 #include "rescue/backup/past.h"
 #include "rescue/bolt/database.h"
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 namespace {

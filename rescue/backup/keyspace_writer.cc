@@ -1,6 +1,6 @@
 #include "rescue/backup/keyspace_writer.h"
 
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::backup {
 

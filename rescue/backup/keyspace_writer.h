@@ -11,7 +11,7 @@
 #include "rescue/base/file.h"
 #include "rescue/bolt/append.h"
 #include "rescue/bolt/database.h"
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 

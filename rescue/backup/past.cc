@@ -1,6 +1,6 @@
 #include "rescue/backup/past.h"
 
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 namespace {

@@ -5,8 +5,8 @@
 #include "rescue/backup/keyspace_writer.h"
 #include "rescue/base/mounted_file_system.h"
 #include "rescue/bolt/database.h"
-#include "rescue/etcd/keyspace.h"
-#include "rescue/etcd/new_member.h"
+#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/plan/new_member.h"
 
 namespace rescue::backup {
 namespace {

@@ -13,8 +13,8 @@
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/edit/executor.h"
-#include "rescue/etcd/findings.h"
-#include "rescue/etcd/plan.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/plan.h"
 
 namespace rescue::backup {
 

@@ -9,8 +9,8 @@
 
 #include "rescue/backup/store_testing.h"
 #include "rescue/base/real_file_system.h"
-#include "rescue/etcd/findings.h"
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/mvcc/key_record.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"

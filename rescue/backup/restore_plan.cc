@@ -4,12 +4,12 @@
 
 #include "rescue/backup/past.h"
 #include "rescue/backup/restore_builder.h"
-#include "rescue/etcd/findings.h"
-#include "rescue/etcd/identity.h"
-#include "rescue/etcd/loss.h"
-#include "rescue/etcd/new_member.h"
-#include "rescue/etcd/plan_parts.h"
-#include "rescue/etcd/strategies.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/loss.h"
+#include "rescue/etcd/plan/new_member.h"
+#include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/strategies.h"
 
 namespace rescue::backup {
 namespace {

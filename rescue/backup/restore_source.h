@@ -10,7 +10,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/base/watched_view.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::backup {
 

@@ -11,7 +11,7 @@
 #include "rescue/base/unique_fd.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/check.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::backup {
 namespace {

@@ -5,8 +5,8 @@
 #include "rescue/backup/encryption_finder.h"
 #include "rescue/bolt/database.h"
 #include "rescue/bolt/meta.h"
-#include "rescue/etcd/key_record.h"
-#include "rescue/etcd/keyspace.h"
+#include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::backup {
 namespace {

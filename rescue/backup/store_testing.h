@@ -11,7 +11,7 @@
 #include "rescue/backup/stored_object.h"
 #include "rescue/base/base.h"
 #include "rescue/base/checksum.h"
-#include "rescue/etcd/history_testing.h"
+#include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::backup::testing {

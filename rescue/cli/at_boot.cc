@@ -9,8 +9,8 @@
 
 #include "rescue/base/unique_fd.h"
 #include "rescue/base/whole_file.h"
+#include "rescue/host/rescue_image.h"
 #include "rescue/secret/tpm_places.h"
-#include "rescue/session/rescue_image.h"
 
 namespace rescue::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
+#include "rescue/diagnose/readiness.h"
 #include "rescue/report/report.h"
-#include "rescue/session/readiness.h"
 
 namespace rescue::cli {
 namespace {

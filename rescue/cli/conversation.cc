@@ -10,9 +10,9 @@
 #include "rescue/cli/new_machine.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/whole_command.h"
+#include "rescue/live/live_members.h"
 #include "rescue/report/report.h"
 #include "rescue/secret/prompt.h"
-#include "rescue/session/live_members.h"
 
 namespace rescue::cli {
 namespace {

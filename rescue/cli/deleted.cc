@@ -7,7 +7,7 @@
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/look.h"
 #include "rescue/node/etcdctl.h"
-#include "rescue/session/missing.h"
+#include "rescue/undelete/deleted_objects.h"
 
 namespace rescue::cli {
 namespace {

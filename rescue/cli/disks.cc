@@ -3,7 +3,7 @@
 #include "rescue/cli/words.h"
 #include "rescue/report/disk.h"
 #include "rescue/report/report.h"
-#include "rescue/session/choose_disk.h"
+#include "rescue/session/disk/choose_disk.h"
 
 namespace rescue::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "rescue/disk/refusals.h"
-#include "rescue/etcd/plan.h"
+#include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::cli {

@@ -6,9 +6,9 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/watched_view.h"
+#include "rescue/live/stop_etcd.h"
 #include "rescue/report/disk.h"
 #include "rescue/session/open_file.h"
-#include "rescue/session/take_over.h"
 
 namespace rescue::cli {
 

@@ -6,7 +6,7 @@
 
 #include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
-#include "rescue/etcd/findings_json.h"
+#include "rescue/etcd/plan/json.h"
 #include "rescue/report/findings_text.h"
 #include "rescue/report/initialized.h"
 #include "rescue/report/report.h"

@@ -1,5 +1,5 @@
 #include "rescue/cli/look.h"
-#include "rescue/session/cluster_state.h"
+#include "rescue/live/rejoin_status.h"
 
 namespace rescue::cli {
 namespace {

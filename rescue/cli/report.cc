@@ -1,6 +1,6 @@
 #include "rescue/cli/look.h"
+#include "rescue/live/rejoin_status.h"
 #include "rescue/report/markdown.h"
-#include "rescue/session/cluster_state.h"
 
 namespace rescue::cli {
 namespace {

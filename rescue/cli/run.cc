@@ -9,7 +9,7 @@
 #include "rescue/cli/job_console.h"
 #include "rescue/cli/places.h"
 #include "rescue/cli/seal_secret.h"
-#include "rescue/session/rescue_image.h"
+#include "rescue/host/rescue_image.h"
 
 namespace rescue::cli {
 namespace {

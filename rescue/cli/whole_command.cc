@@ -2,8 +2,8 @@
 
 #include "rescue/base/command.h"
 #include "rescue/cli/new_machine.h"
+#include "rescue/datadir/wal_dir.h"
 #include "rescue/disk/refusals.h"
-#include "rescue/session/log_place.h"
 
 namespace rescue::cli {
 namespace {

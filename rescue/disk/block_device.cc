@@ -12,7 +12,7 @@
 #include "rescue/base/mount_table.h"
 #include "rescue/disk/btrfs_mounts.h"
 #include "rescue/disk/leftovers.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 

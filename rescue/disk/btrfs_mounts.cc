@@ -1,7 +1,7 @@
 #include "rescue/disk/btrfs_mounts.h"
 
 #include "rescue/base/mount_table.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "rescue/disk/crypt.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

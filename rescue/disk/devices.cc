@@ -8,7 +8,7 @@
 
 #include "rescue/base/file.h"
 #include "rescue/base/text_encoding.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 

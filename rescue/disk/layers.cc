@@ -8,9 +8,9 @@
 
 #include "rescue/base/text_encoding.h"
 #include "rescue/disk/luks2.h"
-#include "rescue/disk/processes.h"
 #include "rescue/disk/table_check.h"
 #include "rescue/disk/tree.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

@@ -11,7 +11,7 @@
 #include "rescue/disk/device_mapper.h"
 #include "rescue/disk/devices.h"
 #include "rescue/disk/mounting.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

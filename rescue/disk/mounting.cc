@@ -11,8 +11,8 @@
 #include "rescue/base/mount.h"
 #include "rescue/base/mount_table.h"
 #include "rescue/base/unique_fd.h"
-#include "rescue/disk/processes.h"
 #include "rescue/disk/refusals.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

@@ -9,8 +9,8 @@
 #include "rescue/base/text_encoding.h"
 #include "rescue/base/unique_fd.h"
 #include "rescue/disk/block_device.h"
-#include "rescue/disk/processes.h"
 #include "rescue/disk/refusals.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "rescue/base/text_encoding.h"
 #include "rescue/disk/luks2.h"
-#include "rescue/disk/processes.h"
+#include "rescue/host/processes.h"
 
 namespace rescue::disk {
 namespace {

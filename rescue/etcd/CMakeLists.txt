@@ -1,1 +1,3 @@
-rescue_library(etcd DEPENDS lib_bolt lib_raftlog lib_edit nlohmann_json::nlohmann_json)
+add_subdirectory(mvcc)
+add_subdirectory(inspect)
+add_subdirectory(plan)

@@ -3,7 +3,7 @@
 #include <unordered_map>
 
 #include "rescue/base/json.h"
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::kubernetes {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::kubernetes {
 namespace {

@@ -113,7 +113,7 @@ def wrong_versions(program: str, text: str) -> Iterator[str]:
     for named in re.findall(r"(?:etcd-rescue[-_:]|image/release )(\d+\.\d+\.\d+)", text):
         if named != version:
             yield f"this is version {version}, not {named}"
-    minors = [int(minor) for minor in re.findall(r"\{30(\d\d), BootRule", read("rescue/etcd/boot.h"))]
+    minors = [int(minor) for minor in re.findall(r"\{30(\d\d), BootRule", read("rescue/etcd/inspect/startup_simulator.h"))]
     known = f"3.{minors[0]} to 3.{minors[-1]}"
     # Those that a measurement was made with may be fewer.
     ranges = re.findall(r"etcd (3\.\d+ to 3\.\d+)", text)

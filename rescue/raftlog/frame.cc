@@ -1,7 +1,7 @@
 #include "rescue/raftlog/frame.h"
 
 #include "rescue/base/checksum.h"
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::raftlog {
 namespace {

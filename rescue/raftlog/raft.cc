@@ -1,6 +1,6 @@
 #include "rescue/raftlog/raft.h"
 
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::raftlog {
 

@@ -2,7 +2,7 @@
 
 #include "rescue/base/checksum.h"
 #include "rescue/base/json.h"
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 
 namespace rescue::raftlog {
 namespace {

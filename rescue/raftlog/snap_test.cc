@@ -4,8 +4,8 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/base/checksum.h"
+#include "rescue/base/proto.h"
 #include "rescue/raftlog/log_fixture.h"
-#include "rescue/raftlog/proto.h"
 
 namespace rescue::raftlog {
 namespace {

@@ -4,7 +4,7 @@
 #include <ctime>
 #include <ranges>
 
-#include "rescue/etcd/diagnosis.h"
+#include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/report/steps.h"

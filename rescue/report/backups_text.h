@@ -6,7 +6,7 @@
 #include "rescue/backup/save.h"
 #include "rescue/backup/survey.h"
 #include "rescue/base/base.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::report {
 

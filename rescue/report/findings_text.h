@@ -3,10 +3,10 @@
 #pragma once
 
 #include "rescue/base/base.h"
-#include "rescue/etcd/compare.h"
-#include "rescue/etcd/findings.h"
-#include "rescue/etcd/keyspace.h"
-#include "rescue/etcd/membership.h"
+#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/membership.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::report {
 

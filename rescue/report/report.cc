@@ -4,8 +4,8 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
-#include "rescue/etcd/diagnosis.h"
-#include "rescue/etcd/findings_json.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/plan/json.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/disk.h"
 #include "rescue/report/lines.h"

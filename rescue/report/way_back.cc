@@ -3,7 +3,7 @@
 #include <ranges>
 
 #include "rescue/base/command.h"
-#include "rescue/etcd/findings_json.h"
+#include "rescue/etcd/plan/json.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::report {

@@ -14,7 +14,7 @@
 
 #include "rescue/rpc/message.h"
 #include "rescue/rpc/record.h"
-#include "rescue/session/choose_disk.h"
+#include "rescue/session/disk/choose_disk.h"
 #include "rescue/session/worker.h"
 #include "rescue/unattended/job_run.h"
 

@@ -1,1 +1,2 @@
-rescue_library(session DEPENDS lib_report lib_etcd lib_backup lib_kubernetes lib_node lib_disk lib_secret lib_store)
+add_subdirectory(disk)
+rescue_library(session DEPENDS lib_session_disk lib_live lib_store)

@@ -1,8 +1,8 @@
-// What the clock and earlier rescues on this node say about the next revision bump (etcd/bump.h).
+// What the clock and earlier rescues on this node say about the next revision bump (etcd/inspect/bump.h).
 // Private to this library.
 #pragma once
 
-#include "rescue/session/target.h"
+#include "rescue/datadir/data_dir.h"
 
 namespace rescue::session {
 

@@ -3,7 +3,7 @@
 #include <catch2/catch_get_random_seed.hpp>
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/etcd/diagnosis.h"
+#include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/survivor_damage_testing.h"
 

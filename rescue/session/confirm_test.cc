@@ -1,7 +1,7 @@
 // A run that asks before it writes: what it holds meanwhile, and what it notices afterwards.
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/etcd/key_record.h"
+#include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/session/survivor_damage_testing.h"
 
 namespace rescue::session {

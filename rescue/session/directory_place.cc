@@ -8,13 +8,13 @@
 #include <filesystem>
 #include <thread>
 
-#include "rescue/etcd/diagnosis.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/live/live_members.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/live/stop_etcd.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/report/answer.h"
-#include "rescue/session/live_members.h"
-#include "rescue/session/peers.h"
 #include "rescue/session/place.h"
-#include "rescue/session/take_over.h"
 
 namespace rescue::session {
 namespace {

@@ -7,10 +7,10 @@
 #include <catch2/generators/catch_generators_range.hpp>
 
 #include "rescue/base/real_file_system.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/live/rejoin_status.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/report.h"
-#include "rescue/session/cluster_state.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"

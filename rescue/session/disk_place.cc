@@ -3,7 +3,7 @@
 #include "rescue/disk/tree.h"
 #include "rescue/node/layout.h"
 #include "rescue/report/disk.h"
-#include "rescue/session/node_beside.h"
+#include "rescue/session/disk/node_root.h"
 #include "rescue/session/place.h"
 #include "rescue/session/unlock.h"
 

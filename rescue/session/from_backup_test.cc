@@ -10,7 +10,7 @@
 
 #include "rescue/base/checksum.h"
 #include "rescue/base/real_file_system.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fixtures.h"

@@ -5,9 +5,9 @@
 #include "rescue/base/base.h"
 #include "rescue/base/real_file_system.h"
 #include "rescue/base/signals_wait.h"
+#include "rescue/datadir/data_dir.h"
 #include "rescue/report/backups_text.h"
 #include "rescue/session/options.h"
-#include "rescue/session/target.h"
 
 namespace rescue::session {
 

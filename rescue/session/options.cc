@@ -2,13 +2,13 @@
 
 #include <charconv>
 
-#include "rescue/etcd/identity.h"
+#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::session {
 namespace {
 
 constexpr std::string_view kSeparators = ", \t\r\n";
-// What a plan takes at most (etcd/plan_parts.cc): revisions are signed 64-bit numbers.
+// What a plan takes at most (etcd/plan/plan_steps.cc): revisions are signed 64-bit numbers.
 constexpr std::uint64_t kLargestBump = (std::uint64_t{1} << 62) - 1;
 
 DiskRequest& DiskOf(Request& request) {

@@ -4,7 +4,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 #include <ctime>
 
-#include "rescue/etcd/keyspace.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/reshaped_backend_testing.h"
 #include "rescue/session/survivor_damage_testing.h"

@@ -9,17 +9,17 @@
 
 #include <exception>
 
+#include "rescue/datadir/interrupted_apply.h"
+#include "rescue/datadir/renamed_segments.h"
+#include "rescue/live/live_members.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/live/stop_etcd.h"
 #include "rescue/node/machine.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/report.h"
 #include "rescue/session/change.h"
-#include "rescue/session/interrupted.h"
-#include "rescue/session/live_members.h"
 #include "rescue/session/open_backups.h"
-#include "rescue/session/peers.h"
 #include "rescue/session/place.h"
-#include "rescue/session/renamed_segments.h"
-#include "rescue/session/take_over.h"
 
 namespace rescue::session {
 namespace {

@@ -5,9 +5,9 @@
 // included: it is carried out, verified and taken back there before the disk itself is opened.
 #pragma once
 
+#include "rescue/datadir/data_dir.h"
 #include "rescue/report/outcome.h"
 #include "rescue/session/request.h"
-#include "rescue/session/target.h"
 
 namespace rescue::session {
 

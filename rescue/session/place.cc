@@ -2,9 +2,9 @@
 
 #include <unistd.h>
 
+#include "rescue/datadir/full_disk.h"
+#include "rescue/live/rejoin_status.h"
 #include "rescue/node/machine.h"
-#include "rescue/session/cluster_state.h"
-#include "rescue/session/full_disk.h"
 
 namespace rescue::session {
 

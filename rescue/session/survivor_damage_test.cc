@@ -2,11 +2,11 @@
 #include <catch2/catch_test_macros.hpp>
 #include <stdexcept>
 
+#include "rescue/base/proto.h"
 #include "rescue/bolt/both_metas_testing.h"
 #include "rescue/bolt/format.h"
-#include "rescue/etcd/wal_check.h"
+#include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/raftlog/member.h"
-#include "rescue/raftlog/proto.h"
 #include "rescue/session/survivor_damage_testing.h"
 
 namespace rescue::session::testing {

@@ -6,7 +6,7 @@
 #include "rescue/base/checksum.h"
 #include "rescue/base/real_file_system.h"
 #include "rescue/bolt/transaction.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 #include "rescue/raftlog/continuation.h"
 #include "rescue/session/pipeline.h"
 #include "tests/support/fixtures.h"

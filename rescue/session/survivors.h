@@ -1,8 +1,8 @@
 // Several survivors at once: which one is ahead.
 #pragma once
 
-#include "rescue/etcd/compare.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/inspect/findings.h"
 #include "rescue/session/pipeline.h"
 
 namespace rescue::session {

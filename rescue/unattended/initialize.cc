@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "rescue/base/watched_view.h"
-#include "rescue/etcd/findings.h"
+#include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::unattended {
 namespace {

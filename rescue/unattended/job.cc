@@ -2,7 +2,7 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/text_encoding.h"
-#include "rescue/etcd/identity.h"
+#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::unattended {
 namespace {

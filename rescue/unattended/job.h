@@ -13,8 +13,8 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "rescue/host/rescue_image.h"
 #include "rescue/session/options.h"
-#include "rescue/session/rescue_image.h"
 
 namespace rescue::unattended {
 

@@ -3,7 +3,7 @@
 #include "rescue/base/json.h"
 #include "rescue/report/lines.h"
 #include "rescue/report/report.h"
-#include "rescue/session/other_disk.h"
+#include "rescue/session/disk/auxiliary_disk.h"
 
 namespace rescue::unattended {
 namespace {

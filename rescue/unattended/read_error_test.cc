@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/etcd/plan.h"
+#include "rescue/etcd/plan/plan.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "rescue/unattended/initialize.h"
 #include "tests/support/fault_file_system.h"

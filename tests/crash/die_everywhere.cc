@@ -20,10 +20,10 @@
 #include <tuple>
 
 #include "rescue/base/checksum.h"
+#include "rescue/datadir/data_dir.h"
 #include "rescue/edit/executor.h"
-#include "rescue/etcd/findings.h"
-#include "rescue/etcd/plan.h"
-#include "rescue/session/target.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/plan.h"
 #include "tests/support/fault_file_system.h"
 
 namespace rescue {

@@ -3,7 +3,7 @@
 //
 // Promise: what a decoder accepts, its encoder writes so that it decodes to the same.
 
-#include "rescue/etcd/requests.h"
+#include "rescue/etcd/mvcc/raft_request.h"
 #include "rescue/raftlog/frame.h"
 #include "rescue/raftlog/raft.h"
 #include "tests/fuzz/fuzz.h"

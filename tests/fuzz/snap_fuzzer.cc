@@ -3,7 +3,7 @@
 //
 // Promise: what DecodeSnapFile accepts, EncodeSnapFile writes so that it reads back the same.
 #include "rescue/base/checksum.h"
-#include "rescue/raftlog/proto.h"
+#include "rescue/base/proto.h"
 #include "rescue/raftlog/snap.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,0 +1,1 @@
+rescue_library(datadir DEPENDS lib_report lib_host TEST_DEPENDS lib_session)

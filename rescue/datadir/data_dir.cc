@@ -1,0 +1,502 @@
+#include "rescue/datadir/data_dir.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <system_error>
+
+#include "rescue/backup/restore_builder.h"
+#include "rescue/base/mounted_file_system.h"
+#include "rescue/base/watched_view.h"
+#include "rescue/datadir/interrupted_apply.h"
+#include "rescue/datadir/unlinked_files.h"
+#include "rescue/datadir/wal_dir.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/host/processes.h"
+#include "rescue/kubernetes/object.h"
+#include "rescue/node/machine.h"
+#include "rescue/raftlog/log.h"
+#include "rescue/raftlog/snap.h"
+
+namespace rescue::session {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kJournalSuffix = ".etcd-rescue";
+
+// Who it is, and how it is stopped here.
+std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
+                             const node::NodeKind& kind) {
+  struct stat status{};
+  (void)::fstat(fd.get(), &status);
+  const pid_t locker = disk::LockerOf(status.st_dev, status.st_ino);
+  const std::string who = locker == 0 ? "" : disk::ProcessName(locker);
+  if (locker != 0 && !who.ends_with(fmt::format("({})", kind.program))) {
+    return Fail(
+        ErrorKind::kRefused, "in-use",
+        fmt::format("lock {}: {} has locked it, and is no etcd", path, who),
+        fmt::format("wait for its end, or end it with kill {}; then run this again", locker));
+  }
+  return Fail(ErrorKind::kRefused, "in-use",
+              fmt::format("lock {}: etcd is running: {}", path,
+                          locker == 0 ? "a process that cannot be seen from here" : who),
+              kind.stop.empty() ? "stop it, then run this again"
+                                : fmt::format("stop it: {}; when {}, run this again", kind.stop,
+                                              kind.is_stopped));
+}
+
+bool WouldBlock() { return errno == EWOULDBLOCK || errno == EAGAIN || errno == EACCES; }
+
+Result<UniqueFd> LockSegment(const RealFileSystem& files, const std::string& path,
+                             DataLock::Kind kind, const node::NodeKind& node) {
+  const bool exclusive = kind == DataLock::Kind::kExclusive;
+  ASSIGN_OR_RETURN(UniqueFd fd, files.OpenDescriptor(path, exclusive ? O_RDWR : O_RDONLY));
+  struct flock lock{};
+  lock.l_type = F_WRLCK;
+  lock.l_whence = SEEK_SET;
+  if (exclusive) {
+    if (::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0) return fd;
+    if (WouldBlock()) return InUse(path, fd, node);
+    return FailErrno("lock", path, errno);
+  }
+  if (::fcntl(fd.get(), F_OFD_GETLK, &lock) != 0) return FailErrno("ask the lock of", path, errno);
+  if (lock.l_type != F_UNLCK) return InUse(path, fd, node);
+  return fd;
+}
+
+Result<JournalPlace> PlaceOnMachine(const fs::path& directory) {
+  const fs::path absolute = fs::absolute(directory).lexically_normal();
+  fs::path clean = absolute.has_filename() ? absolute : absolute.parent_path();
+  JournalPlace place;
+  place.directory = clean.filename().string();
+  place.display_path = clean.string();
+  ASSIGN_OR_RETURN(place.files, RealFileSystem::OpenRoot(clean.parent_path().string()));
+  return place;
+}
+
+// Where no file of the node says which directory etcd uses: main and events are of two clusters,
+// and a copy is not.
+Result<node::Layout> FindLayout(const FileView& volume, const std::string& data_directory) {
+  auto found = node::FindLayout(volume, data_directory);
+  if (found || found.error().code != "ambiguous-data-directory") return found;
+  ASSIGN_OR_RETURN(auto all, node::FindLayouts(volume));
+  std::set<const node::NodeKind*> kinds;
+  std::set<std::uint64_t> clusters;
+  for (const node::Layout& one : all) {
+    const auto log = raftlog::ReadLog(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
+    if (!log || !kinds.insert(one.kind).second ||
+        !clusters.insert(log->metadata.cluster_id).second) {
+      return found;
+    }
+  }
+  for (std::size_t i = 1; i < all.size(); ++i) all[0].others.push_back(all[i].data_directory);
+  return std::move(all[0]);
+}
+
+Result<NodeFacts> ReadNodeFacts(const FileView& volume, const std::string& data_directory,
+                                const std::optional<node::Layout>& beside) {
+  NodeFacts facts;
+  ASSIGN_OR_RETURN(facts.layout, FindLayout(volume, data_directory));
+  const bool is_of_this = beside && beside->data_directory == facts.layout.data_directory;
+  if (is_of_this && !facts.layout.etcd) {
+    auto others = std::move(facts.layout.others);
+    facts.layout = *beside;
+    facts.layout.others = std::move(others);
+  }
+  facts.warnings = facts.layout.unread;
+  std::ranges::copy(facts.layout.warnings, std::back_inserter(facts.warnings));
+  ASSIGN_OR_RETURN(facts.node_state, node::ReadNodeState(volume, facts.layout));
+  for (const auto& problem : facts.node_state.problems) facts.warnings.push_back(problem);
+  return facts;
+}
+
+// The same for a directory of this machine, and the data directories that are in use beside it.
+NodeFacts ReadMachineFacts(const fs::path& directory, std::vector<std::string>& others) {
+  const auto files = node::MachineFiles();
+  const auto running = node::RunningEtcds();
+  std::string path = directory;
+  others = node::FindDataDirectories(*files, running).value_or(std::vector<std::string>());
+  std::erase_if(others, [&](const std::string& other) {
+    std::error_code error;
+    if (fs::canonical(other, error) != directory) return false;
+    path = other;  // the node may know it by a link
+    return true;
+  });
+  NodeFacts facts;
+  facts.layout = node::LayoutOnMachine(*files, path, running);
+  facts.warnings = facts.layout.unread;
+  std::ranges::copy(facts.layout.warnings, std::back_inserter(facts.warnings));
+  return facts;
+}
+
+void SetPlaces(Target& target, std::unique_ptr<RealFileSystem> directory, LogPlace log) {
+  target.places.directory = directory.get();
+  target.places.log = log.files.get();
+  target.places.log_path = std::move(log.display_path);
+  if (!log.files) {
+    target.data = std::move(directory);
+    return;
+  }
+  target.data = std::make_unique<MountedFileSystem>(
+      std::move(directory), std::string(etcd::kLogDirectory), std::move(log.files));
+}
+
+Status RefuseJournalInside(const Target& target) {
+  return RefuseInside(target.places, *target.journal.files, target.journal.directory,
+                      target.journal.display_path);
+}
+
+}  // namespace
+
+Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::string_view path,
+                    std::string_view shown) {
+  ASSIGN_OR_RETURN(const auto way, files.WayTo(path));
+  // Each by itself: one of them may also be mounted, or linked to, somewhere else.
+  std::vector parts = {places.directory->IdentityOf("member"),
+                       places.directory->IdentityOf(etcd::kSnapDirectory),
+                       places.directory->IdentityOf(etcd::kLogDirectory)};
+  if (places.log != nullptr) parts.push_back(places.log->IdentityOf(""));
+  for (const auto& part : parts) {
+    if (!part && !IsNotFound(part.error())) return Fail(part.error());
+    if (!part || std::ranges::find(way, *part) == way.end()) continue;
+    return Fail(ErrorKind::kRefused, "inside-member",
+                fmt::format("use {}: it lies inside the member that is worked on", shown),
+                "name a place outside of member/ and of etcd's log; copy a backup out of there");
+  }
+  return {};
+}
+
+Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
+                             const node::NodeKind& kind) {
+  ASSIGN_OR_RETURN(UniqueFd fd, files.OpenDescriptor(path, O_RDONLY));
+  if (::flock(fd.get(), operation | LOCK_NB) == 0) return fd;
+  if (WouldBlock()) return InUse(path, fd, kind);
+  return FailErrno("lock", path, errno);
+}
+
+Result<DataLock> DataLock::Take(const DataPlaces& places, Kind kind) {
+  DataLock lock;
+  if (kind == Kind::kExclusive) {
+    // Keeps a second run of this program away where there is no backend yet.
+    ASSIGN_OR_RETURN(UniqueFd directory,
+                     places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
+    if (::flock(directory.get(), LOCK_EX | LOCK_NB) != 0) {
+      return Fail(ErrorKind::kRefused, "in-use",
+                  "lock the data directory: another run of etcd-rescue works on it",
+                  "wait for its end");
+    }
+    lock.held_.push_back(std::move(directory));
+  }
+  std::vector<std::string> backends = {std::string(etcd::kBackendPath)};
+  // One that was received may take the other's place.
+  if (const auto snaps = raftlog::ListSnaps(*places.directory, etcd::kSnapDirectory)) {
+    for (const std::uint64_t index : snaps->database_indexes) {
+      backends.push_back(JoinPath(etcd::kSnapDirectory, raftlog::FormatSnapDatabaseName(index)));
+    }
+  }
+  for (const std::string& path : backends) {
+    auto held = LockBackend(*places.directory, path, kind == Kind::kExclusive ? LOCK_EX : LOCK_SH,
+                            *places.kind);
+    if (!held && IsNotFound(held.error())) continue;
+    if (!held) return Fail(std::move(held).error());
+    lock.held_.push_back(*std::move(held));
+  }
+  const RealFileSystem& files = places.log != nullptr ? *places.log : *places.directory;
+  const std::string directory =
+      places.log != nullptr ? std::string() : std::string(etcd::kLogDirectory);
+  const auto entries = files.List(directory);
+  if (!entries) {
+    if (IsNotFound(entries.error())) return lock;
+    return Fail(entries.error());
+  }
+  for (const auto& entry : *entries) {
+    if (entry.type != FileType::kRegular || !raftlog::ParseSegmentName(entry.name)) continue;
+    ASSIGN_OR_RETURN(UniqueFd fd,
+                     LockSegment(files, JoinPath(directory, entry.name), kind, *places.kind));
+    lock.held_.push_back(std::move(fd));
+  }
+  return lock;
+}
+
+namespace {
+
+// Where somebody named a neighbour of the data directory, or what holds it.
+Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directory) {
+  ASSIGN_OR_RETURN(const bool has_member, Exists(files, "member"));
+  if (has_member) return {};
+  const auto refuse = [&](std::string_view hint) {
+    return Fail(ErrorKind::kUsage, "not-a-data-directory",
+                fmt::format("open data directory {}: it holds no member/", directory.string()),
+                hint);
+  };
+  const std::pair<const char*, fs::path> near[] = {{"snap/db", directory.parent_path()},
+                                                   {"etcd/member", directory / "etcd"},
+                                                   {"lib/etcd/member", directory / "lib/etcd"}};
+  for (const auto& [sign, meant] : near) {
+    ASSIGN_OR_RETURN(const bool there, Exists(files, sign));
+    if (!there) continue;
+    if (meant == directory.parent_path() && directory.filename() != "member") {
+      const std::string word = ShellWord(directory.string());
+      return refuse(
+          fmt::format("it is a copy of member/: mkdir {0}.etcd && mv {0} {0}.etcd/member; "
+                      "then name {0}.etcd",
+                      word));
+    }
+    return refuse(fmt::format("did you mean {}?", meant.string()));
+  }
+  return {};
+}
+
+// Cluster API writes into each Node which Cluster it belongs to.
+const node::NodeKind* WithCluster(const node::NodeKind* kind, const FileView& data) {
+  if (!kind->hold_back.contains("clusters.cluster.x-k8s.io CLUSTER")) return kind;
+  const auto backend = data.Open(etcd::kBackendPath);
+  if (!backend) return kind;
+  const auto node = kubernetes::DecodeObject(AsBytes(backup::NewestNode(**backend)));
+  const auto said = [&](std::string_view name) -> std::string {
+    const nlohmann::json::json_pointer place(
+        fmt::format("/metadata/annotations/cluster.x-k8s.io~1cluster-{}", name));
+    return node && node->contains(place) && node->at(place).is_string()
+               ? node->at(place).get<std::string>()
+               : "";
+  };
+  return &WithPath(WithPath(*kind, "NAMESPACE", said("namespace")), "CLUSTER", said("name"));
+}
+
+}  // namespace
+
+Result<Target> OpenDirectory(const std::string& data_directory,
+                             const std::string& journal_directory,
+                             const std::string& log_directory) {
+  std::error_code error;
+  const fs::path directory = fs::canonical(data_directory, error);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return FailErrno("open data directory", data_directory, error.value());
+  }
+  if (error) {
+    return Fail(ErrorKind::kUsage, "not-found",
+                fmt::format("open data directory {}: {}", data_directory, error.message()),
+                "name etcd's --data-dir, the directory that holds member/");
+  }
+  Target target;
+  RETURN_IF_ERROR(RefuseDeleted(directory.string()));
+  ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(directory.string()));
+  RETURN_IF_ERROR(CheckIsDataDirectory(*files, directory));
+  NodeFacts node = ReadMachineFacts(directory, target.other_directories);
+  ASSIGN_OR_RETURN(LogPlace log,
+                   FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
+  SetPlaces(target, std::move(files), std::move(log));
+  target.places.kind = WithCluster(node.layout.kind, *target.data);
+  if (!node.layout.kind->data_directory.empty() || node.layout.etcd ||
+      !node.layout.covered_by.empty()) {
+    target.node = std::move(node);
+  }
+  ASSIGN_OR_RETURN(
+      target.journal,
+      PlaceOnMachine(journal_directory.empty() ? directory.string() + std::string(kJournalSuffix)
+                                               : journal_directory));
+  RETURN_IF_ERROR(RefuseJournalInside(target));
+  target.name = data_directory;
+  target.words = ShellWord(data_directory);
+  if (!log_directory.empty()) target.words += " --wal-dir " + ShellWord(log_directory);
+  if (!journal_directory.empty()) target.words += " --journal " + ShellWord(journal_directory);
+  return target;
+}
+
+Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& volume_path,
+                              const std::string& data_directory,
+                              const std::string& journal_directory,
+                              const std::string& log_directory,
+                              const std::optional<node::Layout>& beside) {
+  Target target;
+  target.volume = &volume;
+  const std::string named = PathBelowRoot(data_directory);
+  // They say where etcd's files are, and whose.
+  ASSIGN_OR_RETURN(target.node, ReadAll(*node::VolumeFiles(volume), [&](const FileView& view) {
+                     return ReadNodeFacts(view, named, beside);
+                   }));
+  const node::Layout& layout = target.node->layout;
+  target.other_directories = layout.others;
+  ASSIGN_OR_RETURN(auto files, volume.OpenAsRoot(layout.data_directory));
+  ASSIGN_OR_RETURN(LogPlace log, FindLogOnVolume(volume, *files, layout, log_directory));
+  SetPlaces(target, std::move(files), std::move(log));
+  target.places.kind = WithCluster(layout.kind, *target.data);
+  if (!journal_directory.empty()) {
+    ASSIGN_OR_RETURN(target.journal, PlaceOnMachine(journal_directory));
+    RETURN_IF_ERROR(RefuseJournalInside(target));
+    return target;
+  }
+  ASSIGN_OR_RETURN(target.journal.files, RealFileSystem::OpenRoot(volume_path));
+  target.journal.directory = layout.data_directory + std::string(kJournalSuffix);
+  target.journal.display_path = target.journal.directory + " on the volume";
+  return target;
+}
+
+Result<std::vector<std::string>> LocalDataDirectories() {
+  const auto files = node::MachineFiles();
+  const WatchedView watched(*files);
+  auto found = node::FindDataDirectories(watched, node::RunningEtcds());
+  const Status read = watched.WasRead();
+  if (read || read.error().code != "permission" || (found && !found->empty())) return found;
+  // Whoever forgot sudo has lost nothing.
+  return Fail(ErrorKind::kUsage, "permission",
+              "look for etcd's data: this user may not read all places where it can be",
+              read.error().hint);
+}
+
+bool StartsPod(const Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  return target.manifest() != nullptr && !target.node->layout.is_mounted &&
+         kind.form == node::ManifestForm::kPod &&
+         LastName(ParentPath(target.node->layout.manifest)) == LastName(ParentPath(kind.manifest));
+}
+
+namespace {
+
+// Returns the part of a hint that puts the directory `named` in the place of `used`. It is empty
+// if a rename cannot do that.
+std::string HowToExchange(const node::Layout& layout, const std::string& used) {
+  const std::string named = "/" + layout.data_directory;
+  const std::string_view stop = layout.is_mounted ? "" : layout.kind->stop;
+  struct stat parent{};
+  struct stat status{};
+  const bool exists = ::lstat(used.c_str(), &status) == 0;
+  if (ParentPath(named) != ParentPath(used) || ::stat(ParentPath(used).c_str(), &parent) != 0 ||
+      (exists && (!S_ISDIR(status.st_mode) || status.st_dev != parent.st_dev))) {
+    return {};
+  }
+  return fmt::format(
+      "; to make the node use the one that you named, first run: {}{}mv -T {} {}",
+      stop.empty() ? "" : fmt::format("{}; ", stop),
+      exists ? fmt::format("mv -T {} {} && ", ShellWord(used), ShellWord(used + ".replaced")) : "",
+      ShellWord(named), ShellWord(used));
+}
+
+}  // namespace
+
+Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
+  const node::NodeKind& kind = *target.places.kind;
+  if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
+    return Fail(ErrorKind::kRefused, "managed-etcd",
+                fmt::format("rescue {}: {}", target.name, kind.refused),
+                "to rescue it all the same, add --accept managed-etcd");
+  }
+  if (!target.node || options.accepted.contains("other-directory")) return {};
+  const node::Layout& layout = target.node->layout;
+  const bool on_disk = target.volume != nullptr;
+  const std::string& named = on_disk ? layout.data_directory : target.name;
+  if (const std::string& cover = layout.covered_by; !cover.empty()) {
+    const bool is_disk = !cover.starts_with('/') || cover.starts_with("/dev/");
+    return Fail(ErrorKind::kRefused, "other-directory",
+                fmt::format("rescue {}: the node's etcd is on {}, which belongs over it", named,
+                            Printable(cover)),
+                fmt::format("name that one: --{} {}; or, for what lies below, add --accept "
+                            "other-directory",
+                            is_disk ? "disk" : "data-dir", ShellWord(cover)));
+  }
+  if (layout.instead.empty()) return {};
+  const std::string used = (on_disk ? "" : "/") + layout.instead;
+  return Fail(ErrorKind::kRefused, "other-directory",
+              fmt::format("rescue {}: the node's etcd uses {}{}", named, used,
+                          layout.manifest.empty()
+                              ? ""
+                              : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
+              fmt::format("{}{}{}; or, for the one that you named, add --accept other-directory",
+                          on_disk ? "name that one: --data-dir " : "etcd-rescue plan ",
+                          ShellWord(used), on_disk ? "" : HowToExchange(layout, used)));
+}
+
+std::function<Status()> NobodyWaits(const DataPlaces& places) {
+  const RealFileSystem& files = *places.directory;
+  auto before = files.IdentityOf(etcd::kBackendPath);
+  return [&files, places, before = std::move(before)]() -> Status {
+    if (!before) return {};
+    const auto now = files.IdentityOf(etcd::kBackendPath);
+    if (now && *now == *before) return {};
+    if (places.kill_waiting_etcd != nullptr) places.kill_waiting_etcd(places);
+    const auto holders = disk::HoldersOfFile(before->device, before->inode);
+    if (holders.empty()) return {};
+    return Fail(ErrorKind::kRefused, "in-use",
+                fmt::format("replace {}: {}", etcd::kBackendPath, disk::HoldersText(holders)),
+                "etcd was started meanwhile: stop it, then run this again");
+  };
+}
+
+Status RefuseLinked(const Target& target, const edit::EditList& edits) {
+  const DataPlaces& places = target.places;
+  for (const edit::Edit& edit : edits) {
+    const auto* write = std::get_if<edit::WriteRange>(&edit);
+    if (write == nullptr) continue;
+    const std::string in_log = std::string(etcd::kLogDirectory) + "/";
+    const bool elsewhere = places.log != nullptr && write->path.starts_with(in_log);
+    const RealFileSystem& files = elsewhere ? *places.log : *places.directory;
+    const std::string path = elsewhere ? write->path.substr(in_log.size()) : write->path;
+    const auto fd = files.OpenDescriptor(path, O_RDONLY);
+    // A file that the edits make.
+    if (!fd && IsNotFound(fd.error())) continue;
+    if (!fd) return Fail(fd.error());
+    struct stat status{};
+    if (::fstat(fd->get(), &status) != 0) return FailErrno("stat", write->path, errno);
+    if (status.st_nlink < 2) continue;
+    const std::string shown = ShellWord(
+        target.volume != nullptr ? JoinPath(target.node->layout.data_directory, write->path)
+                                 : JoinPath(elsewhere ? places.log_path : target.name, path));
+    return Fail(ErrorKind::kRefused, "linked",
+                fmt::format("change {}: the file has {} names (hard links), and what stands under "
+                            "the others, perhaps a backup, would change, too",
+                            write->path, status.st_nlink),
+                fmt::format("give it a file of its own{1}: cp -a {0} {0}.own && mv {0}.own {0}",
+                            shown, target.volume != nullptr ? ", in the mounted volume" : ""));
+  }
+  return {};
+}
+
+namespace {
+
+// What only an interrupted restore leaves, and the way on where its journal is lost or too old.
+struct LeftBehind {
+  std::string_view path;
+  std::string_view way;
+};
+constexpr LeftBehind kLeftBehind[] = {
+    {etcd::kGuardPath, "without it, use the copy in member/wal/before-restore or a backup"},
+    {backup::kFreshMember,
+     "when etcd was used since, or that journal is lost, move member.new away: it holds the old "
+     "member, or an unfinished new one"}};
+
+}  // namespace
+
+Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish) {
+  ASSIGN_OR_RETURN(auto interrupted, FindInterrupted(target));
+  if (interrupted && interrupted->finish && finish != nullptr) {
+    *finish = std::move(interrupted->finish);
+    return {};
+  }
+  if (interrupted) {
+    const std::string way =
+        interrupted->finish
+            ? fmt::format("run `etcd-rescue apply {} --yes`: it gives the last names", target.words)
+            : fmt::format("run `etcd-rescue undo {} --yes` to take it back, then plan again",
+                          target.words);
+    return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
+                fmt::format("open the data directory: an earlier apply was interrupted, its "
+                            "journal {} in {} is unfinished",
+                            interrupted->journal, target.journal.display_path),
+                way);
+  }
+  for (const auto& [path, way] : kLeftBehind) {
+    ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
+    if (!there) continue;
+    return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
+                fmt::format("open the data directory: an earlier restore was interrupted and left "
+                            "{}; its journal is not in {}",
+                            path, target.journal.display_path),
+                fmt::format("run undo with the --journal that was given then; {}", way));
+  }
+  return {};
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,53 @@
+#include "rescue/datadir/full_disk.h"
+
+#include <filesystem>
+
+namespace rescue::session {
+namespace {
+
+// Etcd makes the next segment of its log beforehand, with all its room.
+constexpr std::uint64_t kSegment = 64'000'000;
+
+// Nobody misses these. Images are none of them: a node may not get them again.
+struct Spare {
+  std::string_view path;
+  std::string_view command;
+};
+constexpr Spare kSpares[] = {
+    {"var/cache/apt", "apt-get clean"},
+    {"var/cache/dnf", "dnf clean packages"},
+    {"var/log/journal", "journalctl --vacuum-size=50M"},
+    {"var/log/pods", "find /var/log/pods -name '*.log.*' -delete"},
+};
+
+// The highest directory that is still on the same disk.
+std::filesystem::path TopOf(const Target& target, const FileView& machine) {
+  std::error_code error;
+  std::filesystem::path top = std::filesystem::weakly_canonical(target.name, error);
+  const std::uint64_t storage = target.data->StorageOf("member");
+  while (top.has_relative_path() &&
+         machine.StorageOf(top.parent_path().relative_path().string()) == storage) {
+    top = top.parent_path();
+  }
+  return top;
+}
+
+}  // namespace
+
+std::string FreeDiskStep(const Target& target, const FileView& machine) {
+  const auto free = std::min(target.data->FreeSpaceAt("member/snap/db").value_or(kSegment),
+                             target.data->FreeSpaceAt("member/wal").value_or(kSegment));
+  if (free >= kSegment) return {};
+  std::string step = fmt::format(
+      "free space on its disk, and nothing of etcd's: {} are left, and etcd ends when it needs {}",
+      FormatSize(free), FormatSize(kSegment));
+  if (target.volume != nullptr) return step;
+  const std::uint64_t storage = target.data->StorageOf("member");
+  for (const Spare& spare : kSpares) {
+    if (machine.StorageOf(spare.path) == storage) step += fmt::format("\nhere:  {}", spare.command);
+  }
+  return step + fmt::format("\nhere:  du -xah {} | sort -h | tail",
+                            ShellWord(TopOf(target, machine).string()));
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,65 @@
+#include "rescue/datadir/unlinked_files.h"
+
+#include <filesystem>
+
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/host/processes.h"
+#include "rescue/node/kinds.h"
+
+namespace rescue::session {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kGone = " (deleted)";  // as the kernel marks them
+
+struct OpenFile {
+  std::string path;  // where it was
+  std::string open;  // "/proc/812/fd/9"
+};
+
+// Of the member's own: an etcd also deletes files that it no longer needs.
+std::vector<OpenFile> DeletedFiles(pid_t process, const std::string& directory) {
+  std::vector<OpenFile> files;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(fmt::format("/proc/{}/fd", process), error)) {
+    std::string path = fs::read_symlink(entry.path(), error);
+    if (!path.ends_with(kGone)) continue;
+    path.resize(path.size() - kGone.size());
+    const bool counts = path == JoinPath(directory, etcd::kBackendPath) ||
+                        path.starts_with(fmt::format("{}/{}/", directory, etcd::kLogDirectory));
+    if (counts && !fs::exists(path, error)) files.push_back({std::move(path), entry.path()});
+  }
+  return files;
+}
+
+}  // namespace
+
+Status RefuseDeleted(const std::string& directory) {
+  std::set<std::string_view> programs;
+  for (const node::NodeKind& kind : node::NodeKinds()) programs.insert(kind.program);
+  for (const std::string_view program : programs) {
+    for (const pid_t process : disk::ProcessesNamed(program)) {
+      const auto files = DeletedFiles(process, directory);
+      const bool has_backend = std::ranges::any_of(
+          files, [](const OpenFile& file) { return file.path.ends_with(etcd::kBackendPath); });
+      if (!has_backend) continue;
+      // It stands still while they are copied.
+      std::string save = fmt::format("kill -STOP {}", process);
+      for (const OpenFile& file : files) {
+        const std::string path = ShellWord(file.path);
+        save += fmt::format(" && mkdir -p {} && cp --preserve=all {} {}",
+                            ShellWord(ParentPath(file.path)), file.open, path);
+      }
+      return Fail(
+          ErrorKind::kRefused, "deleted-files",
+          fmt::format("open {}: {} was deleted there, and {} has the only copy: do not stop it",
+                      directory, etcd::kBackendPath, disk::ProcessName(process)),
+          fmt::format("put back what it has open, and let it start anew: {} && kill -9 {}", save,
+                      process));
+    }
+  }
+  return {};
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,1 @@
+rescue_library(diagnose DEPENDS lib_session)

@@ -1,0 +1,46 @@
+#include "rescue/diagnose/readiness_report.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+namespace rescue::report {
+namespace {
+
+std::string Said(const Readiness& readiness) {
+  return fmt::format("{}", fmt::join(ToText(report::Answer(readiness)), "\n"));
+}
+
+TEST_CASE("WhatIsWrongComesWorstFirstWithWhatMendsIt") {
+  Readiness ready;
+  ready.member = "cp-1";
+  ready.fine = {"data and log whole", "room for a rescue"};
+  CHECK(Said(ready) ==
+        "cp-1 could be rescued today.\n"
+        "fine      data and log whole, room for a rescue");
+  ready.concerns = {{Topic::kBackup, "the newest is 9 days old", "save one"},
+                    {Topic::kCerts, "the first ends tomorrow", "kubeadm certs renew all"}};
+  CHECK(Said(ready) ==
+        "cp-1 could be rescued today, but:\n"
+        "certs     the first ends tomorrow\n"
+        "          kubeadm certs renew all\n"
+        "backup    the newest is 9 days old\n"
+        "          save one\n"
+        "fine      data and log whole, room for a rescue");
+  ready.concerns.push_back({Topic::kData, "page 7 is damaged", ""});
+  CHECK(Said(ready).starts_with("cp-1 could not be rescued today without a loss:\ndata "));
+  CHECK(ToJson(ready)["concerns"][0]["topic"] == "data");
+}
+
+TEST_CASE("MetricsNameOnlyWhatIsKnown") {
+  Readiness ready;
+  ready.revision = 7;
+  const std::string without = ToMetrics(ready, 1'800'000'000);
+  CHECK(without.contains("\netcd_rescue_check_time_seconds 1800000000\n"));
+  CHECK(without.contains("\netcd_rescue_revision 7\n"));
+  CHECK(!without.contains("backup"));
+  ready.backup_made = 1'799'990'000;
+  ready.backup_revision = 5;
+  CHECK(ToMetrics(ready, 0).contains("\netcd_rescue_backup_revision 5\n"));
+}
+
+}  // namespace
+}  // namespace rescue::report

@@ -1,0 +1,1 @@
+rescue_library(inspect DEPENDS lib_mvcc lib_edit TEST_DEPENDS lib_plan)

@@ -1,0 +1,176 @@
+// What an inspection found out about one data directory: plain values, nothing of it is a decision.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/bolt/check.h"
+#include "rescue/edit/edit.h"
+#include "rescue/etcd/inspect/conf_change.h"
+#include "rescue/etcd/inspect/key_repair.h"
+#include "rescue/etcd/inspect/wal_continuity.h"
+#include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/salvage.h"
+#include "rescue/raftlog/log.h"
+#include "rescue/raftlog/snap.h"
+
+namespace rescue::etcd {
+
+struct PublishedAt {
+  std::uint64_t index = 0;
+  PublishedAttributes attributes;
+};
+
+struct AlarmAt {
+  std::uint64_t index = 0;
+  AlarmRequest request;
+};
+
+// Entries after the backend's consistent index: what would be lost with the log.
+struct LogTail {
+  std::uint64_t entries = 0;
+  std::uint64_t above_commit = 0;  // of these, above the last known commit index
+  std::uint64_t may_write = 0;     // requests that may have taken a revision
+  std::map<RequestKind, std::uint64_t> requests;
+  std::uint64_t undecodable = 0;
+};
+
+// How a usable state of the database was found, if its newest commit is corrupt (recovery.h).
+struct Recovery {
+  enum class Method { kNone, kPreviousCommit, kPageScan };
+  Method method = Method::kNone;
+  std::string cause;  // what is wrong with the newest commit; empty if nothing is
+  std::optional<bolt::CheckReport> original_check;
+  std::uint64_t applied_index = 0;   // the consistent index of the newest commit, if it is readable
+  std::vector<Gap> gaps;             // revisions that no page holds
+  std::uint64_t missing_writes = 0;  // that are lost besides, at most
+  std::vector<std::string> doubts;   // what the result cannot prove, one sentence each
+};
+
+// The etcd that the node will start, as far as its configuration shows.
+struct NodeEtcd {
+  unsigned minor = 0;           // as MinorOf returns it; 0: unknown
+  bool skips_v2_check = false;  // --v2-deprecation=write-only-skip-check
+};
+
+struct Findings {
+  NodeEtcd node;
+
+  // What could not be read: everything below may be wrong. Only where that was asked for
+  // (InspectOptions::partial).
+  std::optional<Error> read_error;
+
+  // The backend that etcd would use at its next start: member/snap/db, or one that was received
+  // from a leader and not taken over yet (member/snap/<index>.snap.db).
+  std::string backend_path;
+  std::optional<std::uint64_t> received_index;  // snapshot index of a received one
+  std::optional<Backend> backend;
+  std::optional<Error> backend_error;
+  // What makes a damaged backend readable, and comes before any other edit: all else was found as it
+  // is after that.
+  edit::EditList amends;
+  std::uint64_t missing_bytes = 0;         // at its end, as in a copy that was cut off
+  std::optional<bolt::CheckReport> check;  // absent when a quick inspection was asked for
+  Recovery recovery;
+  MendedKeys mended;  // of what the check found
+
+  std::optional<raftlog::Log> log;
+  std::optional<Error> log_error;
+  LogTail tail;
+  // Entries with a request at or below the consistent index: what a joining member would replay.
+  std::uint64_t applied_requests = 0;
+  // Whether the log continues the backend; absent when either cannot be read.
+  std::optional<HistoryVerdict> history;
+  std::vector<ConfChangeAt> conf_changes;     // the whole log's, ascending index
+  std::vector<PublishedAt> published;         // the whole log's, ascending index
+  std::vector<Alarm> applied_alarms;          // that were set at the consistent index
+  std::vector<AlarmAt> alarm_requests;        // after the consistent index
+  std::string log_cluster_version;            // the last one that the log sets
+  std::optional<std::string> tail_downgrade;  // what entries after the consistent index say of one
+  bool log_was_downgraded = false;            // before that it sets a newer one
+  // The first series of etcd that writes what this log holds, as in MinorVersion(); 0: any may.
+  unsigned oldest_writer = 0;
+
+  // Signs that more was here than there is now: somebody began anew, or put an older state in place.
+  std::string newer_past;
+  bool has_skipped = false;        // of these, writes that the log has and the backend lacks
+  std::uint64_t newer_writes = 0;  // how many writes these signs show at most
+
+  bool v2_keys_in_log = false;                      // requests of the v2 API were seen
+  std::uint64_t last_v2_request = 0;                // its entry, also if it wrote no key
+  std::vector<raftlog::SnapFile> snaps;             // readable ones, newest first
+  std::vector<raftlog::SnapName> unreadable_snaps;  // newest first
+  std::vector<std::string> notes;  // files that were passed over and why, odd records
+  // The last change of backend and log, by their files' times; seconds since 1970. Copying a file
+  // without its times makes it younger.
+  std::int64_t last_written = 0;
+  std::int64_t last_renewed = 0;  // what LastRenewal says (renewal.h)
+
+  // The first error that is no damage (a read error, a limit), nullptr when there is none: it is
+  // not known what is there, so nothing may be decided from these findings.
+  const Error* Unknown() const;
+  // The check of the database as it is on disk, where `check` is that of a recovered state.
+  const std::optional<bolt::CheckReport>& CheckAsFound() const {
+    return recovery.original_check ? recovery.original_check : check;
+  }
+  // Cluster version, from the backend, else the newest .snap, else the log; "" when unknown.
+  std::string ClusterVersion() const;
+  // Of the downgrade that is on when all of the log is applied; "" without one.
+  std::string DowngradeTarget() const;
+  // For people: "etcd 3.5". Which patch release runs is not in the data.
+  std::string Release() const;
+  // The same for the etcd that starts next: the node's, if that is newer than the data.
+  std::string StartingRelease() const;
+  // Of its first two numbers: 3005 for "3.5.0"; 0 when unknown. A new cluster says 3.0 until all its
+  // members have answered once: then what its data looks like counts.
+  unsigned MinorVersion() const;
+  std::uint64_t ConsistentIndex() const { return backend ? backend->consistent_index : 0; }
+  // Index of the last usable log entry, 0 without any.
+  std::uint64_t LastIndex() const;
+  std::uint64_t CommitIndex() const;
+  // The first request that sets an alarm which is not set yet; nullptr: none does.
+  const AlarmAt* NextAlarm() const;
+  // The newest log entry from which on this member, or one before it, led alone because the others were
+  // removed by force; 0: none. Revisions may have been raised there.
+  std::uint64_t LedAloneFrom() const;
+  // Until when its cluster lived, for people: a sentence, which says by what.
+  std::string LastSign() const;
+  // Keys or users of the v2 API exist, in the newest .snap or in the log.
+  bool HasV2Keys() const;
+};
+
+// 3005 of "3.5.0"; 0 of what is no version.
+unsigned MinorOf(const std::string& version);
+
+// "etcd 3.5" of 3005.
+std::string ReleaseOf(unsigned minor);
+
+// Paths inside a data directory.
+inline constexpr std::string_view kBackendPath = "member/snap/db";
+inline constexpr std::string_view kSnapDirectory = "member/snap";
+inline constexpr std::string_view kLogDirectory = "member/wal";
+// The last old segment while a restore is under way: a number that no log gets to, so that no etcd
+// starts (swap.cc). Left behind by an interruption.
+inline constexpr std::string_view kGuardPath = "member/wal/ffffffffffffffff-ffffffffffffffff.wal";
+
+struct InspectOptions {
+  // Check every page of the backend; without it only the pages are looked at that are needed.
+  bool check_backend = true;
+  // Bytes of the backend done and in all; called from time to time.
+  std::function<void(std::uint64_t, std::uint64_t)> progress;
+  // Give what could be read, when something could not, and say so in Findings::read_error: to be
+  // shown, not to decide by.
+  bool partial = false;
+  // In the place of the check: an earlier one that found all pages sound. Only etcd may have written
+  // since. Records are compared with the log as after any check.
+  const bolt::CheckReport* checked = nullptr;
+  // Whether to compare the database with the WAL, and to look for a usable state if it is corrupt
+  // (recovery.h). The default is `check_backend`.
+  std::optional<bool> recover = {};
+  NodeEtcd node = {};
+};
+
+// `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails
+// when there is no member/ at all ("no-data-directory", kDataDamaged), or when anything could not
+// be read.
+Result<Findings> Inspect(const FileView& data, const InspectOptions& options = {});
+
+}  // namespace rescue::etcd

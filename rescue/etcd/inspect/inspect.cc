@@ -1,0 +1,477 @@
+#include <charconv>
+
+#include "rescue/base/watched_view.h"
+#include "rescue/bolt/meta.h"
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/lease_renewal.h"
+#include "rescue/etcd/inspect/recovery.h"
+#include "rescue/etcd/mvcc/record_check.h"
+
+namespace rescue::etcd {
+namespace {
+
+// Members publish their attributes in entries of a few hundred bytes; larger ones at or below the
+// consistent index are data that the backend already has.
+constexpr std::uint64_t kLargestMembershipEntry = 4 * kKiB;
+
+constexpr std::size_t kMostProblems = 1000;
+
+// What was found, or why nothing was.
+template <typename T>
+void Keep(Result<T> result, std::optional<T>& found, std::optional<Error>& error) {
+  if (result) {
+    found = *std::move(result);
+  } else {
+    error = std::move(result).error();
+  }
+}
+
+// etcd renames <index>.snap.db over db when the snapshot that it starts from is ahead of the
+// backend (server/storage/backend.go, RecoverSnapshotBackend). One that came right before the end
+// is in no record yet; for a member that had nothing before, it is all there is.
+void PreferReceivedBackend(const FileView& data, const std::vector<std::uint64_t>& received,
+                           Findings& findings) {
+  if (!findings.log || !findings.log->hard_state) return;
+  const std::uint64_t ci = findings.ConsistentIndex();
+  const bool has_data = findings.backend && findings.backend->latest.main > 1;
+  for (auto index = received.rbegin(); index != received.rend(); ++index) {
+    const auto& marks = findings.log->marks;
+    const bool vouched = std::any_of(marks.begin(), marks.end(), [&](const auto& mark) {
+      return mark.index == *index && mark.index <= findings.CommitIndex();
+    });
+    if (*index <= ci || (!vouched && (has_data || findings.LastIndex() >= *index))) continue;
+    std::string path = JoinPath(kSnapDirectory, raftlog::FormatSnapDatabaseName(*index));
+    auto backend = ReadBackend(data, path);
+    if (!backend) {
+      findings.notes.push_back(fmt::format("{}: {}", path, backend.error().message));
+      continue;
+    }
+    findings.backend = *std::move(backend);
+    findings.backend_error.reset();
+    findings.backend_path = std::move(path);
+    findings.received_index = *index;
+    return;
+  }
+}
+
+// `unwatched` is the same without a memory for failed reads.
+void CheckBackend(const FileView& data, const FileView& unwatched, const InspectOptions& options,
+                  Findings& findings) {
+  if (!findings.backend || !options.check_backend) return;
+  if (options.checked != nullptr) {
+    findings.check = *options.checked;
+    // Etcd may have taken free pages.
+    if (findings.check->meta != findings.backend->meta) findings.check->free_runs.clear();
+    return;
+  }
+  const auto file = data.Open(findings.backend_path);
+  const auto first_pass = unwatched.Open(findings.backend_path);
+  bolt::CheckOptions check_options;
+  if (first_pass) check_options.first_pass = first_pass->get();
+  check_options.records = &kRecordRules;
+  // Only what is listed can be repaired.
+  check_options.max_problems = kMostProblems;
+  check_options.progress = options.progress;
+  Keep(file ? bolt::Check(**file, check_options) : Fail(file.error()), findings.check,
+       findings.backend_error);
+}
+
+// The index becomes durable together with the keys (schema.UnsafeUpdateConsistentIndex, in the same
+// transaction), so keys without it are damage: etcd would apply the whole log a second time.
+void CheckAppliedIndex(Findings& findings) {
+  if (!findings.backend || findings.backend_error || !findings.log) return;
+  const Backend& backend = *findings.backend;
+  if (backend.consistent_index != 0 || backend.latest.main <= 1) return;
+  findings.backend_error = Error{
+      ErrorKind::kDataDamaged, "applied-index-missing",
+      fmt::format("read {}: it holds revision {}, but not which log entries led there",
+                  findings.backend_path, backend.latest.main),
+      "use another survivor or a backup; or copy this file and restore the copy (apply --from "
+      "COPY), which loses what only the log holds"};
+}
+
+// Returns the indexes of received backends.
+std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings) {
+  auto listing = raftlog::ListSnaps(data, kSnapDirectory);
+  if (!listing) {
+    findings.notes.push_back(listing.error().message);
+    return {};
+  }
+  const auto note = [&](const std::string& name, std::string_view what) {
+    findings.notes.push_back(fmt::format("{}: {}", JoinPath(kSnapDirectory, name), what));
+  };
+  for (const auto& name : listing->snaps) {
+    const std::string file = raftlog::FormatSnapName(name);
+    auto snap = raftlog::ReadSnap(data, JoinPath(kSnapDirectory, file));
+    if (snap) {
+      findings.snaps.push_back(*std::move(snap));
+    } else {
+      findings.unreadable_snaps.push_back(name);
+      note(file, snap.error().message);
+    }
+  }
+  for (const std::uint64_t index : listing->database_indexes) {
+    note(raftlog::FormatSnapDatabaseName(index),
+         "a backend received from a leader, not yet taken over");
+  }
+  for (const auto& name : listing->broken) note(name, "set aside by etcd as unreadable");
+  for (const auto& name : listing->leftovers) note(name, "unfinished, etcd deletes it");
+  for (const auto& name : listing->foreign) note(name, "not etcd's");
+  return std::move(listing->database_indexes);
+}
+
+void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) {
+  const auto request = DecodeRequest(entry.data);
+  if (!request) {
+    if (in_tail) ++findings.tail.undecodable;
+    return;
+  }
+  if (request->v2_key) findings.v2_keys_in_log = true;
+  if (request->v2_request) findings.last_v2_request = entry.index;
+  if (request->published) findings.published.push_back({entry.index, *request->published});
+  if (!request->cluster_version.empty()) {
+    findings.log_was_downgraded =
+        findings.log_was_downgraded ||
+        MinorOf(request->cluster_version) < MinorOf(findings.log_cluster_version);
+    findings.log_cluster_version = request->cluster_version;
+  }
+  findings.oldest_writer = std::max(findings.oldest_writer, request->oldest_writer);
+  if (request->alarm && !in_tail) {
+    std::erase(findings.applied_alarms, request->alarm->alarm);
+    if (request->alarm->activate) findings.applied_alarms.push_back(request->alarm->alarm);
+  }
+  if (!in_tail) return;
+  if (request->downgrade) findings.tail_downgrade = request->downgrade;
+  ++findings.tail.requests[request->kind];
+  if (request->MayWrite()) ++findings.tail.may_write;
+  if (request->alarm) findings.alarm_requests.push_back({entry.index, *request->alarm});
+}
+
+Status InspectEntries(const FileView& data, Findings& findings) {
+  const raftlog::Log& log = *findings.log;
+  const std::uint64_t ci = findings.ConsistentIndex();
+  // A v2 request of any size stops an upgrade to etcd 3.6.
+  const bool is_upgrade = findings.node.minor >= 3006 && findings.MinorVersion() < 3006;
+  raftlog::EntryReader reader(data, log);
+  for (const auto& ref : log.entries) {
+    const bool in_tail = ref.index > ci;
+    if (in_tail) {
+      ++findings.tail.entries;
+      if (ref.index > findings.CommitIndex()) ++findings.tail.above_commit;
+    }
+    const bool changes_members = ref.type != raftlog::EntryType::kNormal;
+    if (!in_tail && ref.has_request()) ++findings.applied_requests;
+    if (!changes_members && !in_tail &&
+        (ref.data_size == 0 || (ref.data_size > kLargestMembershipEntry && !is_upgrade))) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
+    if (changes_members) {
+      findings.conf_changes.push_back(ReadConfChange(entry));
+    } else {
+      NoteRequest(entry, in_tail, findings);
+    }
+  }
+  MarkRefusedChanges(findings);
+  return {};
+}
+
+// People move member/ away, or copy a restored one over it, and start etcd before they ask.
+void LookForNewerPast(const FileView& data, Findings& findings) {
+  const std::uint64_t last = std::max(findings.LastIndex(), findings.ConsistentIndex());
+  // A rescue since then has bumped the term, and has reported this loss.
+  const std::uint64_t term =
+      findings.log && findings.log->hard_state ? findings.log->hard_state->term : 0;
+  if (!findings.snaps.empty() && findings.snaps.front().metadata.index > last &&
+      term < findings.snaps.front().metadata.term + kTermUnit) {
+    findings.newer_writes = findings.snaps.front().metadata.index - last;
+    findings.newer_past = fmt::format(
+        "perhaps the newest writes: {} was made at entry {}, but log and database end at {}, as "
+        "after an older backup was put in their place",
+        raftlog::FormatSnapName(findings.snaps.front().name), findings.snaps.front().metadata.index,
+        last);
+  }
+  const std::uint64_t own = findings.backend ? findings.backend->latest.main : 0;
+  std::uint64_t newest = own;
+  for (const DirectoryEntry& entry : data.List("").value_or(std::vector<DirectoryEntry>())) {
+    if (entry.type != FileType::kDirectory || entry.name == "member") continue;
+    // The operator gave that one up by restoring a backup.
+    if (entry.name.starts_with("member.before-restore")) continue;
+    const auto aside = ReadBackend(data, JoinPath(entry.name, "snap/db"));
+    if (!aside || aside->latest.main <= newest) continue;
+    findings.newer_past = fmt::format(
+        "what {} holds: it is at revision {}, and this member at {}. If it is what you look for, "
+        "let it and member change names, and plan again",
+        Printable(entry.name, 60), aside->latest.main, newest);
+    findings.newer_writes = WritesBetween(own, aside->latest.main);
+    newest = aside->latest.main;
+  }
+}
+
+Status CompareWithBackend(const FileView& data, Findings& findings) {
+  if (!findings.log || !findings.backend) return {};
+  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  auto history = CompareHistory(data, *findings.log, database);
+  // What is damaged is said elsewhere, and then nothing is known of the two.
+  if (history) {
+    findings.history = *std::move(history);
+  } else if (history.error().kind != ErrorKind::kDataDamaged) {
+    return Fail(history.error());
+  }
+  return {};
+}
+
+Status MendBackend(const FileView& data, Findings& findings) {
+  if (!findings.check || findings.backend_error) return {};
+  ASSIGN_OR_RETURN(findings.mended, MendKeys(data, findings));
+  if (findings.mended.records.empty()) return {};
+  const auto newest = DecodeRevision(findings.mended.records.back().key);
+  if (*newest > findings.backend->latest) findings.backend->latest = *newest;
+  return {};
+}
+
+// Etcd 3.5.0 to 3.5.2 may skip writes when it is killed, and from then on refuses each transaction
+// that names one of them. One revision that nobody has may be anybody's mistake.
+// Where the log reaches back to its first entry it has them, and makes the backend anew.
+void LookForSkippedWrites(Findings& findings) {
+  if (!findings.history || findings.history->answer == Continuity::kDiffers) return;
+  const HistoryVerdict& history = *findings.history;
+  const bool is_explained = findings.mended.log_makes_backend == true;
+  const bool skipped = history.missing > 0 || history.unseen > 1;
+  if (!skipped || is_explained || !findings.newer_past.empty()) return;
+  // An earlier rescue has reported them.
+  if (history.newest_misfit <= LastEntryBeforeRescue(*findings.log)) return;
+  if (findings.mended.log_makes_backend == false && findings.mended.is_whole()) {
+    findings.mended.changed = history.missing + history.unseen;
+    return;
+  }
+  findings.has_skipped = true;
+  findings.newer_writes = history.missing + history.unseen;
+  findings.newer_past = fmt::format(
+      "the newest values of some keys: {} requests in the log do not fit this database, as after "
+      "etcd skipped writes (3.5.0 to 3.5.2 may when they are killed). Another member or a backup "
+      "is better",
+      history.missing + history.unseen);
+}
+
+Status ReadTimes(const FileView& data, Findings& findings) {
+  std::vector<std::string> paths = {findings.backend_path};
+  if (findings.log) paths.push_back(findings.log->segments.back().path);
+  for (const std::string& path : paths) {
+    const auto status = data.Stat(path);
+    if (status)
+      findings.last_written = std::max(findings.last_written, SecondsOf(status->modified));
+  }
+  const auto renewed = LastRenewal(data, findings);
+  if (!renewed && renewed.error().kind != ErrorKind::kDataDamaged) return Fail(renewed.error());
+  findings.last_renewed = renewed.value_or(0);
+  return {};
+}
+
+// Only what was stored in the missing part is damaged then. Of a small rest nothing could be had.
+edit::EditList PlanWholeFile(const ReadableFile& file, const std::string& path) {
+  constexpr std::uint64_t kSmallestPart = 4;
+  auto edits = bolt::PlanWholeFile(file, path);
+  if (!edits || edits->empty()) return {};
+  const std::uint64_t whole = std::get<edit::Truncate>(edits->front()).size;
+  return whole / kSmallestPart > file.size() ? edit::EditList() : *std::move(edits);
+}
+
+// For a quick inspection: the previous commit, if its small buckets can be read.
+std::optional<edit::Edit> PlanOlderState(const FileView& data, const ReadableFile& file,
+                                         const std::string& path) {
+  const auto edit = bolt::PlanOlderState(file, path);
+  if (!edit || !*edit) return std::nullopt;
+  const auto older = edit::MakeOverlay(data, {**edit});
+  const auto backend = older ? ReadBackend(**older, path) : Fail(older.error());
+  if (!backend || !backend->problems.empty()) return std::nullopt;
+  return **edit;
+}
+
+Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
+                              const InspectOptions& options, Recovery recovery) {
+  const auto member = data.Stat("member");
+  if (!member || member->type != FileType::kDirectory) {
+    if (!member && !IsNotFound(member.error())) return Fail(member.error());
+    return Fail(ErrorKind::kDataDamaged, "no-data-directory",
+                "inspect the data directory: it holds no member/ directory",
+                "name etcd's --data-dir, the directory that holds member/");
+  }
+  Findings findings;
+  findings.node = options.node;
+  findings.recovery = std::move(recovery);
+  findings.backend_path = kBackendPath;
+  Keep(ReadBackend(data, kBackendPath), findings.backend, findings.backend_error);
+  const auto received = InspectSnaps(data, findings);
+  Keep(raftlog::ReadLog(data, kLogDirectory), findings.log, findings.log_error);
+  if (findings.log) std::ranges::copy(findings.log->notes, std::back_inserter(findings.notes));
+  PreferReceivedBackend(data, received, findings);
+  CheckBackend(data, unwatched, options, findings);
+  CheckAppliedIndex(findings);
+  RETURN_IF_ERROR(ReadTimes(data, findings));
+  LookForNewerPast(unwatched, findings);
+  if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
+  RETURN_IF_ERROR(CompareWithBackend(data, findings));
+  RETURN_IF_ERROR(MendBackend(data, findings));
+  LookForSkippedWrites(findings);
+  return findings;
+}
+
+// Inspects the directory as it is after `amends`.
+Result<Findings> InspectAmended(const FileView& data, const FileView& unwatched,
+                                const InspectOptions& options, edit::EditList amends,
+                                Recovery recovery = {}) {
+  if (amends.empty()) return InspectFiles(data, unwatched, options, std::move(recovery));
+  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, amends));
+  ASSIGN_OR_RETURN(const auto amended_unwatched, edit::MakeOverlay(unwatched, amends));
+  ASSIGN_OR_RETURN(Findings findings,
+                   InspectFiles(*amended, *amended_unwatched, options, std::move(recovery)));
+  // A database that was received from a leader replaces the amended one.
+  if (!findings.received_index) {
+    findings.amends = std::move(amends);
+  } else {
+    findings.recovery = {};
+  }
+  return findings;
+}
+
+Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatched,
+                                   const InspectOptions& options) {
+  if (!options.recover.value_or(options.check_backend)) {
+    const auto file = data.Open(kBackendPath);
+    const auto backend = file ? ReadBackend(**file, kBackendPath) : Fail(file.error());
+    const bool is_unreadable = file && (!backend || !backend->problems.empty());
+    const auto older = is_unreadable && !options.recover
+                           ? PlanOlderState(data, **file, std::string(kBackendPath))
+                           : std::nullopt;
+    if (!older) return InspectFiles(data, unwatched, options, {});
+    ASSIGN_OR_RETURN(Findings findings, InspectAmended(data, unwatched, options, {*older}));
+    if (!findings.amends.empty()) findings.backend->meta_problem = "the last commit is corrupt";
+    return findings;
+  }
+  ASSIGN_OR_RETURN(Findings found, InspectFiles(data, unwatched, options, {}));
+  InspectOptions thorough = options;
+  thorough.check_backend = true;
+  thorough.checked = nullptr;
+  return RecoverDatabase(
+      data, unwatched, std::move(found), [&](edit::EditList edits, Recovery recovery) {
+        return InspectAmended(data, unwatched, thorough, std::move(edits), std::move(recovery));
+      });
+}
+
+// A database file that was cut off is first filled up with zeros.
+Result<Findings> InspectWholeFile(const FileView& data, const FileView& unwatched,
+                                  const InspectOptions& options) {
+  const auto file = data.Open(kBackendPath);
+  const auto extension = file ? PlanWholeFile(**file, std::string(kBackendPath)) : edit::EditList();
+  if (extension.empty()) return InspectAndRecover(data, unwatched, options);
+  ASSIGN_OR_RETURN(const auto whole, edit::MakeOverlay(data, extension));
+  ASSIGN_OR_RETURN(const auto whole_unwatched, edit::MakeOverlay(unwatched, extension));
+  ASSIGN_OR_RETURN(Findings findings, InspectAndRecover(*whole, *whole_unwatched, options));
+  if (findings.backend_error) return InspectFiles(data, unwatched, options, {});
+  if (findings.received_index) return findings;
+  findings.amends.insert(findings.amends.begin(), extension.begin(), extension.end());
+  findings.missing_bytes = std::get<edit::Truncate>(extension.front()).size - (*file)->size();
+  return findings;
+}
+
+}  // namespace
+
+const Error* Findings::Unknown() const {
+  for (const auto* error : {&read_error, &backend_error, &log_error}) {
+    if (*error && (*error)->kind != ErrorKind::kDataDamaged) return &**error;
+  }
+  return nullptr;
+}
+
+std::string Findings::ClusterVersion() const {
+  if (backend && !backend->cluster_version.empty()) return backend->cluster_version;
+  for (const auto& snap : snaps) {
+    if (!snap.store.cluster_version.empty()) return snap.store.cluster_version;
+  }
+  return log_cluster_version;
+}
+
+std::string Findings::DowngradeTarget() const {
+  if (tail_downgrade) return *tail_downgrade;
+  return backend ? backend->downgrade : "";
+}
+
+std::string ReleaseOf(unsigned minor) {
+  if (minor == 0) return "etcd of unknown version";
+  return fmt::format("etcd {}.{}", minor / 1000, minor % 1000);
+}
+
+std::string Findings::Release() const { return ReleaseOf(MinorVersion()); }
+
+std::string Findings::StartingRelease() const {
+  return ReleaseOf(std::max(node.minor, MinorVersion()));
+}
+
+unsigned MinorOf(const std::string& version) {
+  unsigned major = 0;
+  unsigned minor = 0;
+  const char* const end = version.data() + version.size();
+  const auto first = std::from_chars(version.data(), end, major);
+  if (first.ec != std::errc() || first.ptr == end || *first.ptr != '.') return 0;
+  const auto second = std::from_chars(first.ptr + 1, end, minor);
+  if (second.ec != std::errc() || major > 9 || minor > 999) return 0;
+  return major * 1000 + minor;
+}
+
+unsigned Findings::MinorVersion() const {
+  constexpr unsigned kNotYetKnown = 3000;
+  const unsigned said = MinorOf(ClusterVersion());
+  if (said > kNotYetKnown) return said;
+  if (log && log->wire_form == raftlog::WireForm::kEtcd37) return 3007;
+  if (oldest_writer != 0) return oldest_writer;
+  if (backend && (backend->term != 0 || backend->conf_state)) return 3005;
+  return said == kNotYetKnown ? 3004 : 0;
+}
+
+std::uint64_t Findings::LastIndex() const { return log ? log->last_index() : 0; }
+
+std::uint64_t Findings::CommitIndex() const {
+  return log && log->hard_state ? log->hard_state->commit : 0;
+}
+
+const AlarmAt* Findings::NextAlarm() const {
+  const auto next = std::ranges::find_if(alarm_requests, [&](const AlarmAt& at) {
+    return at.request.activate &&
+           !(backend && std::ranges::contains(backend->alarms, at.request.alarm));
+  });
+  return next == alarm_requests.end() ? nullptr : &*next;
+}
+
+std::uint64_t Findings::LedAloneFrom() const {
+  std::uint64_t from = 0;
+  for (const ConfChangeAt& at : conf_changes) {
+    if (at.done() != nullptr && at.done()->is_forced) from = at.index;
+  }
+  return from;
+}
+
+std::string Findings::LastSign() const {
+  return last_renewed > 0
+             ? "Kubernetes last renewed a lease in it on " + FormatTime(last_renewed)
+             : "Its files were last written, or copied, on " + FormatTime(last_written);
+}
+
+bool Findings::HasV2Keys() const {
+  return v2_keys_in_log || (!snaps.empty() && snaps.front().store.has_user_keys);
+}
+
+Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
+  const WatchedView watched(data);
+  auto findings = InspectWholeFile(watched, data, options);
+  const Status read = watched.WasRead();
+  if (read) return findings;
+  if (!findings || !options.partial) return Fail(read.error());
+  findings->read_error = read.error();
+  return findings;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,22 @@
+// Chooses the state of a database that a rescue starts from. In this order:
+//
+//   1. the newest commit, if it is intact and matches the WAL
+//   2. the previous commit, if it is intact and the WAL continues it
+//   3. the newest commit, if the WAL has every record of its corrupt pages (mend.h)
+//   4. what a scan of all pages finds (reconstruct.h)
+#pragma once
+
+#include "rescue/etcd/inspect/findings.h"
+
+namespace rescue::etcd {
+
+// Inspects the data directory as it is after `edits`, with all pages checked. `recovery` becomes part
+// of the findings.
+using InspectEdited = std::function<Result<Findings>(edit::EditList edits, Recovery recovery)>;
+
+// `found` describes `data` as it is. `unwatched` is the same view, for reads that may fail without
+// consequence. Returns `found` or the findings of a better state.
+Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched, Findings found,
+                                 const InspectEdited& inspect);
+
+}  // namespace rescue::etcd

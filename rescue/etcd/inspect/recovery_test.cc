@@ -1,0 +1,169 @@
+// Real survivors with pages that never reached the disk. tests/lives/torn.py has real etcd judge more of them.
+#include "rescue/etcd/inspect/recovery.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+
+#include "rescue/bolt/leaves.h"
+#include "rescue/bolt/meta.h"
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/mvcc/history_testing.h"
+#include "rescue/etcd/plan/plan.h"
+#include "tests/support/fixtures.h"
+
+namespace rescue::etcd {
+namespace {
+
+using testing::Records;
+using testing::RecordsOf;
+
+struct TwoCommits {
+  explicit TwoCommits(const std::string& name) : unpacked(name), files(unpacked.Files()) {
+    const auto file = files->Open(kBackendPath).value();
+    const auto metas = bolt::ReadMetas(*file).value();
+    newest = *bolt::NewestOf(metas);
+    previous = metas.at(newest.slot == 0 ? 1 : 0).value();
+  }
+
+  std::vector<std::uint64_t> KeyLeaves(const bolt::Meta& meta) const {
+    const auto file = files->Open(kBackendPath).value();
+    const auto database = bolt::Database::WithRoot(*file, meta);
+    std::vector<std::uint64_t> pages;
+    REQUIRE(bolt::ForEachLeafSlot(
+        *file, meta, database.FindBucket(AsBytes(kKeyBucket)).value()->root_page(),
+        [&](const bolt::TreeSlot& slot, const bolt::LoadedPage*) { pages.push_back(slot.page); }));
+    return pages;
+  }
+
+  std::unique_ptr<FileView> WithZeroed(const std::vector<std::uint64_t>& pages) const {
+    edit::EditList edits;
+    for (const std::uint64_t page : pages) {
+      edits.emplace_back(edit::WriteRange{std::string(kBackendPath), page * newest.page_size,
+                                          Bytes(newest.page_size)});
+    }
+    return edit::MakeOverlay(*files, edits).value();
+  }
+
+  rescue::testing::Unpacked unpacked;
+  std::unique_ptr<RealFileSystem> files;
+  bolt::Meta newest;
+  bolt::Meta previous;
+};
+
+// The result is a prefix of the original records, and etcd replays the rest from the WAL.
+void CheckRescuedWithoutLoss(const TwoCommits& member, const FileView& torn,
+                             const Findings& findings) {
+  PlanOptions options;
+  options.bump_revision = 0;
+  options.accept_loss = !findings.recovery.doubts.empty();
+  const auto plan = MakePlan(torn, findings, options);
+  if (!plan) FAIL(plan.error().message);
+  CHECK(plan->loss == Loss{.unproven = options.accept_loss});
+  const auto rescued = Rehearse(torn, findings, *plan);
+  if (!rescued) FAIL(rescued.error().message);
+  const Findings intact = Inspect(*member.files).value();
+  const Findings& after = rescued->after();
+  CHECK(after.log->metadata.cluster_id == intact.log->metadata.cluster_id);
+  CHECK(after.CommitIndex() >= intact.LastIndex());
+  CHECK(after.backend->latest.main + after.tail.may_write >= intact.backend->latest.main);
+  Records expected = RecordsOf(*member.files);
+  std::erase_if(expected, [&](const auto& record) {
+    return DecodeRevision(record.first).value() > after.backend->latest;
+  });
+  Records result = RecordsOf(*edit::MakeOverlay(torn, rescued->plan().edits).value());
+  // Compacted records may be back. etcd repeats the compaction at its start.
+  std::erase_if(result, [&](const auto& record) {
+    return !expected.contains(record.first) &&
+           DecodeRevision(record.first).value().main <= intact.backend->compacted;
+  });
+  CHECK((result == expected));
+}
+
+TEST_CASE("ATornLastCommitFallsBackToThePreviousOne") {
+  const TwoCommits member(
+      GENERATE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
+  std::vector<std::uint64_t> written = member.KeyLeaves(member.newest);
+  for (const std::uint64_t shared : member.KeyLeaves(member.previous)) std::erase(written, shared);
+  written.push_back(member.newest.root_page);
+  for (const std::uint64_t page : written) {
+    CAPTURE(page);
+    const auto torn = member.WithZeroed({page});
+    const Findings findings = Inspect(*torn).value();
+    CHECK(findings.recovery.method == Recovery::Method::kPreviousCommit);
+    CHECK(findings.recovery.doubts.empty());
+    CheckRescuedWithoutLoss(member, *torn, findings);
+  }
+}
+
+TEST_CASE("WithoutBothRootPagesTheLeavesAreScanned") {
+  const TwoCommits member(
+      GENERATE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
+  const auto torn = member.WithZeroed({member.newest.root_page, member.previous.root_page});
+  const Findings findings = Inspect(*torn).value();
+  CHECK(findings.recovery.method == Recovery::Method::kPageScan);
+  CheckRescuedWithoutLoss(member, *torn, findings);
+}
+
+// bbolt writes the next commit into the pages of the previous one, and the meta page last.
+TEST_CASE("ACommitWithoutItsMetaPageIsNoCorruption") {
+  const TwoCommits member(GENERATE("3423-learner", "3516-leader", "3614-leader", "371-learner"));
+  // With the root pages swapped, the older meta page leads to the newer tree.
+  edit::EditList edits;
+  for (auto [meta, other] :
+       {std::pair(member.newest, member.previous), std::pair(member.previous, member.newest)}) {
+    meta.root_page = other.root_page;
+    meta.high_water_mark = member.newest.high_water_mark;
+    edits.emplace_back(edit::WriteRange{std::string(kBackendPath),
+                                        static_cast<std::uint64_t>(meta.slot) * meta.page_size,
+                                        bolt::EncodeMeta(meta)});
+  }
+  const Findings findings = Inspect(*edit::MakeOverlay(*member.files, edits).value()).value();
+  CHECK(findings.recovery.cause.empty());
+  CHECK(findings.amends.empty());
+}
+
+TEST_CASE("AnIntactDatabaseIsNotRecovered") {
+  const TwoCommits member(GENERATE("3423-learner", "3530-learner", "3614-leader", "371-learner"));
+  const Findings findings = Inspect(*member.files).value();
+  CHECK(findings.recovery.method == Recovery::Method::kNone);
+  CHECK(findings.recovery.cause.empty());
+  CHECK(findings.amends.empty());
+}
+
+TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
+  const TwoCommits member("3516-leader");
+  const Findings intact = Inspect(*member.files).value();
+  for (const auto& segment : intact.log->segments) REQUIRE(member.files->Remove(segment.path));
+  const std::vector<std::uint64_t> leaves = member.KeyLeaves(member.newest);
+  std::vector<std::uint64_t> every_other;
+  for (std::size_t i = 0; i + 1 < leaves.size(); i += 2) every_other.push_back(leaves[i]);
+  REQUIRE(every_other.size() > 3);
+  const auto torn = member.WithZeroed(every_other);
+  const Findings findings = Inspect(*torn).value();
+  PlanOptions options;
+  options.strategy = Strategy::kRestore;
+  options.token = "any";
+  options.name = intact.backend->members.front().name;
+  const auto refused = MakePlan(*torn, findings, options);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().hint.contains("--accept-loss"));
+
+  options.accept_loss = true;
+  const Plan plan = MakePlan(*torn, findings, options).value();
+  const auto result = edit::MakeOverlay(*torn, plan.edits).value();
+  const Records kept = RecordsOf(*result);
+  std::set<std::uint64_t> missing;
+  for (const auto& [key, value] : RecordsOf(*member.files)) {
+    if (!kept.contains(key)) missing.insert(DecodeRevision(key).value().main);
+  }
+  CHECK_FALSE(missing.empty());
+  CHECK(plan.loss.writes >= missing.size());
+  REQUIRE(plan.lost.size() == 1);
+  CHECK(plan.lost.front().starts_with(
+      fmt::format("up to {} writes to {} keys", plan.loss.writes, plan.loss.keys)));
+  CHECK(plan.lost.front().size() < 3 * std::size_t{70});
+  CHECK_FALSE(plan.lost_details.empty());
+}
+
+}  // namespace
+}  // namespace rescue::etcd

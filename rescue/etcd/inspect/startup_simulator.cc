@@ -1,0 +1,286 @@
+#include "rescue/etcd/inspect/startup_simulator.h"
+
+namespace rescue::etcd {
+namespace {
+
+using raftlog::ConfChangeType;
+
+constexpr std::string_view kTryRestore = "strategy restore does not need the log";
+
+std::unexpected<Error> Damaged(std::string_view code, std::string message,
+                               std::string_view hint = kTryRestore) {
+  return Fail(ErrorKind::kDataDamaged, code, std::move(message), hint);
+}
+
+// Where a replay starts.
+struct Start {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  const raftlog::SnapFile* snap = nullptr;  // of the rules that read .snap files
+};
+
+// The newest readable .snap that a snapshot record at or below the commit index vouches for
+// (snap.Snapshotter.LoadNewestAvailable with wal.ValidSnapshotEntries).
+Start ChooseSnap(const Findings& findings, std::uint64_t commit) {
+  for (const auto& snap : findings.snaps) {
+    for (const auto& mark : findings.log->marks) {
+      if (mark.index == snap.metadata.index && mark.term == snap.metadata.term &&
+          mark.index <= commit) {
+        return {mark.index, mark.term, &snap};
+      }
+    }
+  }
+  return {};
+}
+
+// The last snapshot record at or below the commit index.
+Start ChooseMark(const Findings& findings, std::uint64_t commit) {
+  Start start;
+  for (const auto& mark : findings.log->marks) {
+    if (mark.index <= commit) start = {mark.index, mark.term, nullptr};
+  }
+  return start;
+}
+
+std::set<std::uint64_t> AsSet(const std::vector<std::uint64_t>& ids) {
+  return {ids.begin(), ids.end()};
+}
+
+void ApplyToRaft(BootState& state, const MemberChange& change) {
+  if (change.type == ConfChangeType::kUpdateNode) return;
+  state.voters.erase(change.id);
+  state.learners.erase(change.id);
+  if (change.type == ConfChangeType::kAddNode) state.voters.insert(change.id);
+  if (change.type == ConfChangeType::kAddLearnerNode) state.learners.insert(change.id);
+}
+
+Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_to) {
+  const auto& log = *findings.log;
+  if (log.end.kind == raftlog::LogEndKind::kDamaged) {
+    return Damaged("log-damaged",
+                   fmt::format("replay the log: {}: {}", log.end.path, log.end.reason));
+  }
+  const std::uint64_t last = std::max(findings.LastIndex(), start.index);
+  if (up_to > last) {
+    return Damaged("log-ends-before-commit",
+                   fmt::format("replay the log: it ends at entry {}, but entry {} was committed",
+                               last, up_to));
+  }
+  if (findings.ConsistentIndex() > last) {
+    return Damaged(
+        "log-ends-before-backend",
+        fmt::format("replay the log: it ends at entry {}, but the backend has applied entry {}; "
+                    "etcd would silently drop new writes",
+                    last, findings.ConsistentIndex()),
+        "strategy restore with --keep-ids starts a new log that continues the backend");
+  }
+  if (start.index > findings.ConsistentIndex()) {
+    return Damaged("snapshot-ahead-of-backend",
+                   fmt::format("replay the log: it starts at snapshot {}, but the backend has "
+                               "applied only entry {}",
+                               start.index, findings.ConsistentIndex()));
+  }
+  if (last > start.index && (log.entries.empty() || log.entries.front().index > start.index + 1)) {
+    const std::uint64_t first = log.entries.empty() ? 0 : log.entries.front().index;
+    return Damaged(start.index == 0 ? "snapshot-missing" : "log-hole",
+                   fmt::format("replay the log: entries {} to {} are missing, the log starts at {}",
+                               start.index + 1, first - 1, first));
+  }
+  return {};
+}
+
+const Version* NearestVersion(unsigned minor) {
+  const Version* nearest = std::begin(kVersions);
+  for (const Version& version : kVersions) {
+    if (version.minor <= minor) nearest = &version;
+  }
+  return nearest;
+}
+
+}  // namespace
+
+std::string_view Name(BootRule rule) {
+  return WordFor(rule, {"etcd 3.4/3.5", "etcd 3.6", "etcd 3.7"});
+}
+
+BootRule RuleFor(const Findings& findings) { return NearestVersion(findings.MinorVersion())->rule; }
+
+BootRule StartingRule(const Findings& findings) {
+  return NearestVersion(std::max(findings.MinorVersion(), findings.node.minor))->rule;
+}
+
+std::vector<BootRule> RulesToCheck(const Findings& findings) {
+  const Version* const version = NearestVersion(findings.MinorVersion());
+  std::vector<BootRule> rules = {version->rule};
+  // A server may already be one minor version ahead of the cluster version.
+  const Version* const next = version + 1;
+  if (next != std::end(kVersions) && next->rule != version->rule) rules.push_back(next->rule);
+  return rules;
+}
+
+Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t up_to) {
+  if (!findings.log) {
+    return Fail(findings.log_error.value_or(
+        Error{ErrorKind::kDataDamaged, "log-missing", "replay the log: there is none", {}}));
+  }
+  const std::uint64_t ci = findings.ConsistentIndex();
+  // Snapshots are chosen by the commit index on disk, also when the replay is to go further.
+  const std::uint64_t commit = std::min(findings.CommitIndex(), up_to);
+  const bool reads_snaps = rule != BootRule::kBackend37;
+  const Start start = reads_snaps ? ChooseSnap(findings, commit) : ChooseMark(findings, commit);
+  RETURN_IF_ERROR(CheckLog(findings, start, up_to));
+
+  BootState state;
+  state.rule = rule;
+  state.snapshot_index = start.index;
+  state.replayed_to = up_to;
+  MemberList backend_store(BackendStore(findings));
+  MemberList v2_store;
+  const auto known = KnownMembers(findings);
+  if (start.snap != nullptr) {
+    state.voters = AsSet(start.snap->metadata.conf_state.voters);
+    state.learners = AsSet(start.snap->metadata.conf_state.learners);
+    v2_store = MemberList({start.snap->store.members, start.snap->store.removed});
+    if (!start.snap->metadata.conf_state.voters_outgoing.empty()) {
+      return Damaged("joint-configuration",
+                     fmt::format("replay from snapshot {}: it lies inside a joint configuration, "
+                                 "which no etcd writes",
+                                 start.index));
+    }
+  }
+  if (rule == BootRule::kBackend37) {
+    for (const auto& [id, member] : backend_store.store().members) {
+      (member.is_learner ? state.learners : state.voters).insert(id);
+    }
+  }
+
+  // Published attributes and configuration changes, merged in log order.
+  auto published = findings.published.begin();
+  const auto publish_until = [&](std::uint64_t index) -> Status {
+    for (; published != findings.published.end() && published->index < index; ++published) {
+      if (published->index <= start.index) continue;
+      bool is_member = v2_store.Publish(published->attributes);
+      if (published->index > ci) {
+        const bool in_backend = backend_store.Publish(published->attributes);
+        if (rule != BootRule::kStoreV2) is_member = in_backend;
+      } else if (rule != BootRule::kStoreV2) {
+        is_member = true;
+      }
+      if (is_member) continue;
+      return Damaged(
+          "publish-unknown-member",
+          fmt::format("replay entry {}: member {} published its attributes, but is in no "
+                      "member list: etcd would panic",
+                      published->index, Hex16(published->attributes.member_id)));
+    }
+    return {};
+  };
+  for (const auto& at : findings.conf_changes) {
+    if (at.index <= start.index || at.index > up_to) continue;
+    RETURN_IF_ERROR(publish_until(at.index));
+    const bool new_to_backend = at.index > ci;
+    if (rule == BootRule::kBackend37 && !new_to_backend) continue;
+    if (!at.change) {
+      return Damaged(
+          "bad-configuration-change",
+          fmt::format("replay entry {}: not a configuration change that etcd applies", at.index));
+    }
+    const bool judged_by_backend =
+        rule == BootRule::kBackend37 || (rule == BootRule::kBackend36 && new_to_backend);
+    const MemberList& judge = judged_by_backend ? backend_store : v2_store;
+    if (const std::string refused = judge.WhyRefused(*at.change, known); !refused.empty()) {
+      state.ignored.push_back(fmt::format("entry {}: {}", at.index, refused));
+      continue;
+    }
+    ApplyToRaft(state, *at.change);
+    v2_store.Apply(*at.change);
+    if (new_to_backend) backend_store.Apply(*at.change);
+    if (state.voters.empty()) {
+      return Damaged("removed-all-voters",
+                     fmt::format("replay entry {}: it removes the last voter", at.index));
+    }
+  }
+  RETURN_IF_ERROR(publish_until(up_to + 1));
+  state.backend_store = backend_store.store();
+  state.store = rule == BootRule::kStoreV2 ? v2_store.store() : state.backend_store;
+  return state;
+}
+
+// Every revision takes a request, so a log with fewer requests than the backend has revisions is
+// not the whole story: the joiner becomes a voter with a smaller key space, and nobody notices.
+// Seen on 3.4.23, 3.5.16 and 3.5.30 after a fresh log without a .snap.
+bool JoinerWouldLack(const Findings& findings, const BootState& state) {
+  if (state.snapshot_index > 0 || !findings.backend) return false;
+  // A fresh key space is at revision 1.
+  return findings.backend->latest.main > findings.applied_requests + 1;
+}
+
+// etcd 3.6: storage/util.go, AssertNoV2StoreContent, and etcdserver/apply_v2.go, v2ToV3Request.
+std::string FindRejectedV2Data(const Findings& findings, BootRule rule) {
+  if (rule == BootRule::kStoreV2 || findings.MinorVersion() >= 3006 || !findings.log) return {};
+  const Start start = ChooseSnap(findings, findings.CommitIndex());
+  if (rule == BootRule::kBackend36 && !findings.node.skips_v2_check && start.snap != nullptr &&
+      start.snap->store.has_user_keys) {
+    return "the snapshot holds keys of the v2 API";
+  }
+  if (findings.last_v2_request <= start.index) return {};
+  return fmt::format("WAL entry {} is a request of the v2 API", findings.last_v2_request);
+}
+
+BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
+  BootVerdict verdict;
+  verdict.state.rule = rule;
+  const auto refuse = [&](std::string code, std::string reason) {
+    verdict.code = std::move(code);
+    verdict.reason = std::move(reason);
+    return verdict;
+  };
+  if (findings.log) verdict.self = findings.log->metadata.node_id;
+  auto replayed = Replay(findings, rule, findings.CommitIndex());
+  if (!replayed) return refuse(replayed.error().code, replayed.error().message);
+  verdict.state = *std::move(replayed);
+  if (findings.log->end.kind == raftlog::LogEndKind::kCorruptLastRecord) {
+    return refuse("log-tail-unlike-torn",
+                  fmt::format("etcd refuses the last log record: {}", findings.log->end.reason));
+  }
+  if (std::string v2 = FindRejectedV2Data(findings, rule); !v2.empty()) {
+    return refuse("v2-data", std::move(v2));
+  }
+  const BootState& state = verdict.state;
+  const std::string self = Hex16(verdict.self);
+  if (state.store.removed.contains(verdict.self)) {
+    return refuse("survivor-removed", fmt::format("member {} was removed from the cluster", self));
+  }
+  if (!state.voters.contains(verdict.self)) {
+    return refuse("survivor-not-a-voter", fmt::format("member {} is not a voter", self));
+  }
+  if (state.voters.size() != 1) {
+    return refuse("other-voters",
+                  fmt::format("{} other voters would be waited for", state.voters.size() - 1));
+  }
+  if (!state.learners.empty()) {
+    return refuse("learners-left", fmt::format("{} learners are left", state.learners.size()));
+  }
+  if (state.store.members.size() != 1 || !state.store.members.contains(verdict.self)) {
+    return refuse("membership-disagrees",
+                  fmt::format("the member list would hold {} members instead of the survivor alone",
+                              state.store.members.size()));
+  }
+  if (JoinerWouldLack(findings, state)) {
+    return refuse(
+        "joiner-incomplete",
+        fmt::format("a joining member would replay the log from entry 1, which holds only "
+                    "{} requests for revision {}: it would silently lack the rest",
+                    findings.applied_requests, findings.backend->latest.main));
+  }
+  verdict.leads_alone = true;
+  return verdict;
+}
+
+BootVerdict SimulateNextStart(const Findings& findings) {
+  BootVerdict verdict = SimulateBoot(findings, RuleFor(findings));
+  if (!verdict.leads_alone || StartingRule(findings) == RuleFor(findings)) return verdict;
+  return SimulateBoot(findings, StartingRule(findings));
+}
+
+}  // namespace rescue::etcd

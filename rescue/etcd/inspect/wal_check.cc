@@ -1,0 +1,342 @@
+#include "rescue/etcd/inspect/wal_check.h"
+
+#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/key_filter.h"
+
+namespace rescue::etcd {
+namespace {
+
+constexpr WindowLimits kUsualWindow{1000, kMiB};
+// etcd commits after 10,000 changes at the latest (--backend-batch-limit).
+constexpr WindowLimits kLargestCommit{20'000, 16 * kMiB};
+// The state of a key is searched for among this many of the newest records.
+constexpr std::size_t kMaxLookupRecords = 50'000;
+constexpr std::uint64_t kMaxLookupBytes = 32 * kMiB;
+
+// Returns how many of the newest requests were applied under the rules that the database has now.
+std::size_t CountUnderCurrentRules(std::span<const WalRequest> window, std::uint64_t rescued_at) {
+  const auto end = std::ranges::find_if(window, [&](const WalRequest& it) {
+    return it.entry.index <= rescued_at || ChangesRules(it);
+  });
+  return static_cast<std::size_t>(end - window.begin());
+}
+
+bool IsUnconditionalPut(const KeyRequest& request) {
+  const Operation& put = request.operation;
+  return request.kind == RequestKind::kPut && put.lease == 0 && !put.keeps_value &&
+         !put.keeps_lease;
+}
+
+// Returns true if the request puts a key of this revision with a value of the same length.
+bool IsNearMiss(const KeyRequest& request, const RevisionRecords& revision) {
+  bool found = false;
+  ForEachWrite(request, [&](const Operation& write) {
+    found = found || std::ranges::any_of(revision.records, [&](const HeldRecord& record) {
+              return write.kind == Operation::Kind::kPut && write.key == record.key &&
+                     write.value.size() == LengthIn(record.state.value);
+            });
+  });
+  return found;
+}
+
+// Returns the smallest number of records that the operation leaves if it writes at all.
+std::size_t CountCertainRecords(const Operation& operation) {
+  std::size_t fewest = SIZE_MAX;
+  for (const auto* branch : {&operation.success, &operation.failure}) {
+    const auto reads = std::ranges::count(*branch, Operation::Kind::kRange, &Operation::kind);
+    const auto puts = std::ranges::count(*branch, Operation::Kind::kPut, &Operation::kind);
+    if (reads < std::ssize(*branch)) fewest = std::min(fewest, static_cast<std::size_t>(puts));
+  }
+  return fewest == SIZE_MAX ? 1 : fewest;
+}
+
+class MismatchFinder {
+ public:
+  MismatchFinder(std::span<const WalRequest> window, std::span<const RevisionRecords> revisions,
+                 const RevisionContext& context)
+      : window_(window),
+        revisions_(revisions),
+        context_(context),
+        certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)) {}
+
+  std::vector<Mismatch> Run() {
+    for (std::size_t i = 0; i < revisions_.size(); ++i) {
+      const RevisionRecords& revision = revisions_[i];
+      if (revision.is_bump()) continue;
+      if (!revision.writer) {
+        CheckValue(i);
+        continue;
+      }
+      if (window_[*revision.writer].entry.index <= context_.rescued_at) break;
+      for (; next_ <= *revision.writer; ++next_) later_.Add(window_[next_].request);
+      CheckRecordCount(revision);
+      if (i + 1 < revisions_.size()) CheckBetween(revision, revisions_[i + 1]);
+    }
+    return std::move(found_);
+  }
+
+ private:
+  // A revision without a writer is older than the window, unless a request nearly fits it and either
+  // had to write or is followed by the writers of older revisions.
+  void CheckValue(std::size_t i) {
+    constexpr std::size_t kNeighbours = 3;
+    const RevisionRecords& revision = revisions_[i];
+    const auto older = revisions_.subspan(i + 1);
+    const auto neighbours = older.first(std::min(kNeighbours, older.size()));
+    const auto matched = std::ranges::count_if(
+        neighbours, [](const RevisionRecords& it) { return it.writer.has_value(); });
+    const auto below = std::ranges::find_if(
+        neighbours, [](const RevisionRecords& it) { return it.writer.has_value(); });
+    const std::size_t end =
+        below != neighbours.end() ? *below->writer : std::min(next_ + 1, window_.size());
+    for (std::size_t at = next_; at < end; ++at) {
+      const WalRequest& it = window_[at];
+      const bool had_to_write = at < certain_ && IsUnconditionalPut(it.request);
+      if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
+      if (!IsNearMiss(it.request, revision)) continue;
+      found_.push_back({Mismatch::Kind::kCorruptRevision, revision.main, revision.main, 1,
+                        fmt::format("revision {} has another value than WAL entry {} wrote",
+                                    revision.main, it.entry.index)});
+      for (; next_ <= at; ++next_) later_.Add(window_[next_].request);
+      return;
+    }
+  }
+
+  void CheckRecordCount(const RevisionRecords& revision) {
+    if (revision.main <= context_.compacted || &revision == &revisions_.back()) return;
+    const std::size_t expected =
+        std::max<std::size_t>(CountCertainRecords(window_[*revision.writer].request.operation),
+                              revision.records.front().revision.sub + 1);
+    if (revision.records.size() >= expected) return;
+    found_.push_back({Mismatch::Kind::kCorruptRevision, revision.main, revision.main,
+                      expected - revision.records.size(),
+                      fmt::format("revision {} is incomplete", revision.main)});
+  }
+
+  // Above the compacted revision none may be missing. Below it, the last put of each key remains.
+  void CheckBetween(const RevisionRecords& newer, const RevisionRecords& older) {
+    if (newer.main - older.main < 2) return;
+    const std::uint64_t uncompacted = std::max(older.main, context_.compacted) + 1;
+    std::uint64_t writes = newer.main - std::min(newer.main, uncompacted);
+    std::uint64_t puts = 0;
+    for (; older.writer && next_ < *older.writer; ++next_) {
+      const KeyRequest& request = window_[next_].request;
+      if (next_ < certain_ && IsUnconditionalPut(request) &&
+          !later_.Contains(request.operation.key)) {
+        ++puts;
+      }
+      later_.Add(request);
+    }
+    writes = std::max(writes, puts);
+    if (writes == 0) return;
+    found_.push_back(
+        {Mismatch::Kind::kMissingRevisions, older.main + 1, newer.main - 1, writes,
+         fmt::format("revisions {} to {} are missing", older.main + 1, newer.main - 1)});
+  }
+
+  std::span<const WalRequest> window_;
+  std::span<const RevisionRecords> revisions_;
+  RevisionContext context_;
+  std::size_t certain_;   // etcd accepted every unconditional put among this many newest requests
+  std::size_t next_ = 0;  // the newest request that is not in `later_`
+  TouchedKeys later_;
+  std::vector<Mismatch> found_;
+};
+
+// Checks the end of the database against the consistent index.
+class EndCheck {
+ public:
+  EndCheck(const bolt::Database& database, const Backend& backend,
+           std::span<const WalRequest> applied, std::span<const WalRequest> unapplied)
+      : database_(database), backend_(backend), applied_(applied), unapplied_(unapplied) {}
+
+  // The requests after the writer of the newest revision must all have changed nothing.
+  Result<std::string> FindUnappliedWrite(std::size_t count) {
+    const auto requests = applied_.first(count);
+    if (std::ranges::none_of(requests, [](const auto& it) { return it.request.MayWrite(); })) {
+      return std::string();
+    }
+    RETURN_IF_ERROR(LookUpKeys(requests));
+    std::set<std::uint64_t> granted_later;
+    for (const WalRequest& it : requests) {
+      if (it.request.kind == RequestKind::kLeaseGrant) granted_later.insert(it.request.lease);
+      ASSIGN_OR_RETURN(const KeySpace space, KeySpaceFor(it.request, granted_later));
+      if (std::ranges::all_of(space.Possible(it.request, 0), &Effect::writes)) {
+        return fmt::format("the write of WAL entry {} is missing", it.entry.index);
+      }
+    }
+    return std::string();
+  }
+
+  std::string FindWriteAhead(const RevisionRecords& newest) const {
+    for (const WalRequest& it : unapplied_) {
+      if (newest.records.front().state.created == 0) break;  // A deletion fits too many requests.
+      if (!NamedWrites(it.request).MayLeaveAll(newest.records)) continue;
+      return fmt::format("revision {} belongs to WAL entry {}, which is not applied yet",
+                         newest.main, it.entry.index);
+    }
+    return {};
+  }
+
+  // An inline bucket is stored in the same page as the consistent index, so it cannot be stale.
+  Result<std::string> FindStaleLease(std::size_t count) const {
+    ASSIGN_OR_RETURN(const auto leases, database_.FindBucket(AsBytes("lease")));
+    if (!leases || leases->is_inline()) return std::string();
+    // etcd 3.4 stores leases without advancing the consistent index.
+    std::set<std::uint64_t> seen;
+    for (const WalRequest& it : unapplied_) seen.insert(it.request.lease);
+    for (const WalRequest& it : applied_.first(count)) {
+      const KeyRequest& request = it.request;
+      const bool grants = GrantsLease(request);
+      const bool revokes = request.kind == RequestKind::kLeaseRevoke;
+      if ((!grants && !revokes) || !seen.insert(request.lease).second) continue;
+      if (revokes && backend_.users.are_in_force) continue;
+      ASSIGN_OR_RETURN(const auto stored, leases->Get(BytesOf(ub64(request.lease))));
+      if (stored.has_value() == grants) continue;
+      return fmt::format("lease {} does not match WAL entry {}", Hex16(request.lease),
+                         it.entry.index);
+    }
+    return std::string();
+  }
+
+ private:
+  Status LookUpKeys(std::span<const WalRequest> requests) {
+    for (const WalRequest& it : requests) {
+      const Operation& operation = it.request.operation;
+      for (const Condition& comparison : operation.comparisons) states_[comparison.key];
+      if (operation.kind == Operation::Kind::kDeletion) states_[operation.key];
+    }
+    ASSIGN_OR_RETURN(const auto keys, database_.FindBucket(AsBytes(kKeyBucket)));
+    if (states_.empty() || !keys) return {};
+    const auto may_be_wanted = SieveOf(states_);
+    std::size_t unknown = states_.size();
+    std::size_t records = 0;
+    std::uint64_t bytes = 0;
+    const auto goes_on = [&] { return records < kMaxLookupRecords && bytes < kMaxLookupBytes; };
+    const auto visit = [&](ByteView key, ByteView value, bool) {
+      ++records;
+      bytes += value.size();
+      if (!MayBeWanted(value, may_be_wanted)) return goes_on();
+      const auto record = DecodeKeyRecord(key, value);
+      const auto state = record ? states_.find(AsText(record->key)) : states_.end();
+      if (state != states_.end() && !state->second) {
+        state->second = HeldOf(*record).state;
+        --unknown;
+      }
+      return unknown > 0 && goes_on();
+    };
+    ASSIGN_OR_RETURN(const std::uint64_t skipped_pages, keys->ForEachBack(visit));
+    if (skipped_pages > 0 || !goes_on()) return {};
+    for (auto& [key, state] : states_) state = state.value_or(KeyState());
+    return {};
+  }
+
+  Result<KeySpace> KeySpaceFor(const KeyRequest& request,
+                               const std::set<std::uint64_t>& granted_later) const {
+    KeySpace space(
+        [this](std::string_view key) {
+          const auto state = states_.find(key);
+          return state == states_.end() ? std::nullopt : state->second;
+        },
+        backend_.users);
+    std::set<std::uint64_t> named;
+    ForEachWrite(request, [&](const Operation& write) { named.insert(write.lease); });
+    named.erase(0);
+    if (named.empty()) return space;
+    ASSIGN_OR_RETURN(const auto leases, database_.FindBucket(AsBytes("lease")));
+    for (const std::uint64_t lease : named) {
+      if (!leases || granted_later.contains(lease)) continue;
+      ASSIGN_OR_RETURN(const auto stored, leases->Get(BytesOf(ub64(lease))));
+      KeyRequest grant;
+      grant.kind = RequestKind::kLeaseGrant;
+      grant.lease = lease;
+      if (stored) space.Take(grant, {});
+    }
+    return space;
+  }
+
+  const bolt::Database& database_;
+  const Backend& backend_;
+  std::span<const WalRequest> applied_;
+  std::span<const WalRequest> unapplied_;
+  std::map<std::string_view, std::optional<KeyState>> states_;
+};
+
+WindowLimits LimitsSince(const raftlog::Log& log, std::uint64_t since, std::uint64_t through) {
+  WindowLimits limits = kUsualWindow;
+  for (std::uint64_t index = through; index > since; --index) {
+    const raftlog::EntryRef* const entry = log.Find(index);
+    if (entry == nullptr || limits.requests == kLargestCommit.requests) break;
+    ++limits.requests;
+    limits.bytes = std::min(limits.bytes + entry->data_size, kLargestCommit.bytes);
+  }
+  return limits;
+}
+
+}  // namespace
+
+std::vector<Mismatch> FindMismatches(std::span<const WalRequest> window,
+                                     std::span<const RevisionRecords> revisions,
+                                     const RevisionContext& context) {
+  return MismatchFinder(window, revisions, context).Run();
+}
+
+Result<std::vector<RevisionRecords>> ReadNewestRevisions(const bolt::Database& database,
+                                                         const WindowLimits& limits) {
+  std::vector<RevisionRecords> revisions;
+  ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
+  if (!keys) return revisions;
+  std::uint64_t bytes = 0;
+  const auto walked = keys->ForEachBack([&](ByteView key, ByteView value, bool) {
+    const auto record = DecodeKeyRecord(key, value);
+    if (!record) return true;
+    const bool is_full = revisions.size() >= limits.requests || bytes > limits.bytes;
+    if (is_full && revisions.back().main != record->revision.main) return false;
+    bytes += record->value.size() + record->key.size();
+    AddOlderRecord(*record, revisions);
+    return true;
+  });
+  if (!walked && walked.error().kind != ErrorKind::kDataDamaged) return Fail(walked.error());
+  return revisions;
+}
+
+Result<std::vector<Mismatch>> CheckAgainstWal(const FileView& data, const raftlog::Log& log,
+                                              const ReadableFile& file, const Backend& backend,
+                                              std::uint64_t since) {
+  const std::uint64_t applied = backend.consistent_index;
+  if (log.Find(applied) == nullptr) return std::vector<Mismatch>();
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
+  const WindowLimits limits = LimitsSince(log, since, applied);
+  ASSIGN_OR_RETURN(const auto window, ReadWalWindow(data, log, applied, limits));
+  ASSIGN_OR_RETURN(auto revisions, ReadNewestRevisions(database, limits));
+  MatchRevisions(window, revisions);
+
+  const std::uint64_t ahead = std::min(log.last_index() - applied, kUsualWindow.requests);
+  ASSIGN_OR_RETURN(auto unapplied,
+                   ReadWalWindow(data, log, applied + ahead, {ahead, kLargestCommit.bytes}));
+  std::erase_if(unapplied, [&](const WalRequest& it) { return it.entry.index <= applied; });
+  // etcd 3.4 also stores alarms and users without advancing the consistent index.
+  const bool has_alarm = !backend.alarms.empty() || std::ranges::any_of(unapplied, ChangesRules);
+  const RevisionContext context{backend.compacted, LastEntryBeforeRescue(log),
+                                has_alarm || backend.users.are_in_force};
+  std::vector<Mismatch> mismatches = FindMismatches(window, revisions, context);
+
+  EndCheck end(database, backend, window, unapplied);
+  const std::size_t current = has_alarm ? 0 : CountUnderCurrentRules(window, context.rescued_at);
+  ASSIGN_OR_RETURN(std::string reason, end.FindStaleLease(current));
+  if (reason.empty() && !revisions.empty() && !revisions.front().is_bump()) {
+    const RevisionRecords& newest = revisions.front();
+    if (!newest.writer) {
+      reason = end.FindWriteAhead(newest);
+    } else if (newest.main >= backend.compacted) {
+      ASSIGN_OR_RETURN(reason, end.FindUnappliedWrite(std::min(current, *newest.writer)));
+    }
+  }
+  if (!reason.empty()) {
+    const std::uint64_t latest = backend.latest.main;
+    mismatches.push_back({Mismatch::Kind::kStaleState, latest + 1, latest + 1, 1, reason});
+  }
+  return mismatches;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,164 @@
+#include "rescue/etcd/mvcc/key_record.h"
+
+#include "rescue/base/proto.h"
+
+namespace rescue::etcd {
+namespace {
+
+using raftlog::Field;
+
+std::unexpected<Error> BadRecord(ByteView key, std::string_view reason) {
+  return Fail(
+      ErrorKind::kDataDamaged, "bad-key-record",
+      fmt::format("bucket key: record {}: {}",
+                  ToHex(key.first(std::min<std::size_t>(key.size(), kTombstoneSize))), reason),
+      "check the backend (inspect); if it is damaged, use another survivor or a backup");
+}
+
+Result<std::uint64_t> ReadRevisionOf(const bolt::Bucket& meta, std::string_view name) {
+  ASSIGN_OR_RETURN(const auto value, meta.Get(AsBytes(name)));
+  if (!value) return std::uint64_t{0};
+  const auto revision = DecodeRevision(*value);
+  if (!revision) {
+    return Fail(ErrorKind::kDataDamaged, "bad-compact-revision",
+                fmt::format("bucket meta: {} is not a revision", name),
+                "check the backend (inspect); use another survivor or a backup");
+  }
+  return revision->main;
+}
+
+// Behind a number of one to ten bytes; nullptr when it does not end.
+const std::byte* BehindNumber(const std::byte* at, const std::byte* end) {
+  for (int i = 0; i < 10 && at != end; ++i) {
+    if ((*at++ & std::byte{0x80}) == std::byte{0}) return at;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
+  KeyRecord record;
+  const auto revision = DecodeRevision(key);
+  if (!revision) return BadRecord(key, "its key is not a revision");
+  record.revision = *revision;
+  record.tombstone = key.size() == kTombstoneSize;
+  record.raw_key = key;
+  record.raw_value = value;
+  const Status read = raftlog::ReadMessage(value, "KeyValue", Field{1, record.key},
+                                           Field{2, record.create_revision},
+                                           Field{3, record.mod_revision}, Field{4, record.version},
+                                           Field{5, record.value}, Field{6, record.lease});
+  if (!read) return BadRecord(key, "its value is not a key-value message");
+  return record;
+}
+
+bool IsReadable(ByteView key, ByteView value) {
+  if (!DecodeRevision(key)) return false;
+  const std::byte* at = value.data();
+  const std::byte* const end = at + value.size();
+  // Field numbers and types as etcd writes them; anything else is rare.
+  while (at != end) {
+    const auto tag = std::to_integer<unsigned>(*at++);
+    if (tag == 0x10 || tag == 0x18 || tag == 0x20 || tag == 0x30) {
+      at = BehindNumber(at, end);
+      if (at == nullptr) return false;
+      continue;
+    }
+    if (tag != 0x0a && tag != 0x2a) return DecodeKeyRecord(key, value).has_value();
+    std::uint64_t size = 0;
+    for (unsigned shift = 0;; shift += 7) {
+      if (at == end || shift > 28) return DecodeKeyRecord(key, value).has_value();
+      const auto byte = std::to_integer<std::uint64_t>(*at++);
+      size |= (byte & 0x7f) << shift;
+      if (byte < 0x80) break;
+    }
+    if (size > static_cast<std::uint64_t>(end - at)) return false;
+    at += size;
+  }
+  return true;
+}
+
+Status ForEachKeyRecord(const bolt::Database& database,
+                        const std::function<bool(const KeyRecord&)>& visit) {
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
+  if (!bucket) return {};
+  std::optional<Error> failure;
+  RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
+    const auto record = is_bucket ? BadRecord(key, "is a bucket") : DecodeKeyRecord(key, value);
+    if (record) return visit(*record);
+    failure = record.error();
+    return false;
+  }));
+  if (failure) return Fail(*std::move(failure));
+  return {};
+}
+
+Result<RevisionBounds> ReadRevisionBounds(const bolt::Database& database) {
+  RevisionBounds bounds;
+  ASSIGN_OR_RETURN(const auto meta, database.FindBucket(AsBytes("meta")));
+  if (meta) {
+    ASSIGN_OR_RETURN(const auto finished, ReadRevisionOf(*meta, "finishedCompactRev"));
+    ASSIGN_OR_RETURN(const auto scheduled, ReadRevisionOf(*meta, "scheduledCompactRev"));
+    bounds.compacted = std::max(finished, scheduled);
+    bounds.compaction_pending = scheduled > finished;
+  }
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
+  if (bucket) {
+    ASSIGN_OR_RETURN(const auto last, bucket->Last());
+    if (last) {
+      const auto revision = DecodeRevision(last->first);
+      if (!revision) return BadRecord(last->first, "its key is not a revision");
+      bounds.latest = std::max(bounds.latest, revision->main);
+    }
+  }
+  // The last write may have been a deletion that was compacted away.
+  bounds.latest = std::max(bounds.latest, bounds.compacted);
+  return bounds;
+}
+
+Result<std::uint64_t> ChooseRevision(const RevisionBounds& bounds, std::uint64_t wanted) {
+  if (wanted == 0) return bounds.latest;
+  if (wanted < bounds.compacted) {
+    return Fail(ErrorKind::kUsage, "revision-compacted",
+                fmt::format("look at revision {}: revisions below {} were compacted", wanted,
+                            bounds.compacted),
+                fmt::format("choose a revision from {} to {}", bounds.compacted, bounds.latest));
+  }
+  if (wanted > bounds.latest) {
+    return Fail(ErrorKind::kUsage, "revision-future",
+                fmt::format("look at revision {}: the backend ends at {}", wanted, bounds.latest),
+                fmt::format("choose a revision from {} to {}",
+                            std::max<std::uint64_t>(bounds.compacted, 1), bounds.latest));
+  }
+  return wanted;
+}
+
+std::optional<Revision> DecodeRevision(ByteView key) {
+  if (key.size() != kRevisionSize && key.size() != kTombstoneSize) return std::nullopt;
+  if (key.size() == kTombstoneSize && key.back() != std::byte{'t'}) return std::nullopt;
+  ByteReader reader(key);
+  const auto main = reader.Read<ub64>();
+  const auto separator = reader.Take(1);
+  const auto sub = reader.Read<ub64>();
+  if (!main || !separator || !sub || separator->front() != std::byte{'_'}) return std::nullopt;
+  return Revision{main->Get(), sub->Get()};
+}
+
+std::array<std::byte, kTombstoneSize> EncodeRevision(Revision revision) {
+  struct Text {
+    ub64 main;
+    std::array<char, 1> separator{'_'};
+    ub64 sub;
+    std::array<char, 1> mark{'t'};
+  };
+  static_assert(sizeof(Text) == kTombstoneSize);
+  Text text;
+  text.main = revision.main;
+  text.sub = revision.sub;
+  std::array<std::byte, kTombstoneSize> bytes{};
+  std::ranges::copy(BytesOf(text), bytes.begin());
+  return bytes;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,215 @@
+#include "rescue/etcd/mvcc/key_request.h"
+
+#include "rescue/base/checksum.h"
+#include "rescue/base/proto.h"
+
+namespace rescue::etcd {
+namespace {
+
+using raftlog::Field;
+using raftlog::ProtoReader;
+using raftlog::ReadFields;
+using raftlog::ReadMessage;
+
+constexpr std::string_view kWriteRequest = "log entry's request";
+constexpr int kDeepestNesting = 16;
+// An empty one takes two bytes there, and 150 here.
+constexpr std::size_t kMostOperations = 500'000;
+
+// Of a message that cannot be read, those before the damage.
+std::size_t CountFields(ByteView message, std::uint32_t number) {
+  std::size_t count = 0;
+  (void)ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+    if (field.tag() == number) ++count;
+    field.skip();
+    return true;
+  });
+  return count;
+}
+
+bool TakePut(ByteView message, Operation& put) {
+  put.kind = Operation::Kind::kPut;
+  return ReadMessage(message, kWriteRequest, Field{1, put.key}, Field{2, put.value},
+                     Field{3, put.lease}, Field{5, put.keeps_value}, Field{6, put.keeps_lease})
+      .has_value();
+}
+
+bool TakeRange(ByteView message, Operation& range) {
+  range.kind = Operation::Kind::kRange;
+  return ReadMessage(message, kWriteRequest, Field{4, range.revision}).has_value();
+}
+
+bool TakeDeletion(ByteView message, Operation& deletion) {
+  deletion.kind = Operation::Kind::kDeletion;
+  return ReadMessage(message, kWriteRequest, Field{1, deletion.key}, Field{2, deletion.range_end})
+      .has_value();
+}
+
+// Compare{result = 1, target = 2, key = 3, range_end = 64}, and one of version = 4,
+// create_revision = 5, mod_revision = 6, value = 7, lease = 8.
+bool TakeComparison(ByteView message, Condition& comparison) {
+  std::array<std::uint64_t, 4> numbers{};
+  const auto read = ReadMessage(
+      message, kWriteRequest, Field{1, comparison.relation}, Field{2, comparison.target},
+      Field{3, comparison.key}, Field{4, numbers[0]}, Field{5, numbers[1]}, Field{6, numbers[2]},
+      Field{7, comparison.value}, Field{8, numbers[3]}, Field{64, comparison.range_end});
+  // Another one than the target's counts as none.
+  using Target = Condition::Target;
+  const auto target = static_cast<std::size_t>(comparison.target);
+  if (comparison.target == Target::kLease) {
+    comparison.number = numbers[3];
+  } else if (comparison.target != Target::kValue) {
+    comparison.number = numbers.at(target);
+  }
+  return read.has_value();
+}
+
+// The key of a RequestOp that puts a value and asks for nothing else, as clients write it. There may
+// be millions, and this takes a fifth of the time of reading one field by field.
+std::optional<std::string_view> KeyOfPlainPut(ByteView operation) {
+  const char* at = AsText(operation).data();
+  const char* const end = at + operation.size();
+  // Goes to the start of that field's bytes; gives their end.
+  const auto enter = [&](int number) -> const char* {
+    if (at == end || *at != (number << 3 | 2)) return nullptr;
+    ++at;
+    const std::uint64_t size = protozero::decode_varint(&at, end);
+    return std::cmp_less_equal(size, end - at) ? at + size : nullptr;
+  };
+  const char* const key_end = enter(2) == end ? enter(1) : nullptr;
+  if (key_end == nullptr) return std::nullopt;
+  const std::string_view key(std::exchange(at, key_end), key_end);
+  return enter(2) == end ? std::optional(key) : std::nullopt;
+}
+
+class TransactionReader {
+ public:
+  explicit TransactionReader(const PutMatters& matters) : matters_(matters) {}
+
+  // TxnRequest{compare = 1, success = 2, failure = 3}.
+  bool Take(ByteView message, int depth, Operation& transaction) {
+    if (depth > kDeepestNesting) return false;
+    transaction.kind = Operation::Kind::kTransaction;
+    // Counting thousands of them is quicker than moving them as they become more.
+    if (depth == 0 && !matters_) {
+      transaction.success.reserve(std::min(kMostOperations, CountFields(message, 2)));
+    }
+    std::array<bool, 2> has_put{};  // in each branch
+    const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+      const std::uint32_t tag = field.tag();
+      ByteView inner;
+      if (!raftlog::TakeValue(field, inner)) return false;
+      if (tag > 3) return true;
+      if (++taken_ > kMostOperations) return false;
+      if (tag == 1) return TakeComparison(inner, transaction.comparisons.emplace_back());
+      const auto key = matters_ ? KeyOfPlainPut(inner) : std::nullopt;
+      if (key && std::exchange(has_put[tag - 2], true) && !matters_(*key)) return true;
+      auto& branch = tag == 2 ? transaction.success : transaction.failure;
+      return TakeOperation(inner, depth, branch.emplace_back());
+    });
+    return read.has_value();
+  }
+
+ private:
+  // RequestOp{request_range = 1, request_put = 2, request_delete_range = 3, request_txn = 4}.
+  bool TakeOperation(ByteView message, int depth, Operation& operation) {
+    const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
+      const std::uint32_t tag = field.tag();
+      ByteView inner;
+      if (!raftlog::TakeValue(field, inner)) return false;
+      if (tag == 1) return TakeRange(inner, operation);
+      if (tag == 2) return TakePut(inner, operation);
+      if (tag == 3) return TakeDeletion(inner, operation);
+      return tag != 4 || Take(inner, depth + 1, operation);
+    });
+    return read.has_value();
+  }
+
+  const PutMatters& matters_;
+  std::size_t taken_ = 0;  // comparisons and operations
+};
+
+void Visit(const Operation& operation, const std::function<void(const Operation&)>& visit) {
+  if (operation.kind == Operation::Kind::kPut || operation.kind == Operation::Kind::kDeletion) {
+    visit(operation);
+  }
+  for (const Operation& inner : operation.success) Visit(inner, visit);
+  for (const Operation& inner : operation.failure) Visit(inner, visit);
+}
+
+}  // namespace
+
+Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters) {
+  KeyRequest wanted;
+  wanted.encoded = request;
+  const Status read = ReadFields(request, kWriteRequest, [&](ProtoReader& field) {
+    const std::uint32_t tag = field.tag();
+    if (tag == kIdField || tag == kNoField) {
+      field.skip();
+      return true;
+    }
+    ByteView message;
+    if (!raftlog::TakeValue(field, message)) return false;
+    if (tag == kHeaderField) {
+      return ReadMessage(message, kWriteRequest, Field{2, wanted.user},
+                         Field{3, wanted.users_revision})
+          .has_value();
+    }
+    wanted.kind = KindOf(tag);
+    wanted.enables_users = tag == kAuthEnableField;
+    switch (tag) {
+      case kPutField:
+        return TakePut(message, wanted.operation);
+      case kDeleteRangeField:
+        return TakeDeletion(message, wanted.operation);
+      case kTransactionField:
+        return TransactionReader(matters).Take(message, 0, wanted.operation);
+      case kLeaseGrantField:
+        return ReadMessage(message, kWriteRequest, Field{1, wanted.lease_ttl},
+                           Field{2, wanted.lease})
+            .has_value();
+      case kLeaseRevokeField:
+        return ReadMessage(message, kWriteRequest, Field{1, wanted.lease}).has_value();
+      case kAlarmField: {
+        auto alarm = DecodeAlarm(message);
+        if (alarm) wanted.alarm = *alarm;
+        return alarm.has_value();
+      }
+      default:
+        return true;
+    }
+  });
+  // In damaged bytes with several requests the last one counts.
+  if (wanted.kind != RequestKind::kAlarm) wanted.alarm.reset();
+  if (read) return wanted;
+  // What is no request of this kind may be one of an older etcd's.
+  ASSIGN_OR_RETURN(const auto other, DecodeRequest(request));
+  if (other.MayWrite()) return Fail(read.error());
+  wanted = {};
+  wanted.kind = other.kind;
+  return wanted;
+}
+
+Result<std::optional<KeyRequest>> ReadKeyRequest(raftlog::EntryReader& reader,
+                                                 const raftlog::EntryRef& entry,
+                                                 const PutMatters& matters) {
+  if (!entry.has_request()) return std::optional<KeyRequest>();
+  ASSIGN_OR_RETURN(const ByteView data, reader.ReadData(entry));
+  auto request = DecodeKeyRequest(data, matters);
+  return request ? std::optional(*std::move(request)) : std::nullopt;
+}
+
+bool IsInRange(std::string_view from, std::string_view range_end, std::string_view key) {
+  if (range_end.empty()) return key == from;
+  return key >= from && (range_end == std::string_view("\0", 1) || key < range_end);
+}
+
+void ForEachWrite(const KeyRequest& request, const std::function<void(const Operation&)>& visit) {
+  Visit(request.operation, visit);
+}
+
+std::uint64_t DigestOf(ByteView value) {
+  return std::uint64_t{value.size()} << 32 | Crc32c(0, value);
+}
+
+}  // namespace rescue::etcd

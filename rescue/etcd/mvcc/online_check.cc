@@ -1,0 +1,66 @@
+#include "rescue/etcd/mvcc/online_check.h"
+
+#include "rescue/bolt/check.h"
+#include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/record_check.h"
+#include "rescue/etcd/mvcc/stable_read.h"
+
+namespace rescue::etcd {
+namespace {
+
+constexpr int kMostChecks = 5;   // of all pages
+constexpr int kMostLooks = 100;  // at one place
+
+// Only the way to one key, and its record.
+Result<bool> IsDamaged(const FileView& data, std::string_view path, ByteView from) {
+  std::optional<bool> damaged;
+  for (int i = 0; i < kMostLooks && !damaged; ++i) {
+    ASSIGN_OR_RETURN(damaged, LookAtOnce(data, path, [&](auto&, const auto& database) {
+                       const auto keys = database.FindBucket(AsBytes(kKeyBucket));
+                       bool is_readable = true;
+                       const auto read = [&](ByteView key, ByteView value, bool) {
+                         is_readable = kRecordRules.is_readable(key, value);
+                         return false;
+                       };
+                       return !keys || !*keys || !(*keys)->ForEach(read, from) || !is_readable;
+                     }));
+  }
+  return damaged.value_or(false);
+}
+
+}  // namespace
+
+Result<std::string> FindDamage(const FileView& data, std::string_view path) {
+  for (int i = 0; i < kMostChecks; ++i) {
+    bolt::CheckOptions options;
+    options.records = &kRecordRules;
+    // The first key that may be affected, and why.
+    std::vector<std::pair<Bytes, std::string>> doubts;
+    ASSIGN_OR_RETURN(const auto damaged, LookAtOnce(data, path, [&](const auto& file, auto&) {
+                       const auto check = bolt::Check(file, options);
+                       if (!check) doubts.emplace_back(Bytes(), check.error().message);
+                       if (!check) return true;
+                       for (const bolt::PageProblem& problem : check->problems) {
+                         if (!problem.is_damage()) continue;
+                         // What is wrong outside of the keys shows when these are looked for.
+                         doubts.emplace_back(
+                             problem.bucket == kKeyBucket ? problem.from : Bytes(),
+                             fmt::format("page {}: {}", problem.page, problem.reason));
+                       }
+                       for (const bolt::UnreadableRecord& record : check->unreadable) {
+                         if (record.bucket == kKeyBucket)
+                           doubts.emplace_back(record.key, record.reason);
+                       }
+                       return !doubts.empty();
+                     }));
+    if (damaged == true) return doubts.empty() ? "it is no bbolt file" : doubts.front().second;
+    if (doubts.empty()) return std::string();
+    for (const auto& [from, reason] : doubts) {
+      ASSIGN_OR_RETURN(const bool is_damaged, IsDamaged(data, path, from));
+      if (is_damaged) return reason;
+    }
+  }
+  return std::string();
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,324 @@
+#include "rescue/etcd/mvcc/raft_request.h"
+
+#include "rescue/base/proto.h"
+#include "rescue/raftlog/member.h"
+
+namespace rescue::etcd {
+namespace {
+
+using raftlog::Field;
+using raftlog::ProtoReader;
+using raftlog::ProtoWriter;
+using raftlog::ReadMessage;
+
+constexpr std::string_view kMessage = "log entry's request";
+// Authenticate, AuthStatus, AuthUserGet, AuthUserList, AuthRoleList and AuthRoleGet.
+constexpr std::uint32_t kReadOnlyAuthFields[] = {1012, 1013, 1101, 1106, 1107, 1201};
+
+Result<PublishedAttributes> DecodeMemberAttributes(ByteView message) {
+  PublishedAttributes published;
+  ByteView attributes;
+  RETURN_IF_ERROR(
+      ReadMessage(message, kMessage, Field{1, published.member_id}, Field{2, attributes}));
+  RETURN_IF_ERROR(
+      ReadMessage(attributes, kMessage, Field{1, published.name}, Field{2, published.client_urls}));
+  return published;
+}
+
+// A v2 store request: 3.4 and 3.5 publish a member's attributes and the cluster version this way.
+Status DecodeV2(ByteView message, Request& request) {
+  std::string method;
+  std::string path;
+  std::string value;
+  RETURN_IF_ERROR(
+      ReadMessage(message, kMessage, Field{2, method}, Field{3, path}, Field{4, value}));
+  request.kind = RequestKind::kOther;
+  request.v2_request = true;
+  request.v2_key = !path.starts_with("/0") && (method == "PUT" || method == "POST");
+  if (method != "PUT") return {};
+  if (path == "/0/version") {
+    request.kind = RequestKind::kMembership;
+    request.v2_request = false;
+    request.cluster_version = value;
+    return {};
+  }
+  constexpr std::string_view kMembers = "/0/members/";
+  constexpr std::string_view kAttributes = "/attributes";
+  if (path.size() < kMembers.size() + kAttributes.size() || !path.starts_with(kMembers) ||
+      !path.ends_with(kAttributes)) {
+    return {};
+  }
+  const auto id = raftlog::ParseMemberId(std::string_view(path).substr(
+      kMembers.size(), path.size() - kMembers.size() - kAttributes.size()));
+  const auto attributes = raftlog::ParseMemberJson(value);
+  if (!id || !attributes) return {};
+  request.kind = RequestKind::kMembership;
+  request.v2_request = false;
+  request.published = PublishedAttributes{*id, attributes->name, attributes->client_urls};
+  return {};
+}
+
+Status DecodeClusterVersion(ByteView message, Request& request) {
+  request.kind = RequestKind::kMembership;
+  return ReadMessage(message, kMessage, Field{1, request.cluster_version});
+}
+
+// {enabled = 1, ver = 2}.
+Status DecodeDowngrade(ByteView message, Request& request) {
+  std::uint64_t enabled = 0;
+  std::string target;
+  request.kind = RequestKind::kMembership;
+  RETURN_IF_ERROR(ReadMessage(message, kMessage, Field{1, enabled}, Field{2, target}));
+  request.downgrade = enabled != 0 ? target : "";
+  return {};
+}
+
+Result<Request> DecodeInternal(ByteView data) {
+  Request request;
+  Status inner;
+  RETURN_IF_ERROR(raftlog::ReadFields(data, kMessage, [&](ProtoReader& field) {
+    const std::uint32_t tag = field.tag();
+    if (tag == kIdField || tag == kNoField || tag == kHeaderField) {
+      field.skip();
+      return true;
+    }
+    ByteView message;
+    if (!raftlog::TakeValue(field, message)) return false;
+    request.kind = KindOf(tag);
+    if (tag == kV2Field) {
+      inner = DecodeV2(message, request);
+    } else if (tag == kAlarmField) {
+      auto alarm = DecodeAlarm(message);
+      if (!alarm) return false;
+      request.alarm = *alarm;
+    } else if (tag == kMemberAttributesField) {
+      auto published = DecodeMemberAttributes(message);
+      if (!published) return false;
+      request.published = *std::move(published);
+      request.oldest_writer = 3006;
+    } else if (tag == kClusterVersionField) {
+      inner = DecodeClusterVersion(message, request);
+    } else if (tag == kDowngradeField) {
+      inner = DecodeDowngrade(message, request);
+    } else if (tag == kCompactionField) {
+      inner = ReadMessage(message, kMessage, Field{1, request.compaction});
+    }
+    request.changes_users =
+        request.kind == RequestKind::kAuth && !std::ranges::contains(kReadOnlyAuthFields, tag);
+    return inner.has_value();
+  }));
+  // A request asks for one thing. In damaged bytes with several fields the last one counts, and
+  // what the others said must not be taken for what this one does.
+  if (request.kind != RequestKind::kAlarm) request.alarm.reset();
+  if (request.kind != RequestKind::kMembership) {
+    request.published.reset();
+    request.cluster_version.clear();
+    request.downgrade.reset();
+  }
+  return request;
+}
+
+// ShiftRevisions: a request rewritten field by field; what holds no revision is copied as it is.
+//
+// Source: raft_internal.proto and rpc.proto (TxnRequest, Compare, RequestOp, RangeRequest,
+// CompactionRequest), the same in etcd 3.4 to 3.7.
+
+constexpr int kDeepestTransaction = 16;
+
+enum class Message { kInternal, kTransaction, kCompare, kOperation, kRange, kCompaction, kOther };
+
+// What a field of this message is: another message to look into, or kOther.
+Message Inside(Message message, std::uint32_t tag) {
+  switch (message) {
+    case Message::kInternal:
+      if (tag == kTransactionField) return Message::kTransaction;
+      return tag == kCompactionField ? Message::kCompaction : Message::kOther;
+    case Message::kTransaction:
+      if (tag == 1) return Message::kCompare;
+      return tag == 2 || tag == 3 ? Message::kOperation : Message::kOther;
+    case Message::kOperation:
+      if (tag == 1) return Message::kRange;
+      return tag == 4 ? Message::kTransaction : Message::kOther;
+    default:
+      return Message::kOther;
+  }
+}
+
+constexpr std::uint32_t kReadAt = 4;  // RangeRequest.revision
+
+// Compare.create_revision and mod_revision; RangeRequest.revision and its four limits;
+// CompactionRequest.revision.
+bool IsRevision(Message message, std::uint32_t tag) {
+  switch (message) {
+    case Message::kCompare:
+      return tag == 5 || tag == 6;
+    case Message::kRange:
+      return tag == kReadAt || (tag >= 10 && tag <= 13);
+    case Message::kCompaction:
+      return tag == 1;
+    default:
+      return false;
+  }
+}
+
+class Shifter {
+ public:
+  explicit Shifter(const Renumbering& to) : to_(to) {}
+  bool changed() const { return changed_; }
+  const std::vector<std::uint64_t>& named() const { return named_; }
+
+  Result<std::string> Rewrite(Message message, ByteView data, int depth) {
+    if (depth > 4 * kDeepestTransaction) {
+      return Fail(ErrorKind::kDataDamaged, "bad-request",
+                  "rewrite a log entry: its transactions are nested too deeply");
+    }
+    std::string rewritten;
+    ProtoWriter writer(rewritten);
+    Status inner;
+    RETURN_IF_ERROR(raftlog::ReadFields(data, kMessage, [&](ProtoReader& field) {
+      return CopyField(message, field, depth, writer, inner);
+    }));
+    RETURN_IF_ERROR(inner);
+    return rewritten;
+  }
+
+ private:
+  // A negative one is never reached and stays.
+  std::uint64_t Shift(std::uint64_t revision) {
+    if (to_.earlier_bump_unit != 0 && revision > to_.above && revision <= kLargestRevision) {
+      const std::uint64_t shifted =
+          to_.above + to_.by + (revision - to_.above) % to_.earlier_bump_unit;
+      changed_ = changed_ || shifted != revision;
+      return shifted;
+    }
+    if (revision <= to_.above || revision > std::min(to_.through, kLargestRevision - to_.by)) {
+      return revision;
+    }
+    changed_ = true;
+    return revision + to_.by;
+  }
+  // etcd refuses a whole transaction that reads at a compacted revision. Nobody waits for what is
+  // read: the oldest revision that is left does as well.
+  std::uint64_t ReadAt(std::uint64_t revision) {
+    if (revision < to_.readable_from || revision > to_.above) return Shift(revision);
+    changed_ = true;
+    return to_.above + to_.by;
+  }
+  std::uint64_t Renumbered(Message message, std::uint32_t tag, std::uint64_t value) {
+    if (!IsRevision(message, tag)) return value;
+    if (value <= kLargestRevision) named_.push_back(value);
+    return message == Message::kRange && tag == kReadAt ? ReadAt(value) : Shift(value);
+  }
+
+  bool CopyField(Message message, ProtoReader& field, int depth, ProtoWriter& writer,
+                 Status& inner) {
+    const std::uint32_t tag = field.tag();
+    switch (field.wire_type()) {
+      case protozero::pbf_wire_type::varint: {
+        writer.add_uint64(tag, Renumbered(message, tag, field.get_uint64()));
+        return true;
+      }
+      case protozero::pbf_wire_type::length_delimited: {
+        const Message child = Inside(message, tag);
+        const auto view = field.get_view();
+        if (child == Message::kOther) {
+          writer.add_bytes(tag, view);
+          return true;
+        }
+        auto body = Rewrite(child, raftlog::FromProtoView(view), depth + 1);
+        if (!body) {
+          inner = Fail(std::move(body.error()));
+          return false;
+        }
+        writer.add_message(tag, *body);
+        return true;
+      }
+      case protozero::pbf_wire_type::fixed64:
+        writer.add_fixed64(tag, field.get_fixed64());
+        return true;
+      case protozero::pbf_wire_type::fixed32:
+        writer.add_fixed32(tag, field.get_fixed32());
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  const Renumbering& to_;
+  bool changed_ = false;
+  std::vector<std::uint64_t> named_;
+};
+
+}  // namespace
+
+RequestKind KindOf(std::uint32_t field) {
+  using enum RequestKind;
+  constexpr RequestKind kFirstFields[] = {
+      kOther,       kOther,      kOther,      kOther,       kPut,   kDeleteRange,
+      kTransaction, kCompaction, kLeaseGrant, kLeaseRevoke, kAlarm, kLeaseCheckpoint};
+  if (field < std::size(kFirstFields)) return kFirstFields[field];
+  if (field >= kAuthEnableField && field <= kLastAuthField) return kAuth;
+  return field >= kClusterVersionField && field <= kDowngradeField ? kMembership : kOther;
+}
+
+Result<AlarmRequest> DecodeAlarm(ByteView message) {
+  AlarmRequest request;
+  std::uint64_t action = 0;
+  RETURN_IF_ERROR(ReadMessage(message, kMessage, Field{1, action},
+                              Field{2, request.alarm.member_id}, Field{3, request.alarm.type}));
+  request.activate = action == 1;
+  request.deactivate = action == 2;
+  return request;
+}
+
+Result<Request> DecodeRequest(ByteView data) {
+  Request request;
+  request.kind = RequestKind::kEmpty;
+  if (data.empty()) return request;
+  if (auto internal = DecodeInternal(data)) return internal;
+  // Before InternalRaftRequest, entries held a bare v2 Request (server.go, applyEntryNormal).
+  if (DecodeV2(data, request)) return request;
+  return Fail(ErrorKind::kDataDamaged, "bad-request",
+              "decode a log entry: it is no request that etcd knows");
+}
+
+Bytes EncodeClusterVersion(const std::string& version, std::size_t spare) {
+  std::string set;
+  raftlog::ProtoWriter(set).add_bytes(1, version);
+  std::string encoded;
+  raftlog::ProtoWriter writer(encoded);
+  writer.add_uint64(1, 1);  // an ID, as below
+  writer.add_message(kClusterVersionField, set);
+  writer.add_bytes(kNoField, std::string(spare, '\0'));
+  return raftlog::EncodedBytes(encoded);
+}
+
+Bytes EndOfDowngrade() {
+  std::string encoded;
+  raftlog::ProtoWriter writer(encoded);
+  writer.add_uint64(1, 1);  // an ID: without any, etcd looks for the header
+  writer.add_message(kDowngradeField, std::string());  // not enabled, as nothing says otherwise
+  return raftlog::EncodedBytes(encoded);
+}
+
+Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& renumbering) {
+  Shifter shifter(renumbering);
+  ASSIGN_OR_RETURN(const std::string rewritten, shifter.Rewrite(Message::kInternal, data, 0));
+  if (!shifter.changed()) return std::optional<Bytes>();
+  return std::optional<Bytes>(raftlog::EncodedBytes(rewritten));
+}
+
+Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data) {
+  const Renumbering unchanged{.above = kLargestRevision};
+  Shifter shifter(unchanged);
+  RETURN_IF_ERROR(shifter.Rewrite(Message::kInternal, data, 0));
+  return shifter.named();
+}
+
+std::string_view Name(AlarmType type) {
+  constexpr std::string_view kNames[] = {"none", "nospace", "corrupt"};
+  const auto index = static_cast<std::size_t>(type);  // as the data has it
+  return index < std::size(kNames) ? kNames[index] : "unknown";
+}
+
+}  // namespace rescue::etcd

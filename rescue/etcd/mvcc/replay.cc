@@ -1,0 +1,441 @@
+#include "rescue/etcd/mvcc/replay.h"
+
+namespace rescue::etcd {
+
+// What a request would leave, while it is tried.
+struct KeySpace::Attempt {
+  std::uint64_t revision = 0;
+  Effect effect;
+  // The newest record of each key in `effect`; looked for only where there are several.
+  std::map<std::string, std::size_t, std::less<>> changed;
+  bool is_refused = false;
+  bool may_be_refused = false;
+  bool may_lack_some = false;  // keys that are deleted only if they are there
+
+  void Add(WrittenRecord record) {
+    changed[record.key] = effect.records.size();
+    effect.records.push_back(std::move(record));
+  }
+};
+
+std::optional<KeyState> KeySpace::Find(std::string_view key) const {
+  const auto it = keys_.find(key);
+  if (it != keys_.end()) return it->second;
+  return knows_all() ? KeyState{} : former_(key);
+}
+
+std::optional<bool> KeySpace::IsAlive(std::uint64_t lease) const {
+  const auto it = leases_.find(lease);
+  if (it != leases_.end()) return it->second;
+  return knows_all() ? std::optional(false) : std::nullopt;
+}
+
+namespace {
+
+// etcd logs a grant with a longer TTL and then rejects it (lease/lessor.go, MaxLeaseTTL).
+constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
+
+bool IsPut(const Operation& operation) { return operation.kind == Operation::Kind::kPut; }
+
+// Numbers are signed in etcd, but none of these is ever negative.
+std::optional<bool> Compares(const Condition& comparison, const KeyState& state) {
+  using Relation = Condition::Relation;
+  const auto tell = [&](auto is, auto wanted) {
+    switch (comparison.relation) {
+      case Relation::kEqual:
+        return is == wanted;
+      case Relation::kGreater:
+        return is > wanted;
+      case Relation::kLess:
+        return is < wanted;
+      case Relation::kNotEqual:
+        break;
+    }
+    return is != wanted;
+  };
+  const auto number = static_cast<std::int64_t>(comparison.number);
+  const auto tell_number = [&](std::uint64_t is) {
+    return tell(static_cast<std::int64_t>(is), number);
+  };
+  switch (comparison.target) {
+    case Condition::Target::kVersion:
+      return tell_number(state.version);
+    case Condition::Target::kCreation:
+      return tell_number(state.created);
+    case Condition::Target::kModification:
+      return tell_number(state.modified);
+    case Condition::Target::kLease:
+      return tell_number(state.lease);
+    case Condition::Target::kValue:
+      break;
+  }
+  // Of what is not there no value compares.
+  if (state.created == 0) return false;
+  // Which one is greater the digest does not say.
+  const bool is_about_order =
+      comparison.relation == Relation::kGreater || comparison.relation == Relation::kLess;
+  const std::uint64_t wanted = DigestOf(comparison.value);
+  if (is_about_order && state.value != wanted) return std::nullopt;
+  return tell(state.value, wanted);
+}
+
+bool IsAlike(const WrittenRecord& written, const HeldRecord& held) {
+  if (written.key != held.key || written.deletes() != (held.state.created == 0)) return false;
+  return written.state.value == held.state.value && written.state.lease == held.state.lease;
+}
+
+}  // namespace
+
+std::optional<bool> KeySpace::Holds(const Condition& comparison) const {
+  if (comparison.range_end.empty()) {
+    const auto state = Find(comparison.key);
+    return state ? Compares(comparison, *state) : std::nullopt;
+  }
+  if (!knows_all()) return std::nullopt;
+  std::optional<bool> holds = true;
+  bool is_empty = true;
+  for (auto it = keys_.lower_bound(comparison.key);
+       it != keys_.end() && IsInRange(comparison.key, comparison.range_end, it->first); ++it) {
+    is_empty = false;
+    const auto one = Compares(comparison, it->second);
+    if (one == false) return false;
+    if (!one) holds.reset();
+  }
+  return is_empty ? Compares(comparison, {}) : holds;
+}
+
+std::optional<bool> KeySpace::Hold(const std::vector<Condition>& comparisons) const {
+  std::optional<bool> hold = true;
+  for (const Condition& comparison : comparisons) {
+    const auto one = Holds(comparison);
+    if (one == false) return false;
+    if (!one) hold.reset();
+  }
+  return hold;
+}
+
+// Returns whether a NOSPACE alarm makes etcd reject the request, or nullopt if either can happen.
+// A put counts in both branches of a transaction, whatever it compares. A put in a nested
+// transaction counts only since etcd 3.5.33, 3.6.14 and 3.7.1.
+std::optional<bool> KeySpace::IsRejectedForSpace(const KeyRequest& request) const {
+  if (full_.empty()) return false;
+  const Operation& operation = request.operation;
+  if (request.kind == RequestKind::kLeaseGrant || IsPut(operation) ||
+      std::ranges::any_of(operation.success, IsPut) ||
+      std::ranges::any_of(operation.failure, IsPut)) {
+    return is_quota_in_doubt_ ? std::nullopt : std::optional(true);
+  }
+  bool has_nested_put = false;
+  ForEachWrite(request, [&](const Operation& it) { has_nested_put = has_nested_put || IsPut(it); });
+  return has_nested_put ? std::nullopt : std::optional(false);
+}
+
+void KeySpace::TryPut(const Operation& put, Attempt& attempt) const {
+  // What a transaction asks for is checked before any of it is done.
+  const auto before = Find(put.key);
+  if (put.keeps_value || put.keeps_lease) {
+    if (!before) {
+      attempt.effect.is_open = attempt.may_be_refused = true;
+      return;
+    }
+    attempt.is_refused = attempt.is_refused || before->created == 0;
+  }
+  if (put.lease != 0) {
+    const auto alive = IsAlive(put.lease);
+    attempt.is_refused = attempt.is_refused || alive == false;
+    attempt.may_be_refused = attempt.may_be_refused || !alive;
+  }
+  const auto changed = attempt.changed.find(put.key);
+  const std::optional<KeyState> now =
+      changed == attempt.changed.end()
+          ? before
+          : std::optional(attempt.effect.records[changed->second].state);
+  WrittenRecord record;
+  record.key = put.key;
+  record.is_exact = now.has_value();
+  const bool is_new = !now || now->created == 0;
+  record.state.created = is_new ? attempt.revision : now->created;
+  record.state.modified = attempt.revision;
+  record.state.version = is_new ? 1 : now->version + 1;
+  record.state.lease = put.keeps_lease ? before->lease : put.lease;
+  record.state.value = put.keeps_value ? before->value : DigestOf(put.value);
+  if (!put.keeps_value) record.value = put.value;
+  attempt.Add(std::move(record));
+}
+
+void KeySpace::TryDeletion(const Operation& deletion, Attempt& attempt) const {
+  const auto remove = [&](std::string_view key) {
+    WrittenRecord record;
+    record.key = key;
+    attempt.Add(std::move(record));
+  };
+  if (deletion.range_end.empty()) {
+    const auto changed = attempt.changed.find(deletion.key);
+    const auto now = changed == attempt.changed.end()
+                         ? Find(deletion.key)
+                         : std::optional(attempt.effect.records[changed->second].state);
+    if (!now) {
+      attempt.may_lack_some = true;
+      remove(deletion.key);
+    } else if (now->created != 0) {
+      remove(deletion.key);
+    }
+    return;
+  }
+  if (!knows_all()) {
+    attempt.effect.is_open = attempt.may_be_refused = true;
+    return;
+  }
+  // The range includes keys that this transaction has put, and excludes those that it has deleted.
+  const auto in_range = [&](const auto& entry) {
+    return IsInRange(deletion.key, deletion.range_end, entry.first);
+  };
+  std::vector<std::string_view> present;
+  for (auto it = keys_.lower_bound(deletion.key); it != keys_.end() && in_range(*it); ++it) {
+    if (!attempt.changed.contains(it->first)) present.push_back(it->first);
+  }
+  const auto unchanged = std::ssize(present);
+  for (auto it = attempt.changed.lower_bound(deletion.key);
+       it != attempt.changed.end() && in_range(*it); ++it) {
+    if (!attempt.effect.records[it->second].deletes()) present.push_back(it->first);
+  }
+  std::ranges::inplace_merge(present, present.begin() + unchanged);
+  std::ranges::for_each(present, remove);
+}
+
+void KeySpace::Try(const std::vector<Operation>& operations, Attempt& attempt) const {
+  for (const Operation& operation : operations) {
+    switch (operation.kind) {
+      case Operation::Kind::kRange:
+        // A revision that is compacted, or not there yet, refuses all.
+        attempt.may_be_refused = attempt.may_be_refused || operation.revision != 0;
+        break;
+      case Operation::Kind::kPut:
+        TryPut(operation, attempt);
+        break;
+      case Operation::Kind::kDeletion:
+        TryDeletion(operation, attempt);
+        break;
+      case Operation::Kind::kTransaction:
+        if (const auto hold = Hold(operation.comparisons)) {
+          Try(*hold ? operation.success : operation.failure, attempt);
+        } else {
+          attempt.effect.is_open = attempt.may_be_refused = true;
+        }
+    }
+  }
+}
+
+// The keys of a lease are deleted with it, in their order.
+void KeySpace::AddRevocation(std::uint64_t lease, std::vector<Effect>& possible) const {
+  const auto alive = IsAlive(lease);
+  if (alive != true || !knows_all()) possible.emplace_back();
+  if (alive == false) return;
+  Effect& effect = possible.emplace_back();
+  effect.is_open = !knows_all();
+  const auto attached = attached_.find(lease);
+  if (effect.is_open || attached == attached_.end()) return;
+  for (const std::string& key : attached->second) {
+    effect.records.emplace_back().key = key;
+  }
+}
+
+std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t revision) const {
+  if (!request.MayWrite()) return {Effect()};
+  const auto lacks_space = IsRejectedForSpace(request);
+  if (lacks_space == true) return {Effect()};
+  bool may_be_refused =
+      was_corrupt_ || (has_users_ && !users_.SurelyAllow(request)) || !lacks_space.has_value();
+
+  std::vector<Effect> possible;
+  const auto add = [&](const std::vector<Operation>& operations) {
+    Attempt attempt;
+    attempt.revision = revision;
+    Try(operations, attempt);
+    if (attempt.is_refused) {
+      possible.emplace_back();
+      return;
+    }
+    // Alone it is one record or none; among others it moves them.
+    const bool is_alone = attempt.effect.records.size() == 1;
+    attempt.effect.is_open = attempt.effect.is_open || (attempt.may_lack_some && !is_alone);
+    may_be_refused = may_be_refused || attempt.may_be_refused || attempt.may_lack_some;
+    possible.push_back(std::move(attempt.effect));
+  };
+  const Operation& operation = request.operation;
+  if (request.kind == RequestKind::kLeaseRevoke) {
+    AddRevocation(request.lease, possible);
+  } else if (operation.kind != Operation::Kind::kTransaction) {
+    add({operation});
+  } else {
+    const auto hold = Hold(operation.comparisons);
+    if (hold != false) add(operation.success);
+    if (hold != true) add(operation.failure);
+  }
+  const bool all_write = std::ranges::all_of(possible, &Effect::writes);
+  if (may_be_refused && all_write) possible.emplace_back();
+  return possible;
+}
+
+// Writes resume only when the NOSPACE alarms of all members are cleared. There is one exception:
+// when the last CORRUPT alarm is cleared, etcd 3.4 and 3.5 stop enforcing NOSPACE until they restart.
+void KeySpace::Set(const AlarmRequest& request) {
+  const Alarm& alarm = request.alarm;
+  if (alarm.type != AlarmType::kCorrupt && alarm.type != AlarmType::kNoSpace) return;
+  std::set<std::uint64_t>& members = alarm.type == AlarmType::kCorrupt ? corrupt_ : full_;
+  if (request.activate) members.insert(alarm.member_id);
+  const bool is_cleared = request.deactivate && members.erase(alarm.member_id) > 0;
+  if (is_cleared && members.empty()) is_quota_in_doubt_ = !full_.empty();
+  was_corrupt_ = was_corrupt_ || !corrupt_.empty();
+}
+
+void KeySpace::Grant(const KeyRequest& request) {
+  const auto lacks_space = IsRejectedForSpace(request);
+  const bool is_too_long = static_cast<std::int64_t>(request.lease_ttl) > kMaxLeaseTtl;
+  // A rejected grant leaves an existing lease with this ID as it is.
+  if (is_too_long || lacks_space == true || IsAlive(request.lease) == true) return;
+  const bool is_certain = lacks_space.has_value() && corrupt_.empty();
+  leases_[request.lease] = is_certain ? std::optional(true) : std::nullopt;
+}
+
+void KeySpace::Take(const KeyRequest& request, const Effect& effect) {
+  if (request.alarm) Set(*request.alarm);
+  has_users_ = has_users_ || request.enables_users;
+  if (request.kind == RequestKind::kLeaseGrant) Grant(request);
+  if (request.kind == RequestKind::kLeaseRevoke) {
+    if ((has_users_ || !corrupt_.empty()) && !effect.writes()) {
+      leases_[request.lease].reset();
+    } else {
+      leases_[request.lease] = false;
+    }
+  }
+  for (const WrittenRecord& record : effect.records) {
+    const auto it = keys_.find(record.key);
+    if (it != keys_.end() && it->second.lease != 0) {
+      attached_[it->second.lease].erase(record.key);
+    }
+    if (record.deletes() && knows_all()) {
+      if (it != keys_.end()) keys_.erase(it);
+      continue;
+    }
+    keys_[record.key] = record.state;
+    if (record.state.lease != 0) attached_[record.state.lease].insert(record.key);
+  }
+}
+
+std::span<const HeldRecord> HeldRecords::Of(std::uint64_t revision) const {
+  const auto main = [](const HeldRecord& record) { return record.revision.main; };
+  const auto found = std::ranges::equal_range(records, revision, {}, main);
+  return {found.begin(), found.end()};
+}
+
+HeldRecord HeldOf(const etcd::KeyRecord& record) {
+  HeldRecord held{record.revision, std::string(AsText(record.key)), {}};
+  if (!record.tombstone) {
+    held.state = {record.create_revision, record.mod_revision, record.version, record.lease,
+                  DigestOf(record.value)};
+  }
+  return held;
+}
+
+bool IsSame(const WrittenRecord& written, const HeldRecord& held) {
+  return IsAlike(written, held) && (!written.is_exact || written.state == held.state);
+}
+
+NamedWrites::NamedWrites(const KeyRequest& request)
+    : revokes_lease_(request.kind == RequestKind::kLeaseRevoke) {
+  ForEachWrite(request, [this](const Operation& it) {
+    (it.range_end.empty() ? keys_ : ranges_).push_back(&it);
+  });
+  std::ranges::sort(keys_, {}, &Operation::key);
+}
+
+bool NamedWrites::MayLeave(const HeldRecord& held) const {
+  const bool deletes = held.state.created == 0;
+  if (revokes_lease_) return deletes;
+  const auto leaves = [&](const Operation* it) {
+    if ((it->kind == Operation::Kind::kDeletion) != deletes) return false;
+    return deletes || ((it->keeps_value || DigestOf(it->value) == held.state.value) &&
+                       (it->keeps_lease || it->lease == held.state.lease));
+  };
+  return std::ranges::any_of(std::ranges::equal_range(keys_, held.key, {}, &Operation::key),
+                             leaves) ||
+         std::ranges::any_of(ranges_, [&](const Operation* it) {
+           return deletes && IsInRange(it->key, it->range_end, held.key);
+         });
+}
+
+// Beside the records of the revision that comes next.
+KeyReplay::Fit KeyReplay::FitOf(const KeyRequest& request, const Effect& effect) const {
+  const std::uint64_t revision = revision_ + 1;
+  const auto held = held_.Of(revision);
+  const bool may_lack = held_.may_lack(revision);
+  if (held.empty()) return may_lack ? Fit::kNotThere : Fit::kDiffers;
+  if (effect.is_open) {
+    return NamedWrites(request).MayLeaveAll(held) ? Fit::kSame : Fit::kDiffers;
+  }
+  if (!may_lack && held.size() != effect.records.size()) return Fit::kDiffers;
+  const bool fits = std::ranges::all_of(held, [&](const HeldRecord& it) {
+    return it.revision.sub < effect.records.size() && IsSame(effect.records[it.revision.sub], it);
+  });
+  return fits ? Fit::kSame : Fit::kDiffers;
+}
+
+// An equal request before it had been taken for the one that wrote.
+bool KeyReplay::MadeTheNewest(const Effect& effect) const {
+  const auto held = held_.Of(revision_);
+  return is_newest_in_doubt_ && held.size() == effect.records.size() &&
+         std::ranges::equal(effect.records, held, IsAlike);
+}
+
+Applied KeyReplay::Apply(const KeyRequest& request) {
+  Applied applied;
+  std::vector<Effect> possible;
+  if (!is_lost_) possible = space_.Possible(request, revision_ + 1);
+  const bool is_certain = applied.is_by_rules = possible.size() == 1;
+  Effect* did = is_certain ? &possible.front() : nullptr;
+  for (Effect& effect : possible) {
+    if (!is_certain && effect.writes() && FitOf(request, effect) == Fit::kSame) did = &effect;
+  }
+  const auto nothing = std::ranges::find_if_not(possible, &Effect::writes);
+  if (did == nullptr && nothing != possible.end() && !held_.may_lack(revision_ + 1)) {
+    did = &*nothing;
+  }
+  if (did == nullptr) {
+    is_lost_ = true;
+    applied.outcome = Applied::Outcome::kUnknown;
+    return applied;
+  }
+  if (!did->writes()) {
+    space_.Take(request, *did);
+    return applied;
+  }
+  applied.outcome = Applied::Outcome::kWrote;
+  applied.differs = FitOf(request, *did) == Fit::kDiffers;
+  // In a run of equal requests, the surplus one shows only at the end of the run.
+  const bool repeats_newest = MadeTheNewest(*did);
+  if (applied.differs && repeats_newest) {
+    applied.revision = revision_;
+    applied.differs = is_newest_in_doubt_ = false;
+    return applied;
+  }
+  applied.revision = ++revision_;
+  // Where the rules do not say all of it, the backend does.
+  if (!applied.differs) {
+    const auto held = held_.Of(revision_);
+    if (did->is_open) did->records.resize(held.size());
+    for (const HeldRecord& it : held) {
+      if (it.revision.sub >= did->records.size()) continue;
+      WrittenRecord& record = did->records[it.revision.sub];
+      record.key = it.key;
+      record.state = it.state;
+      record.is_exact = true;
+    }
+  }
+  space_.Take(request, *did);
+  is_newest_in_doubt_ = !is_certain || repeats_newest;
+  applied.records = std::move(did->records);
+  return applied;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,1 @@
+rescue_library(plan DEPENDS lib_inspect)

@@ -1,0 +1,446 @@
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/strategies.h"
+#include "rescue/raftlog/continuation.h"
+
+namespace rescue::etcd {
+namespace {
+
+Status CheckOptions(const PlanOptions& options) {
+  if (!options.keep_ids && options.name.empty() &&
+      (options.token.empty() || options.token_is_random)) {
+    return {};
+  }
+  return Fail(ErrorKind::kUsage, "not-for-strategy",
+              "plan force-new-cluster: it keeps cluster ID, member ID and name",
+              "--keep-ids, --name and --initial-cluster-token belong to strategy restore");
+}
+
+// Once everything in the log is committed.
+Result<BootState> ReplayAll(const Findings& findings, std::uint64_t through) {
+  const std::uint64_t last = findings.LastIndex();
+  if (findings.CommitIndex() > last) {
+    return Unsuitable(Strategy::kForceNewCluster, "log-ends-before-commit",
+                      fmt::format("the log ends at entry {}, but entry {} was committed", last,
+                                  findings.CommitIndex()),
+                      "strategy restore from the survivor's backend does not need the log");
+  }
+  auto state = Replay(findings, RuleFor(findings), through);
+  if (!state) return Fail(std::move(state.error().Within("plan force-new-cluster")));
+  return state;
+}
+
+Status CheckSurvivor(const BootState& state, std::uint64_t self) {
+  const std::string hint = "strategy restore starts a new cluster from its backend";
+  if (state.store.removed.contains(self)) {
+    return Unsuitable(Strategy::kForceNewCluster, "survivor-removed",
+                      fmt::format("member {} was removed from its cluster", Hex16(self)), hint);
+  }
+  if (!state.store.members.contains(self) ||
+      (!state.voters.contains(self) && !state.learners.contains(self))) {
+    return Unsuitable(Strategy::kForceNewCluster, "survivor-unknown",
+                      fmt::format("member {} is not in its own member list", Hex16(self)), hint);
+  }
+  return {};
+}
+
+raftlog::Entry ConfChangeEntry(const raftlog::ConfChange& change, raftlog::WireForm form) {
+  raftlog::Entry entry;
+  entry.type = raftlog::EntryType::kConfChange;
+  entry.data = raftlog::EncodeConfChange(change, form);
+  return entry;
+}
+
+// What changes in the log: entries after `through`, which take the place of what follows it.
+struct LogChange {
+  std::uint64_t through = 0;
+  std::vector<raftlog::Entry> entries;
+  std::size_t rewritten = 0;  // of these, old ones
+  raftlog::HardState hard_state;
+};
+
+// The entries up to `through` that a raised revision makes invalid, and all after the first of
+// these; so that they can take their own place.
+Result<std::vector<raftlog::Entry>> EntriesToRewrite(const FileView& data, const Findings& findings,
+                                                     const Renumbering& renumbering,
+                                                     std::uint64_t through) {
+  std::vector<raftlog::Entry> entries;
+  if (renumbering.by == 0) return entries;
+  const raftlog::Log& log = *findings.log;
+  raftlog::EntryReader reader(data, log);
+  for (std::uint64_t index = findings.ConsistentIndex() + 1; index <= through; ++index) {
+    const auto* ref = log.Find(index);
+    if (ref == nullptr) continue;
+    ASSIGN_OR_RETURN(auto entry, reader.Read(*ref));
+    std::optional<Bytes> shifted;
+    if (entry.type == raftlog::EntryType::kNormal) {
+      shifted = ShiftRevisions(entry.data, renumbering).value_or(std::nullopt);
+    }
+    if (!shifted && entries.empty()) continue;
+    if (shifted) entry.data = *std::move(shifted);
+    entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+// What has to be said of the survivor beside who is removed.
+struct OwnChange {
+  std::vector<std::string> former_urls;
+  // etcd forgets that a learner is one when its URL changes, and then promotes it no more.
+  bool is_forgotten_learner = false;
+};
+
+LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange& own,
+                    std::uint64_t through, std::vector<raftlog::Entry> rewritten) {
+  const raftlog::Log& log = *findings.log;
+  LogChange change;
+  change.through = rewritten.empty() ? through : rewritten.front().index - 1;
+  change.rewritten = rewritten.size();
+  change.entries = std::move(rewritten);
+  auto& entries = change.entries;
+  const auto update = [&](const std::vector<std::string>& urls, bool is_learner) {
+    const raftlog::Member member{plan.survivor.id, "", urls, {}, is_learner};
+    entries.push_back(ConfChangeEntry({0, raftlog::ConfChangeType::kUpdateNode, plan.survivor.id,
+                                       ToBytes(AsBytes(raftlog::WriteMemberJson(member)))},
+                                      log.wire_form));
+  };
+  if (own.is_forgotten_learner) update(own.former_urls, true);
+  if (plan.promotes_survivor) {
+    // Before the removals: raft panics when the last voter goes.
+    entries.push_back(ConfChangeEntry(
+        {0, raftlog::ConfChangeType::kAddNode, plan.survivor.id,
+         ToBytes(AsBytes(raftlog::WriteMemberContext(plan.survivor, /*is_promote=*/true)))},
+        log.wire_form));
+  }
+  for (const auto* const gone : {&plan.removed, &plan.strays}) {
+    for (const auto& member : *gone) {
+      entries.push_back(
+          ConfChangeEntry({0, raftlog::ConfChangeType::kRemoveNode, member.id, {}}, log.wire_form));
+    }
+  }
+  // Behind the removals: the new URL may be one that a former member had.
+  if (plan.survivor.peer_urls != own.former_urls) update(plan.survivor.peer_urls, false);
+  if (plan.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
+  const bool drops = change.through < log.last_index();
+  // Something must override what is dropped.
+  if (drops && entries.empty()) entries.emplace_back();
+
+  raftlog::HardState& state = change.hard_state;
+  state = log.hard_state.value_or(raftlog::HardState{});
+  state.term = std::max(state.term, log.last_term());
+  if (drops || plan.bumps_term) {
+    // An index and a term name one entry only, for ever.
+    state.term = plan.bumps_term ? BumpedTerm(state.term, plan.revision_after) : state.term + 1;
+    state.vote = 0;
+  }
+  std::uint64_t index = change.through;
+  for (auto& entry : entries) {
+    entry.term = state.term;
+    entry.index = ++index;
+  }
+  state.commit = index;
+  return change;
+}
+
+// Bucket members of 3.4 and 3.5 may tell another story than the v2 store, which these versions
+// trust; 3.6 would believe the bucket. Configuration changes do not mend that (they are judged by
+// the v2 store), so the bucket itself is corrected. Seen in the field: members that came back after
+// an upgrade, and learners that had long been promoted.
+void AddMembershipFix(const BootState& state, const Plan& plan, bolt::TransactionRequest& request,
+                      std::vector<std::string>& warnings) {
+  if (state.rule != BootRule::kStoreV2) return;
+  const auto set = [&](std::string_view bucket, std::uint64_t id,
+                       std::optional<std::string_view> value) {
+    SetKey(request, bucket, AsBytes(raftlog::FormatMemberId(id)), value.transform(AsBytes));
+  };
+  std::vector<std::string> strangers;
+  for (const auto& [id, member] : state.backend_store.members) {
+    if (state.store.members.contains(id)) continue;
+    set("members", id, std::nullopt);
+    set("members_removed", id, "removed");
+    strangers.push_back(Hex16(id));
+  }
+  if (!strangers.empty()) {
+    warnings.push_back(
+        fmt::format("the backend still lists members who are not in the cluster: {} taken out",
+                    fmt::join(strangers, ", ")));
+  }
+  if (state.backend_store.removed.contains(plan.survivor.id)) {
+    set("members_removed", plan.survivor.id, std::nullopt);
+  }
+  const auto own = state.backend_store.members.find(plan.survivor.id);
+  const auto& trusted = state.store.members.at(plan.survivor.id);
+  if (own == state.backend_store.members.end() || own->second.is_learner != trusted.is_learner ||
+      own->second.peer_urls != trusted.peer_urls) {
+    set("members", plan.survivor.id, raftlog::WriteMemberJson(plan.survivor));
+    warnings.emplace_back("the backend's record of the survivor is outdated: corrected");
+  }
+}
+
+// The state that the backend is in, as a snapshot to start from.
+Result<NewSnapshot> SnapshotAtBackend(const Findings& findings) {
+  const std::uint64_t ci = findings.ConsistentIndex();
+  const auto* entry = findings.log->Find(ci);
+  if (entry == nullptr) {
+    return Unsuitable(Strategy::kForceNewCluster, "nothing-applied",
+                      "the backend has applied no entry of the log yet",
+                      "start etcd once without these changes, stop it, and make them then");
+  }
+  ASSIGN_OR_RETURN(const auto state, Replay(findings, RuleFor(findings), ci));
+  NewSnapshot snapshot;
+  snapshot.metadata.index = ci;
+  snapshot.metadata.term = entry->term;
+  snapshot.metadata.conf_state.voters = {state.voters.begin(), state.voters.end()};
+  snapshot.metadata.conf_state.learners = {state.learners.begin(), state.learners.end()};
+  snapshot.store.members = state.store.members;
+  snapshot.store.removed = state.store.removed;
+  snapshot.store.cluster_version = findings.ClusterVersion();
+  return snapshot;
+}
+
+Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnapshot& snapshot,
+                   edit::EditList& edits) {
+  const std::string path = JoinPath(
+      kSnapDirectory, raftlog::FormatSnapName({snapshot.metadata.term, snapshot.metadata.index}));
+  ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
+  // Only one that cannot be read; etcd itself gives it this name.
+  if (taken) edits.push_back(edit::Rename{path, path + ".broken"});
+  std::vector<std::string> others;
+  others.reserve(findings.snaps.size());
+  for (const auto& snap : findings.snaps) others.push_back(raftlog::FormatSnapName(snap.name));
+  ASSIGN_OR_RETURN(auto attributes,
+                   AttributesLike(data, kSnapDirectory, others, findings.backend_path, 0644));
+  edits.push_back(edit::CreateFile{path, raftlog::EncodeSnapFile(snapshot.metadata, snapshot.store),
+                                   std::move(attributes)});
+  return {};
+}
+
+void Explain(const Findings& findings, Plan& plan) {
+  const auto& log = *findings.log;
+  plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
+                                  Hex16(plan.survivor.id)));
+  plan.kept.push_back(fmt::format("the backend{}: revision {}, applied up to log entry {}",
+                                  plan.backend_pages == 0 ? " as it is" : "",
+                                  findings.backend->latest.main, findings.ConsistentIndex()));
+  if (plan.tail_entries > 0) {
+    plan.kept.push_back(
+        fmt::format("{} log entries that the backend has not applied yet (up to {} revisions)",
+                    plan.tail_entries, findings.tail.may_write));
+  }
+  // Other losses are said where they are found.
+  if (plan.loss.none()) plan.lost.push_back(NothingLost(findings));
+  const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
+  if (above > 0 && log.hard_state && log.last_term() < log.hard_state->term) {
+    plan.warnings.push_back(
+        fmt::format("the last {} writes were in flight when another member was elected: the others "
+                    "may have replaced them (--commit known drops them)",
+                    above));
+  } else if (above > 0) {
+    plan.kept.push_back(
+        fmt::format("{} entries above the last known commit index {}, in flight at the end; some "
+                    "may never have been acknowledged",
+                    above, plan.commit_before));
+  }
+  if (plan.rewritten_from > 0) {
+    plan.kept.push_back(fmt::format(
+        "the meaning of log entries from {} on: they refer to revisions that are raised, "
+        "and are written once more with the new numbers",
+        plan.rewritten_from));
+  }
+  if (plan.cut_bytes > 0) {
+    plan.warnings.push_back(fmt::format("{} bytes of an unfinished record are cut off the log: {}",
+                                        plan.cut_bytes, log.end.reason));
+  }
+  if (const AlarmAt* const next = findings.NextAlarm()) {
+    plan.warnings.push_back(fmt::format(
+        "log entry {} sets an alarm at the next start: look at `etcdctl alarm list`, clear it with "
+        "`etcdctl alarm disarm`",
+        next->index));
+  }
+  if (plan.promotes_survivor && RuleFor(findings) == BootRule::kStoreV2) {
+    plan.warnings.emplace_back(
+        "etcd 3.5.0 to 3.5.19 do not record a promotion in the backend: go to 3.5.26 or later "
+        "before "
+        "an upgrade to 3.6");
+  }
+}
+
+// Between backend and log an etcd may be started, by whatever starts it here: it would carry out what
+// is committed, and compare revisions that were raised since. So nothing newer than the backend is
+// known to be committed until the log is written.
+struct HeldBack {
+  raftlog::AppendPlan append;
+  raftlog::Log log;  // as it is then
+};
+Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const Plan& plan) {
+  HeldBack held{{}, *findings.log};
+  const bool raises = plan.revision_after > plan.revision_before;
+  const std::uint64_t applied = findings.ConsistentIndex();
+  if (!raises || findings.tail.may_write == 0 || findings.CommitIndex() <= applied) return held;
+  raftlog::HardState state = *held.log.hard_state;
+  state.commit = applied;
+  ASSIGN_OR_RETURN(held.append, raftlog::PlanAppend(held.log, {}, state));
+  ASSIGN_OR_RETURN(const auto after, edit::MakeOverlay(data, held.append.edits));
+  ASSIGN_OR_RETURN(held.log, raftlog::ReadLog(*after, kLogDirectory));
+  return held;
+}
+
+// Everything that a joining member must not miss: anything but the membership itself.
+Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
+                                               const PlanOptions& options, Plan& plan) {
+  bolt::TransactionRequest request;
+  RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
+  PlanOptions raise = options;
+  // A backend that has applied nothing holds no key yet, and etcd refuses one that does.
+  if (findings.ConsistentIndex() == 0 && !raise.bump_revision && !raise.mark_compacted) {
+    raise.bump_revision = 0;
+  }
+  RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
+  AddAlarmChanges(findings, options, plan, request);
+  return request;
+}
+
+// Without a log, nothing says which of the members this one is.
+std::string RestoreHint(const Findings& findings) {
+  std::string names;
+  for (const auto& member : findings.backend->members) {
+    if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
+  }
+  return fmt::format(
+      "this would work: --strategy restore (with --name and this member's name{}{}); it starts a "
+      "new log, and loses what only the old one held",
+      names.empty() ? "" : ": ", names);
+}
+
+Status CheckLogFits(const Findings& findings, const PlanOptions& options) {
+  if (!findings.log) {
+    Error error = findings.log_error.value_or(Error{});
+    error.hint = RestoreHint(findings);
+    return Fail(std::move(error.Within("plan force-new-cluster")));
+  }
+  if (!LogIsForeign(findings)) return {};
+  const std::string message =
+      fmt::format("the log does not continue this backend: {}", findings.history->reason);
+  // A backend of this cluster takes what fits, as etcd's own flag would have it.
+  if (IsMemberOfBackend(findings)) return NeedAccepted(options, "log-foreign", message);
+  return Unsuitable(Strategy::kForceNewCluster, "log-foreign", message, RestoreHint(findings));
+}
+
+Status NeedNoRejectedV2Data(const Findings& findings) {
+  const std::string reason = FindRejectedV2Data(findings, StartingRule(findings));
+  if (reason.empty()) return {};
+  return Unsuitable(Strategy::kForceNewCluster, "v2-data",
+                    fmt::format("this node starts {}, which exits because {}",
+                                findings.StartingRelease(), reason),
+                    "strategy restore with --keep-ids drops the v2 data");
+}
+
+// Its writes were made for another key space, and their conditions may not hold in this one.
+void NoteForeignLog(const Findings& findings, Plan& plan) {
+  if (!LogIsForeign(findings)) return;
+  plan.loss.unknown = true;
+  plan.drops_entries_after = 0;
+  plan.lost.push_back(fmt::format(
+      "of the writes in the log, those that do not fit this backend, which is of another past: {}",
+      findings.history->reason));
+}
+
+}  // namespace
+
+Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
+                                 const PlanOptions& options) {
+  RETURN_IF_ERROR(CheckOptions(options));
+  RETURN_IF_ERROR(NeedBackend(findings, Strategy::kForceNewCluster));
+  RETURN_IF_ERROR(CheckLogFits(findings, options));
+  RETURN_IF_ERROR(NeedUsableTail(findings, options));
+  RETURN_IF_ERROR(NeedNoRejectedV2Data(findings));
+  const raftlog::Log& log = *findings.log;
+  Plan plan;
+  plan.strategy = Strategy::kForceNewCluster;
+  const std::uint64_t through = ChooseEnd(findings, options.commit, plan.loss, plan.lost);
+  if (through < log.last_index()) plan.drops_entries_after = through;
+  NoteForeignLog(findings, plan);
+  ASSIGN_OR_RETURN(const BootState state, ReplayAll(findings, through));
+  const std::uint64_t self = log.metadata.node_id;
+  RETURN_IF_ERROR(CheckSurvivor(state, self));
+  // What only the backend lists may be the members of another cluster, from before a restore: see
+  // AddMembershipFix.
+  auto members = MembersAfter(findings, state);
+
+  plan.cluster_id = plan.former_cluster_id = log.metadata.cluster_id;
+  plan.former_member_id = self;
+  plan.survivor = members.extract(self).mapped();
+  plan.commit_before = findings.CommitIndex();
+  plan.tail_entries = findings.tail.entries - plan.loss.chosen;
+  OwnChange own{plan.survivor.peer_urls, false};
+  if (!options.peer_urls.empty()) {
+    ASSIGN_OR_RETURN(plan.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
+  }
+  for (auto& [id, member] : members) {
+    const bool takes_part = state.voters.contains(id) || state.learners.contains(id);
+    (takes_part ? plan.removed : plan.strays).push_back(std::move(member));
+  }
+  plan.promotes_survivor = state.learners.contains(self);
+  own.is_forgotten_learner = plan.promotes_survivor && !plan.survivor.is_learner;
+  plan.survivor.is_learner = false;
+  // 3.4 knows no downgrades.
+  plan.ends_downgrade =
+      !plan.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
+
+  ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, plan));
+  bool joiner_needs_snapshot = false;
+  if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
+    ASSIGN_OR_RETURN(const auto same, LogMakesBackend(data, findings));
+    joiner_needs_snapshot =
+        !request.buckets.empty() || (same ? !*same : JoinerWouldLack(findings, state));
+  }
+  AddMembershipFix(state, plan, request, plan.warnings);
+  ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));
+
+  ASSIGN_OR_RETURN(auto rewritten, EntriesToRewrite(data, findings, plan.renumbering, through));
+  if (!rewritten.empty()) plan.rewritten_from = rewritten.front().index;
+  const LogChange change = ChangeLog(findings, plan, own, through, std::move(rewritten));
+  const bool alone = SimulateNextStart(findings).leads_alone;
+  if (alone && commit.edits.empty() && change.entries.empty() && findings.amends.empty() &&
+      plan.loss.none()) {
+    plan.commit_after = plan.commit_before;
+    plan.kept.emplace_back("everything: the survivor already is the only member");
+    if (log.end.kind != raftlog::LogEndKind::kClean) {
+      plan.warnings.emplace_back(
+          "the WAL ends inside a record, which etcd cuts off at its start. Such a write was never "
+          "acknowledged, unless the disk lost data that it had confirmed");
+    }
+    return plan;
+  }
+  raftlog::AppendOptions how;
+  how.keep_through = change.through;
+  // Whoever starts etcd between two of these steps finds a survivor that waits for the others, or
+  // one that leads alone with everything; and an apply goes on from there.
+  // 1. New pages of the backend, which its meta page does not show yet.
+  std::ranges::copy(commit.pages(), std::back_inserter(plan.edits));
+  // 2. Nothing newer than the backend counts as committed for a moment.
+  ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
+  std::ranges::copy(held.append.edits, std::back_inserter(plan.edits));
+  // 3. The meta page: from here on the backend's new state counts.
+  std::ranges::copy(commit.meta_page(), std::back_inserter(plan.edits));
+  // 4. The .snap, which no record of the log vouches for yet.
+  if (joiner_needs_snapshot) {
+    ASSIGN_OR_RETURN(const auto snapshot, SnapshotAtBackend(findings));
+    RETURN_IF_ERROR(AddSnapFile(data, findings, snapshot, plan.edits));
+    how.mark = MarkFor(snapshot, findings);
+  }
+  ASSIGN_OR_RETURN(const auto append,
+                   raftlog::PlanAppend(held.log, change.entries, change.hard_state, how));
+  // 5. The log: from here on the survivor leads alone.
+  std::ranges::copy(append.edits, std::back_inserter(plan.edits));
+  plan.cut_bytes = held.append.cut_bytes + append.cut_bytes;
+  plan.appended_entries = change.entries.size() - change.rewritten;
+  plan.commit_after = change.hard_state.commit;
+  Explain(findings, plan);
+  ExplainState(findings, options, plan);
+  return plan;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,421 @@
+#include "rescue/etcd/plan/json.h"
+
+#include <ranges>
+
+#include "rescue/etcd/inspect/diagnosis.h"
+
+namespace rescue::etcd {
+namespace {
+
+using nlohmann::json;
+
+json List(const auto& range, const auto& make) {
+  json list = json::array();
+  for (const auto& one : range) list.push_back(make(one));
+  return list;
+}
+
+json Ids(const auto& ids) { return List(ids, Hex16); }
+
+json ToJson(const raftlog::ConfState& state) {
+  return {{"voters", Ids(state.voters)}, {"learners", Ids(state.learners)}};
+}
+
+json Members(const auto& members) {
+  return List(members, [](const raftlog::Member& it) { return rescue::etcd::ToJson(it); });
+}
+
+json BackendJson(const Backend& backend) {
+  const auto alarm = [](const Alarm& it) -> json {
+    return {{"member", Hex16(it.member_id)}, {"type", Name(it.type)}};
+  };
+  json document = {
+      {"size", backend.file_size},
+      {"page_size", backend.meta.page_size},
+      {"transaction", backend.meta.transaction_id},
+      {"consistent_index", backend.consistent_index},
+      {"term", backend.term},
+      {"revision", backend.latest.main},
+      {"compact_revision", backend.compacted},
+      {"cluster_version", backend.cluster_version},
+      {"storage_version", backend.storage_version},
+      {"downgrade", backend.downgrade},
+      {"members", Members(backend.members)},
+      {"removed", Ids(backend.removed)},
+      {"alarms", List(backend.alarms, alarm)},
+      {"auth_enabled", backend.users.are_in_force},
+      {"leases", backend.leases},
+      {"meta_problem", backend.meta_problem},
+      {"problems", backend.problems},
+  };
+  if (backend.conf_state) document["conf_state"] = ToJson(*backend.conf_state);
+  return document;
+}
+
+json CheckJson(const bolt::CheckReport& check) {
+  const auto problem = [](const bolt::PageProblem& it) -> json {
+    return {{"page", it.page}, {"bucket", it.bucket}, {"reason", it.reason}};
+  };
+  const auto bucket = [](const bolt::BucketStatistics& it) -> json {
+    return {{"name", it.name}, {"keys", it.keys}};
+  };
+  return {{"pages", check.pages},
+          {"reachable", check.reachable},
+          {"free", check.free},
+          {"problem_count", check.problem_count},
+          {"problems", List(check.problems, problem)},
+          {"unreadable_records", check.unreadable_count},
+          {"buckets", List(check.buckets, bucket)}};
+}
+
+json LogJson(const Findings& findings) {
+  const raftlog::Log& log = *findings.log;
+  const auto segment = [](const raftlog::Segment& it) -> json {
+    return {{"path", it.path}, {"size", it.size}, {"used", it.used}};
+  };
+  json marks = json::array();
+  for (const auto& mark : log.marks) marks.push_back({{"index", mark.index}, {"term", mark.term}});
+  json changes = json::array();
+  for (const auto& at : findings.conf_changes) {
+    static constexpr const char* kTypes[] = {"add", "remove", "update", "add-learner"};
+    json change = {
+        {"index", at.index},
+        {"term", at.term},
+        {"type", at.change ? kTypes[static_cast<int>(at.change->type) & 3] : "undecodable"},
+        {"member", at.change ? Hex16(at.change->id) : ""}};
+    if (!at.refused.empty()) change["refused"] = at.refused;
+    changes.push_back(std::move(change));
+  }
+  json requests = json::object();
+  for (const auto& [kind, count] : findings.tail.requests)
+    requests[std::string(Name(kind))] = count;
+  json document = {
+      {"member_id", Hex16(log.metadata.node_id)},
+      {"cluster_id", Hex16(log.metadata.cluster_id)},
+      {"first_index", log.entries.empty() ? 0 : log.entries.front().index},
+      {"last_index", log.last_index()},
+      {"last_term", log.last_term()},
+      {"segments", List(log.segments, segment)},
+      {"snapshots", std::move(marks)},
+      {"configuration_changes", std::move(changes)},
+      {"only_in_log",
+       {{"entries", findings.tail.entries},
+        {"above_commit", findings.tail.above_commit},
+        {"may_write", findings.tail.may_write},
+        {"requests", std::move(requests)},
+        {"undecodable", findings.tail.undecodable}}},
+      {"tail",
+       {{"state", Name(log.end.kind)},
+        {"path", log.end.path},
+        {"offset", log.end.offset},
+        {"cut_bytes", log.end.cut_bytes()},
+        {"reason", log.end.reason}}},
+  };
+  if (log.hard_state) {
+    document["hard_state"] = {{"term", log.hard_state->term},
+                              {"vote", Hex16(log.hard_state->vote)},
+                              {"commit", log.hard_state->commit}};
+  }
+  return document;
+}
+
+json SnapJson(const raftlog::SnapFile& snap) {
+  return {{"name", raftlog::FormatSnapName(snap.name)},
+          {"index", snap.metadata.index},
+          {"term", snap.metadata.term},
+          {"conf_state", ToJson(snap.metadata.conf_state)},
+          {"members", Members(std::views::values(snap.store.members))},
+          {"removed", Ids(snap.store.removed)},
+          {"cluster_version", snap.store.cluster_version}};
+}
+
+json KeyJson(const ListedKey& key) {
+  json document = {{"key", ToBase64(key.key)},         {"create_revision", key.create_revision},
+                   {"mod_revision", key.mod_revision}, {"version", key.version},
+                   {"lease", Hex16(key.lease)},        {"value_size", key.value_size}};
+  if (key.value) document["value"] = ToBase64(*key.value);
+  return document;
+}
+
+// Written on one machine and read on another.
+template <MaybeConst<SurvivorSummary> Survivor, typename Act>
+void ForEachField(Survivor& survivor, const Act& act) {
+  act("place", survivor.label);
+  act.Id("cluster_id", survivor.cluster_id);
+  act.Id("member_id", survivor.member_id);
+  act("member_name", survivor.member_name);
+  act("cluster_version", survivor.cluster_version);
+  act("server_version", survivor.server_version);
+  act("has_log", survivor.has_log);
+  act("term", survivor.term);
+  act("last_term", survivor.last_term);
+  act("last_index", survivor.last_index);
+  act("commit", survivor.commit);
+  act("terms", survivor.terms);
+  act("has_backend", survivor.has_backend);
+  act("consistent_index", survivor.consistent_index);
+  act("revision", survivor.revision);
+  act("compact_revision", survivor.compact_revision);
+  act("learner", survivor.learner);
+  act("removed", survivor.removed);
+  act("alone", survivor.alone);
+  act("damage", survivor.damage);
+}
+
+struct FieldWriter {
+  json& document;
+  void operator()(const char* name, const auto& value) const { document[name] = value; }
+  void Id(const char* name, std::uint64_t id) const { document[name] = Hex16(id); }
+};
+
+// Throws what nlohmann::json throws.
+struct FieldReader {
+  const json& document;
+  const char*& last;  // the field that is read
+  void operator()(const char* name, auto& value) const { document.at(last = name).get_to(value); }
+  void Id(const char* name, std::uint64_t& id) const {
+    last = name;
+    id = ParseHex16(document.at(name).get_ref<const std::string&>()).value_or(0);
+  }
+};
+
+}  // namespace
+
+std::string_view Name(RequestKind kind) {
+  return WordFor(
+      kind, {"empty", "put", "delete", "transaction", "compaction", "lease-grant", "lease-revoke",
+             "lease-checkpoint", "alarm", "auth", "membership", "other"});
+}
+
+std::string_view Name(raftlog::LogEndKind kind) {
+  return WordFor(kind, {"clean", "torn", "torn-unlike-etcd", "damaged"});
+}
+
+json ToJson(const raftlog::Member& member) {
+  return {{"id", Hex16(member.id)},
+          {"name", member.name},
+          {"peer_urls", member.peer_urls},
+          {"client_urls", member.client_urls},
+          {"learner", member.is_learner}};
+}
+
+json ToJson(const Findings& findings) {
+  json document = {{"cluster_version", findings.ClusterVersion()},
+                   {"boot_rule", Name(RuleFor(findings))},
+                   {"last_written", FormatTime(findings.last_written)},
+                   {"notes", findings.notes}};
+  if (findings.backend) document["backend"] = BackendJson(*findings.backend);
+  if (findings.backend_error) document["backend_error"] = rescue::ToJson(*findings.backend_error);
+  if (const auto& check = findings.CheckAsFound()) document["backend_check"] = CheckJson(*check);
+  if (findings.log) document["log"] = LogJson(findings);
+  if (findings.log_error) document["log_error"] = rescue::ToJson(*findings.log_error);
+  document["snapshots"] = List(findings.snaps, SnapJson);
+  document["backend_path"] = findings.backend_path;
+  document["diagnoses"] = List(Diagnose(findings), [](const Diagnosis& it) -> json {
+    return {{"code", it.code}, {"severity", Name(it.severity)}, {"text", it.text}};
+  });
+  return document;
+}
+
+json ToJson(const Loss& loss) {
+  return {{"entries", loss.entries}, {"chosen_entries", loss.chosen}, {"revisions", loss.revisions},
+          {"pages", loss.pages},     {"records", loss.records},       {"v2_keys", loss.v2_keys},
+          {"unknown", loss.unknown}, {"writes", loss.writes},         {"keys", loss.keys},
+          {"text", Describe(loss)}};
+}
+
+json ToJson(const Advice& advice) {
+  json alternatives = json::array();
+  for (const auto& way : advice.alternatives) {
+    json alternative = {
+        {"flags", way.flags},
+        {"strategy", Name(way.options.strategy)},
+        {"keeps_ids", way.options.strategy != Strategy::kRestore || way.options.keep_ids},
+        {"possible", way.possible()},
+        {"needs_acceptance", way.needs_acceptance},
+        {"loss", ToJson(way.loss)},
+        {"lost", way.lost}};
+    if (way.error) alternative["error"] = rescue::ToJson(*way.error);
+    alternatives.push_back(std::move(alternative));
+  }
+  json document = {{"alternatives", std::move(alternatives)}, {"reasons", advice.reasons}};
+  document["recommended"] =
+      advice.recommended ? json(advice.alternatives[*advice.recommended].flags) : json();
+  return document;
+}
+
+json ToJson(const Plan& plan) {
+  json edits = json::array();
+  std::uint64_t bytes = 0;
+  for (const auto& edit : plan.edits) {
+    edits.push_back(edit::Describe(edit));
+    bytes += edit::BytesWritten(edit);
+  }
+  return {{"strategy", Name(plan.strategy)},
+          {"nothing_to_do", plan.nothing_to_do()},
+          {"fingerprint", plan.fingerprint},
+          {"cluster_id", Hex16(plan.cluster_id)},
+          {"survivor", ToJson(plan.survivor)},
+          {"former_cluster_id", Hex16(plan.former_cluster_id)},
+          {"former_member_id", Hex16(plan.former_member_id)},
+          {"token", plan.token},
+          {"promotes_survivor", plan.promotes_survivor},
+          {"removed_members", Members(plan.removed)},
+          {"commit_before", plan.commit_before},
+          {"commit_after", plan.commit_after},
+          {"appended_entries", plan.appended_entries},
+          {"only_in_log_kept", plan.tail_entries},
+          {"carried_entries", plan.carried_entries},
+          {"revision_before", plan.revision_before},
+          {"revision_after", plan.revision_after},
+          {"backend_pages", plan.backend_pages},
+          {"loss", ToJson(plan.loss)},
+          {"cut_bytes", plan.cut_bytes},
+          {"edits", std::move(edits)},
+          {"bytes_to_write", bytes},
+          {"kept", plan.kept},
+          {"lost", plan.lost},
+          {"lost_details", plan.lost_details},
+          {"warnings", plan.warnings},
+          {"refuses_writes", plan.refuses_writes}};
+}
+
+json ToJson(const BootVerdict& verdict) {
+  return {{"leads_alone", verdict.leads_alone},
+          {"rule", Name(verdict.state.rule)},
+          {"code", verdict.code},
+          {"reason", verdict.reason},
+          {"voters", Ids(verdict.state.voters)},
+          {"learners", Ids(verdict.state.learners)},
+          {"members", Members(std::views::values(verdict.state.store.members))},
+          {"snapshot_index", verdict.state.snapshot_index},
+          {"replayed_to", verdict.state.replayed_to},
+          {"ignored_changes", verdict.state.ignored}};
+}
+
+// NOLINTBEGIN(readability-identifier-naming): nlohmann::json finds them by these names.
+void to_json(json& run, const TermRun& terms) {
+  run = {terms.term, terms.first, terms.last};
+  if (terms.leads_alone) run.push_back(true);
+}
+void from_json(const json& run, TermRun& terms) {
+  terms = {run.at(0).get<std::uint64_t>(), run.at(1).get<std::uint64_t>(),
+           run.at(2).get<std::uint64_t>(), run.size() > 3};
+}
+// NOLINTEND(readability-identifier-naming)
+
+json ToJson(const SurvivorSummary& survivor) {
+  json document;
+  ForEachField(survivor, FieldWriter{document});
+  document["corrupt_members"] = Ids(survivor.corrupt_members);
+  if (survivor.hash) {
+    document["hash"] = survivor.hash->hash;
+    document["hash_revision"] = survivor.hash->revision;
+    document["hash_compact_revision"] = survivor.hash->compact_revision;
+  }
+  return document;
+}
+
+Result<SurvivorSummary> ReadSummary(const json& document) {
+  SurvivorSummary survivor;
+  const char* field = "";
+  try {
+    ForEachField(survivor, FieldReader{document, field});
+    // Earlier releases did not write this field.
+    for (const json& id : document.value(field = "corrupt_members", json::array())) {
+      survivor.corrupt_members.push_back(ParseHex16(id.get<std::string>()).value_or(0));
+    }
+    if (document.contains("hash")) {
+      KeySpaceHash& hash = survivor.hash.emplace();
+      document.at("hash").get_to(hash.hash);
+      document.at("hash_revision").get_to(hash.revision);
+      document.at("hash_compact_revision").get_to(hash.compact_revision);
+    }
+  } catch (const json::exception&) {
+    return Fail(ErrorKind::kUsage, "bad-summary", field);
+  }
+  return survivor;
+}
+
+json ToJson(const KeySpaceHash& hash) {
+  return {{"hash", hash.hash},
+          {"revision", hash.revision},
+          {"compact_revision", hash.compact_revision},
+          {"latest_revision", hash.latest_revision},
+          {"compaction_pending", hash.compaction_pending},
+          {"records", hash.records}};
+}
+
+json ToJson(const SnapshotStatus& status) {
+  json document = {{"hash", status.hash},
+                   {"revision", status.revision},
+                   {"total_keys", status.total_keys},
+                   {"live_keys", status.live_keys},
+                   {"total_size", status.total_size},
+                   {"storage_version", status.storage_version},
+                   {"file_size", status.file_size},
+                   {"sha256", Name(status.trailer)},
+                   {"checked", status.check.has_value()}};
+  if (status.stored_digest) document["sha256_stored"] = ToHex(*status.stored_digest);
+  if (status.digest) document["sha256_computed"] = ToHex(*status.digest);
+  if (status.check) document["problems"] = status.check->problem_count;
+  return document;
+}
+
+json ToJson(const KeyListing& range) {
+  return {{"revision", range.revision},
+          {"latest_revision", range.latest_revision},
+          {"compact_revision", range.compact_revision},
+          {"matching", range.matching},
+          {"keys", List(range.keys, KeyJson)}};
+}
+
+json ToJson(const MembershipAudit& audit) {
+  json places = json::array();
+  for (const auto& place : audit.places) {
+    places.push_back({{"place", Name(place.place)},
+                      {"present", place.present},
+                      {"note", place.note},
+                      {"index", place.index}});
+  }
+  json members = json::array();
+  for (const auto& row : audit.rows) {
+    json roles = json::object();
+    for (std::size_t i = 0; i < audit.places.size(); ++i) {
+      if (audit.places[i].present) roles[Name(audit.places[i].place)] = Name(row.roles[i]);
+    }
+    members.push_back({{"id", Hex16(row.id)},
+                       {"name", row.name},
+                       {"peer_urls", row.peer_urls},
+                       {"survivor", row.survivor},
+                       {"roles", std::move(roles)},
+                       {"differs", row.differs}});
+  }
+  return {{"cluster_id", Hex16(audit.cluster_id)},
+          {"survivor", Hex16(audit.survivor)},
+          {"places", std::move(places)},
+          {"members", std::move(members)},
+          {"differences", audit.differences}};
+}
+
+json ToJson(const Comparison& comparison) {
+  const auto survivor = [](const SurvivorSummary& it) { return ToJson(it); };
+  const auto label = [&](std::size_t it) { return comparison.survivors[it].label; };
+  json document = {{"survivors", List(comparison.survivors, survivor)},
+                   {"ranking", List(comparison.ranking, label)},
+                   {"recommended", nullptr},
+                   {"common_revision", nullptr},
+                   {"reasons", comparison.reasons},
+                   {"warnings", comparison.warnings},
+                   {"divergence", comparison.divergence}};
+  if (comparison.recommended) {
+    document["recommended"] = comparison.survivors[*comparison.recommended].label;
+  }
+  if (comparison.common) {
+    document["common_revision"] = {{"revision", comparison.common->revision},
+                                   {"compact_revision", comparison.common->compact_revision}};
+  }
+  return document;
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,35 @@
+// Findings, plans and verdicts as JSON. Member and cluster IDs are 16-digit hexadecimal strings,
+// because JSON readers lose digits of 64-bit numbers; indexes, terms and revisions are numbers.
+#pragma once
+
+#include "rescue/base/json.h"
+#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/inspect/membership.h"
+#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/plan/plan.h"
+
+namespace rescue::etcd {
+
+nlohmann::json ToJson(const raftlog::Member& member);
+nlohmann::json ToJson(const Findings& findings);
+nlohmann::json ToJson(const Loss& loss);
+nlohmann::json ToJson(const Advice& advice);
+nlohmann::json ToJson(const Plan& plan);
+nlohmann::json ToJson(const BootVerdict& verdict);
+
+// "nospace", "put", "torn": the words used there and in text.
+std::string_view Name(RequestKind kind);
+std::string_view Name(raftlog::LogEndKind kind);
+
+nlohmann::json ToJson(const KeySpaceHash& hash);
+nlohmann::json ToJson(const SnapshotStatus& status);
+// Keys and values are base64, as in etcd's own JSON.
+nlohmann::json ToJson(const KeyListing& range);
+nlohmann::json ToJson(const MembershipAudit& audit);
+nlohmann::json ToJson(const Comparison& comparison);
+// What `compare` needs to know of a survivor, from the machine where it is.
+nlohmann::json ToJson(const SurvivorSummary& survivor);
+// Error: kUsage "bad-summary"; the message is the field that is missing or another.
+Result<SurvivorSummary> ReadSummary(const nlohmann::json& document);
+
+}  // namespace rescue::etcd

@@ -1,0 +1,235 @@
+// The plan: what a strategy would change, what it keeps and what is lost, computed without writing.
+//
+//   Findings --MakePlan--> Plan --Rehearse--> RehearsedPlan --(session: apply)
+//
+// A RehearsedPlan cannot be made in any other way, and only it can be applied.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/edit/edit.h"
+#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/startup_simulator.h"
+
+namespace rescue::edit {
+class Builder;
+}
+
+namespace rescue::etcd {
+
+enum class Strategy {
+  kForceNewCluster,  // the same cluster and member, the log continued
+  kRestore,  // a new logical cluster from the survivor's own backend, the log's tail carried
+  kRebuild,  // the same cluster and member, the backend made anew from the log
+};
+std::string_view Name(Strategy strategy);
+
+// Which log entries count as committed.
+enum class CommitLimit {
+  kLogEnd,  // all: an acknowledged write may lie anywhere up to there
+  kKnown,   // only what the survivor knew to be committed; what follows is dropped
+};
+std::string_view Name(CommitLimit limit);
+
+// Refusals that the operator can accept by name, each with what may follow at worst.
+struct Acceptable {
+  std::string_view code;  // of the error
+  std::string_view worst_case;
+};
+inline constexpr Acceptable kAcceptable[] = {
+    {"log-foreign", "writes that only the log holds are left out, where they do not fit"},
+    {"survivor-removed", "all that was written after this member left its cluster is missing"},
+    {"unknown-version", "etcd does not start from the result, or starts with older data"},
+    {"other-directory",
+     "the node's etcd goes on with another data directory, and this one is unused"},
+    {"managed-etcd", "what runs this etcd changes or replaces the result"},
+    {"members-answer", "members that are alive end, and what only they have acknowledged is gone"},
+    {"certificates-ended", "members that are alive, and cannot reach this one, are removed"},
+};
+// Error: kUsage "unknown-accept", which names all of them.
+Status CheckAcceptable(std::string_view code);
+
+// What the operator asked for.
+struct PlanOptions {
+  Strategy strategy = Strategy::kForceNewCluster;
+  CommitLimit commit = CommitLimit::kLogEnd;
+  // Continue a log whose last record is damaged in a way that etcd would refuse; what is cut goes
+  // to the journal.
+  bool accept_cut_tail = false;
+  // Go on where the plan has to name a loss: damaged pages, entries that were committed but cannot
+  // be read, keys of the v2 API.
+  bool accept_loss = false;
+  std::set<std::string> accepted;  // codes of kAcceptable
+
+  // The survivor's peer URLs from now on; empty: as they are.
+  std::vector<std::string> peer_urls;
+  // Added to the newest revision, which is marked compacted when asked for, so that watchers list
+  // again (etcdutl snapshot restore --bump-revision --mark-compacted). Nothing: nobody has said it.
+  // Then bump.h chooses it, and it is marked, unless no other member can have acknowledged more than this
+  // disk has. API servers that were not restarted would wait for revisions that come later, and go
+  // on with objects that do not exist.
+  std::optional<std::uint64_t> bump_revision;
+  std::uint64_t bump() const { return bump_revision.value_or(0); }
+  bool mark_compacted = false;
+  bool clear_alarms = false;
+
+  // Not options of the operator: the caller and the strategies fill these in.
+  BumpBasis bump_basis;
+  bool wal_spans_bumps = false;  // The WAL was written across bumps that the database lacks.
+
+  // Of kRestore only.
+  bool keep_ids = false;         // cluster and member ID stay
+  std::string token;             // --initial-cluster-token, part of what the new IDs derive from
+  bool token_is_random = false;  // nobody chose it: a survivor that leads alone stays as it is
+  std::string name;              // the survivor's name from now on; empty: as it is
+  // No room for new files beside the old ones: the old log goes to the journal first.
+  bool tight_space = false;
+
+  bool operator==(const PlanOptions&) const = default;
+};
+
+// What a plan gives up, in numbers.
+struct Loss {
+  std::uint64_t entries = 0;    // committed or possibly committed log entries that are not kept
+  std::uint64_t chosen = 0;     // of these, dropped because CommitLimit::kKnown was asked for
+  std::uint64_t revisions = 0;  // that these may have made, at most
+  std::uint64_t pages = 0;      // damaged pages of the backend that are dropped
+  std::uint64_t records = 0;    // of the backend, that etcd cannot read
+  bool unknown = false;         // more may be gone, which cannot be counted from here
+  bool v2_keys = false;         // keys of the v2 API
+  // Etcd itself has skipped writes: they are not there, whatever is done but for a rebuild.
+  bool skipped = false;
+  bool diverged = false;    // The WAL and the database each hold writes, and one side is dropped.
+  bool newer_data = false;  // Other files in the directory show a newer state.
+  bool unproven = false;    // Some of what is kept may be outdated or corrupt.
+  // All of the above that can be counted, at most.
+  std::uint64_t writes = 0;
+  std::uint64_t keys = 0;
+  bool none() const { return *this == Loss(); }
+  bool operator==(const Loss&) const = default;
+};
+
+struct Plan {
+  Strategy strategy = Strategy::kForceNewCluster;
+  edit::EditList edits;     // empty: nothing to do
+  std::string fingerprint;  // of the edits
+  // Makes what is too long for a plan (edit::BuildDirectory); null when nothing is. In the
+  // rehearsal, stand-ins are in its place.
+  std::shared_ptr<edit::Builder> builder;
+  edit::EditList stand_ins;
+
+  std::uint64_t cluster_id = 0;  // afterwards
+  raftlog::Member survivor;      // afterwards
+  std::uint64_t former_cluster_id = 0;
+  std::uint64_t former_member_id = 0;    // 0: the log that would tell is missing
+  std::string token;                     // of kRestore with new IDs
+  bool promotes_survivor = false;        // it was a learner
+  bool ends_downgrade = false;           // that was over, but for the leader's word
+  std::vector<raftlog::Member> removed;  // by this plan, ascending ID
+  // Also removed: listed, but in no configuration, as a bare restore leaves members of before.
+  std::vector<raftlog::Member> strays;
+  std::uint64_t commit_before = 0;  // commit index on disk
+  std::uint64_t commit_after = 0;
+  std::uint64_t appended_entries = 0;
+  std::uint64_t carried_entries = 0;  // of kRestore: old entries in the new log
+  // Of kForceNewCluster: entries from here on are written once more, because they refer to revisions
+  // that get other numbers. 0: none.
+  std::uint64_t rewritten_from = 0;
+  std::uint64_t cut_bytes = 0;     // of a torn last record
+  std::uint64_t tail_entries = 0;  // entries that live only in the log and are kept
+  // Newest revision that the backend holds, and the one that it will hold when it is raised.
+  std::uint64_t revision_before = 0;
+  std::uint64_t revision_after = 0;
+  Renumbering renumbering;   // of the log entries that the backend has not applied
+  bool lists_again = false;  // every client does, because what it has seen is compacted
+  // Clients may remember what the survivor does not have, and nothing will tell them.
+  bool misleads_clients = false;
+  std::uint64_t backend_pages =
+      0;  // pieces of the backend that are written, its meta page included
+  // Alarm NOSPACE is or was set: etcd leads, and refuses every write until space was freed.
+  bool refuses_writes = false;
+  bool bumps_term = false;
+  Loss loss;
+  std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
+
+  // One line each, for people.
+  std::vector<std::string> kept;
+  std::vector<std::string> lost;
+  std::vector<std::string> lost_details;  // if `lost` is a summary
+  std::vector<std::string> warnings;
+
+  bool nothing_to_do() const { return edits.empty(); }
+};
+
+// `data` is what the findings were made from. Errors (kDataDamaged, hint with what would work) name
+// why the strategy cannot work on this data directory: the codes of Replay (boot.h),
+// "backend-missing", "backend-damaged", "survivor-removed", "survivor-unknown",
+// "loss-not-accepted"; kUsage: "bad-peer-url", "no-peer-url", "no-name", "no-token",
+// "not-for-strategy", "bad-bump".
+Result<Plan> MakePlan(const FileView& data, const Findings& findings, const PlanOptions& options);
+
+// The outcome of a rehearsal: the plan, what the inspection would find afterwards, and what etcd
+// would make of it.
+class RehearsedPlan {
+ public:
+  const Plan& plan() const { return plan_; }
+  const Findings& after() const { return after_; }
+  const BootVerdict& verdict() const { return verdict_; }
+
+ private:
+  friend Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Plan plan);
+  RehearsedPlan(Plan plan, Findings after, BootVerdict verdict)
+      : plan_(std::move(plan)), after_(std::move(after)), verdict_(std::move(verdict)) {}
+
+  Plan plan_;
+  Findings after_;
+  BootVerdict verdict_;
+};
+
+// Inspects `data` as it would be after the plan's edits and boots it in the simulator, by the rule
+// of every etcd version that may start it. Fails ("rehearsal-failed", kDataDamaged) when the
+// survivor would not lead alone.
+Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Plan plan);
+
+// Every page and every record of the backend was read before and is sound: of its next state only
+// what the plan writes has to be looked at.
+bool OnlyCommitIsNew(const Findings& before, const Plan& plan);
+
+// The same judgement on a data directory as it is now: the survivor leads alone, nothing is
+// damaged. For verify. Errors: kVerificationFailed with the reason's code.
+Result<BootVerdict> Verify(const Findings& findings);
+
+// The part of Verify that concerns the database alone.
+Status VerifyBackend(const Findings& findings);
+
+// Which strategy to use: every one is planned, and what each would lose is laid side by side.
+
+struct Alternative {
+  PlanOptions options;
+  std::string flags;           // of the command line: "--strategy restore --keep-ids"
+  std::optional<Error> error;  // why it cannot be done at all
+  Loss loss;
+  std::vector<std::string> lost;  // one line each
+  bool needs_acceptance = false;  // the flags hold an --accept-... that the operator did not give
+
+  bool possible() const { return !error; }
+};
+
+struct Advice {
+  // force-new-cluster, restore --keep-ids, restore; rebuild only where it is possible.
+  std::vector<Alternative> alternatives;
+  std::optional<std::size_t> recommended;  // nothing when none is possible
+  std::vector<std::string> reasons;        // one line each
+};
+
+// `base` holds the options that hold for every strategy (and a token); its strategy and keep_ids do
+// not matter. Whether a way really works shows when its result is looked at. That costs as much as
+// the plan itself, so the usual way is only tried when `all` is asked for: its plan is rehearsed next.
+// An error only when the data cannot be read.
+Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,
+                      bool all = false);
+
+// "nothing that reached this disk", "up to 12 writes to 7 keys".
+std::string Describe(const Loss& loss);
+
+}  // namespace rescue::etcd

@@ -1,0 +1,561 @@
+#include "rescue/etcd/plan/plan_steps.h"
+
+#include "rescue/base/proto.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/loss.h"
+#include "rescue/etcd/plan/wal_tail.h"
+
+namespace rescue::etcd {
+namespace {
+
+Bytes TextBytes(std::string_view text) { return ToBytes(AsBytes(text)); }
+
+// "revisions 120 to 160" for the bucket of keys, else the range as it is.
+std::string DescribeRange(const bolt::PageProblem& problem) {
+  const bool keys = problem.bucket == "key";
+  const auto limit = [&](const Bytes& key, std::string_view open) -> std::string {
+    if (key.empty()) return std::string(open);
+    const auto revision = keys ? DecodeRevision(key) : std::nullopt;
+    return revision ? std::to_string(revision->main) : Printable(key, 40);
+  };
+  return fmt::format("{} from {} to {}", keys ? "revisions" : "keys",
+                     limit(problem.from, "the first"), limit(problem.until, "the last"));
+}
+
+std::string DescribeProblem(const bolt::PageProblem& problem) {
+  return fmt::format("page {}{}: {}; it held {}", problem.page,
+                     problem.bucket.empty() ? "" : " of bucket " + problem.bucket, problem.reason,
+                     DescribeRange(problem));
+}
+
+// An AlarmMember message, as the keys of bucket alarm hold it.
+Bytes EncodeAlarmKey(const Alarm& alarm) {
+  std::string encoded;
+  raftlog::ProtoWriter writer(encoded);
+  if (alarm.member_id != 0) writer.add_uint64(1, alarm.member_id);
+  if (alarm.type != AlarmType::kNone) writer.add_enum(2, static_cast<std::int32_t>(alarm.type));
+  return TextBytes(encoded);
+}
+
+// Other voters that may have acknowledged writes without the survivor. Of one or two voters none:
+// each write needed this one, whoever led. A change of the membership that nobody knows to be
+// committed may have been replaced by the others.
+std::optional<std::vector<raftlog::Member>> OthersThatCouldGoOn(const Findings& findings) {
+  if (!findings.log) return std::nullopt;
+  const auto state = Replay(findings, RuleFor(findings), findings.LastIndex());
+  if (!state) return std::nullopt;
+  const std::uint64_t self = findings.log->metadata.node_id;
+  const bool changing = std::ranges::any_of(findings.conf_changes, [&](const ConfChangeAt& at) {
+    return at.index > findings.CommitIndex();
+  });
+  std::vector<raftlog::Member> others;
+  if (state->voters.contains(self) && state->voters.size() <= 2 && !changing) return others;
+  for (const std::uint64_t id : state->voters) {
+    if (id == self) continue;
+    const auto member = state->store.members.find(id);
+    others.push_back(member == state->store.members.end() ? raftlog::Member() : member->second);
+  }
+  if (others.empty()) others.emplace_back();
+  return others;
+}
+
+// "cp-0 and cp-2"; of many, or of one without a name, how many.
+std::string NamesOf(const std::vector<raftlog::Member>& members) {
+  constexpr std::size_t kMostNamed = 3;
+  std::string names;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (members[i].name.empty() || members.size() > kMostNamed) {
+      return members.size() == 1 ? "another member"
+                                 : fmt::format("the other {} members", members.size());
+    }
+    names += fmt::format("{}{}",
+                         i == 0                   ? ""
+                         : i + 1 < members.size() ? ", "
+                                                  : " and ",
+                         Printable(members[i].name, 40));
+  }
+  return names;
+}
+
+// The log may not belong to the backend.
+bool IsDoubtful(const Findings& findings) {
+  return findings.history && findings.history->answer == Continuity::kUnknown &&
+         findings.tail.may_write > 0;
+}
+
+// No other member has acknowledged anything that this disk lacks.
+bool HasAllThatWasAcknowledged(const Findings& findings) {
+  const auto others = OthersThatCouldGoOn(findings);
+  return others && others->empty() && findings.newer_past.empty() && !IsDoubtful(findings) &&
+         findings.log->end.kind == raftlog::LogEndKind::kClean;
+}
+
+// etcd ends at a record that it cannot read, so it has to go.
+Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
+                       bolt::TransactionRequest& request) {
+  const auto& check = *findings.check;
+  const auto is_mended = [&](const bolt::UnreadableRecord& record) {
+    return std::ranges::contains(findings.mended.records, record.key, &bolt::KeyChange::key);
+  };
+  if (std::ranges::all_of(check.unreadable, is_mended) &&
+      check.unreadable_count == check.unreadable.size()) {
+    return {};
+  }
+  const std::string first = check.unreadable.front().reason;
+  const std::string message =
+      fmt::format("{} of the backend's records cannot be read, and etcd ends when it starts: {}",
+                  check.unreadable_count, first);
+  const bool listed = check.unreadable_count == check.unreadable.size();
+  // Of the index without which nothing fits together, and the like.
+  const bool needed =
+      std::ranges::contains(check.unreadable, "meta", &bolt::UnreadableRecord::bucket);
+  if (!listed || needed) {
+    return Unsuitable(options.strategy, "record-unreadable", message,
+                      "restore from a backup (--from), or use another survivor");
+  }
+  for (const auto& record : check.unreadable) {
+    if (is_mended(record)) continue;
+    ++plan.loss.records;
+    plan.lost.push_back(record.reason + ", which cannot be read: what was there before may show");
+    // No revision may be given out twice, so something has to stay in the place of the newest one.
+    const auto revision = DecodeRevision(record.key);
+    const bool newest = record.bucket == kKeyBucket && revision == findings.backend->latest;
+    SetKey(request, record.bucket, record.key, newest ? std::optional(ByteView()) : std::nullopt);
+  }
+  return {};
+}
+
+// What becomes of the keys on damaged pages.
+void AddMendedKeys(const Findings& findings, Plan& plan, bolt::TransactionRequest& request) {
+  const MendedKeys& mended = findings.mended;
+  if (!mended.records.empty()) {
+    request.buckets.push_back({std::string(kKeyBucket), false, mended.records});
+  }
+  plan.loss.records += mended.lost + mended.changed;
+  if (mended.changed > 0) {
+    plan.lost.push_back(
+        fmt::format("{} records of the backend, which are not as the log wrote them: a key or its "
+                    "value was damaged, or etcd skipped writes (3.5.0 to 3.5.2 may when killed)",
+                    mended.changed));
+  } else if (!mended.is_whole()) {
+    plan.lost.push_back(
+        fmt::format("of these revisions at most {}; {} can be read or are in the log, {} of them "
+                    "with values that nothing proves",
+                    mended.lost, mended.records.size(), mended.unproven));
+  } else if (!mended.records.empty()) {
+    plan.warnings.push_back(fmt::format(
+        "the backend is damaged; the log holds the {} records that are affected, and they are "
+        "written anew. The disk may be failing: replace it soon",
+        mended.records.size()));
+  }
+}
+
+bool ClientsMayKnowMore(const Findings& findings, const Plan& plan) {
+  if (!plan.loss.none()) return true;
+  // Who leads alone already has decided before what counts.
+  return !SimulateBoot(findings, RuleFor(findings)).leads_alone &&
+         !HasAllThatWasAcknowledged(findings);
+}
+
+// `above` was the newest revision, and is raised. What has its new number already was written after a
+// former raise, from which this log leads on: see FormerRaise, and a backup that is older than that.
+Renumbering Raise(const Findings& findings, std::uint64_t above, std::uint64_t by,
+                  std::uint64_t readable_from) {
+  const bool is_clear = by > findings.tail.may_write;
+  return {above, by, is_clear ? above + by - 1 : kLargestRevision, readable_from};
+}
+
+// The backend was raised before, and the log may not know it yet: an apply ended between the two, or
+// somebody used etcdutl snapshot restore --bump-revision.
+Renumbering FormerRaise(const Findings& findings) {
+  const Backend& backend = *findings.backend;
+  const std::uint64_t above = std::max<std::uint64_t>(backend.raised_from, 1);
+  if (!backend.latest_is_marker || backend.latest.main <= above + findings.tail.may_write)
+    return {};
+  return Raise(findings, above, backend.latest.main - above, above);
+}
+
+// The newer etcd has lowered the cluster version, so the older one accepts the data.
+bool IsReadyToDowngrade(const Findings& findings) {
+  const std::string target = findings.DowngradeTarget();
+  const std::string& newest = findings.log_cluster_version;
+  return !target.empty() && target == findings.ClusterVersion() &&
+         (newest.empty() || newest == target);
+}
+
+std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
+  const unsigned minor = MinorOf(findings.DowngradeTarget());
+  const std::string target = ReleaseOf(minor);
+  if (plan.ends_downgrade) return fmt::format("this completes the downgrade to {}", target);
+  const std::string finish =
+      IsReadyToDowngrade(findings)
+          ? "start " + target
+          : fmt::format("first run {} until it logs \"ready to downgrade\", and then {}",
+                        ReleaseOf(minor + 1), target);
+  return fmt::format(
+      "a downgrade to {} stays in progress, and no member can join until it ends. To finish it, "
+      "{}. etcdctl 3.6 or later can cancel it",
+      target, finish);
+}
+
+std::string DescribeRecovery(const Findings& findings) {
+  const Recovery& recovery = findings.recovery;
+  const std::uint64_t replayed = findings.tail.entries;
+  return fmt::format(
+      "the database is corrupt, as after a power cut: {}. {}{}", recovery.cause,
+      recovery.method == Recovery::Method::kPreviousCommit
+          ? "Its previous commit is intact and is used"
+          : "It is reassembled from its pages",
+      replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at its start", replayed));
+}
+
+}  // namespace
+
+void SetKey(bolt::TransactionRequest& request, std::string_view bucket, ByteView key,
+            std::optional<ByteView> value) {
+  auto& keys = request.buckets.emplace_back(std::string(bucket)).keys;
+  keys.push_back({ToBytes(key), value.transform(ToBytes)});
+}
+
+std::unexpected<Error> Unsuitable(Strategy strategy, std::string_view code,
+                                  std::string_view message, std::string_view hint) {
+  return Fail(ErrorKind::kDataDamaged, code, fmt::format("plan {}: {}", Name(strategy), message),
+              hint);
+}
+
+Status CheckAcceptable(std::string_view code) {
+  std::string known;
+  for (const Acceptable& it : kAcceptable) {
+    if (it.code == code) return {};
+    known += fmt::format("{}{} ({})", known.empty() ? "" : ", ", it.code, it.worst_case);
+  }
+  return Fail(ErrorKind::kUsage, "unknown-accept",
+              fmt::format("accept {}: no refusal has this name", Printable(code, 40)),
+              fmt::format("what can be accepted, and what may follow at worst: {}, and what the "
+                          "refusal of a disk's header names as header:CODE",
+                          known));
+}
+
+Status NeedAccepted(const PlanOptions& options, std::string_view code, std::string_view message) {
+  if (options.accepted.contains(std::string(code))) return {};
+  const auto* it = std::ranges::find(kAcceptable, code, &Acceptable::code);
+  return Unsuitable(options.strategy, code, message,
+                    fmt::format("look for another disk or a backup first; --accept {} goes on, and "
+                                "at worst {}",
+                                code, it->worst_case));
+}
+
+Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
+  const unsigned minor = findings.MinorVersion();
+  if (minor == 0 || std::ranges::contains(kVersions, minor, &Version::minor)) return {};
+  const unsigned first = std::begin(kVersions)->minor;
+  const unsigned last = std::prev(std::end(kVersions))->minor;
+  return NeedAccepted(
+      options, "unknown-version",
+      fmt::format("it was written by {}; known are {}.{} to {}.{}", findings.Release(),
+                  first / 1000, first % 1000, last / 1000, last % 1000));
+}
+
+std::string NothingLost(const Findings& findings) {
+  if (HasAllThatWasAcknowledged(findings)) {
+    const std::uint64_t from = findings.LedAloneFrom();
+    return from == 0 ? "nothing: as far back as its log goes, no write was acknowledged without "
+                       "this member"
+                     : fmt::format(
+                           "nothing since log entry {}, when it was made to lead alone. "
+                           "What others had by then, and it had not, is gone",
+                           from);
+  }
+  if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
+    return "nothing that can be read, but the log ends inside a record: if this disk lost what it "
+           "had confirmed (a power cut), acknowledged writes are missing, and nobody can say how "
+           "many";
+  }
+  if (IsDoubtful(findings)) {
+    return fmt::format(
+        "nothing, if the log belongs to this backend, which cannot be told: {}. If somebody has "
+        "replaced one of them, up to {} writes",
+        findings.history->reason, findings.tail.may_write);
+  }
+  const auto others = OthersThatCouldGoOn(findings);
+  return fmt::format(
+      "nothing that reached this disk. Writes that only {} had are gone; how many is not known. "
+      "{}",
+      others ? NamesOf(*others) : "others", findings.LastSign());
+}
+
+Status NeedBackend(const Findings& findings, Strategy strategy) {
+  if (findings.backend && !findings.backend_error) return {};
+  const Error error = findings.backend_error.value_or(Error{});
+  return Unsuitable(strategy, error.code, error.message,
+                    error.code == "bolt-page"
+                        ? "use another survivor, or restore from a backup (--from)"
+                        : error.hint);
+}
+
+Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
+  const auto& tail = findings.log->end;
+  if (tail.kind != raftlog::LogEndKind::kCorruptLastRecord || options.accept_cut_tail) return {};
+  return Unsuitable(
+      options.strategy, "log-tail-unlike-torn",
+      fmt::format("{} ends with a damaged record that no power cut explains: {}", tail.path,
+                  tail.reason),
+      fmt::format("--accept-cut-tail keeps everything up to entry {} and cuts {} bytes, which go "
+                  "to the journal",
+                  findings.LastIndex(), tail.cut_bytes()));
+}
+
+Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
+                       bolt::TransactionRequest& request) {
+  if (!findings.check) {
+    AddDatabaseLoss(findings, plan);
+    return {};
+  }
+  const auto& check = *findings.check;
+  bool freelist = false;
+  bool damaged = false;
+  for (const auto& problem : check.problems) {
+    request.drop_pages.push_back(problem.drop_page);
+    if (!problem.is_damage()) {
+      freelist = true;
+      continue;
+    }
+    damaged = true;
+    if (problem.bucket == kKeyBucket && findings.mended.is_whole()) continue;
+    ++plan.loss.pages;
+    plan.lost.push_back(DescribeProblem(problem));
+  }
+  AddMendedKeys(findings, plan, request);
+  RETURN_IF_ERROR(AddRecordRepair(findings, options, plan, request));
+  AddDatabaseLoss(findings, plan);
+  // Below a damaged page nothing can be reached and all counts as free: what may still be salvaged
+  // from there by hand is not written over.
+  if (!damaged && plan.loss.none()) request.free_runs = check.free_runs;
+  if (check.problem_count > check.problems.size()) {
+    return Unsuitable(options.strategy, "backend-damaged",
+                      fmt::format("the backend has {} damaged places, more than can be repaired",
+                                  check.problem_count),
+                      "restore from a backup, or use another survivor");
+  }
+  // Any commit leaves the list out, and etcd finds the free pages by itself.
+  if (freelist) {
+    plan.warnings.emplace_back(
+        "the backend's list of free pages is wrong and is dropped; etcd makes a new one");
+  }
+  return {};
+}
+
+Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
+                Plan& plan, bolt::TransactionRequest& request) {
+  const Backend& backend = *findings.backend;
+  const std::uint64_t latest = std::max<std::uint64_t>(backend.latest.main, 1);  // of no key at all
+  plan.revision_before = plan.revision_after = latest;
+  plan.renumbering = FormerRaise(findings);
+  plan.misleads_clients = ClientsMayKnowMore(findings, plan);
+  plan.bumps_term =
+      plan.misleads_clients || !plan.removed.empty() || options.bump_basis.predates_rescues;
+  const bool clients_may_be_ahead = plan.misleads_clients || options.bump_basis.predates_rescues;
+  const bool is_usual = !options.bump_revision && (options.mark_compacted || plan.misleads_clients);
+  const std::uint64_t by =
+      is_usual ? ChooseRevisionBump(latest, options.bump_basis) : options.bump();
+  const bool compacts = is_usual || options.mark_compacted;
+  if (by == 0) {
+    if (!compacts) return {};
+    return Fail(ErrorKind::kUsage, "bad-bump", "mark compacted: there is no bump",
+                "give --bump-revision, too");
+  }
+  constexpr std::uint64_t kLargest = kLargestRevision / 2;
+  if (by > kLargest || latest > kLargest - by) {
+    return Fail(ErrorKind::kUsage, "bad-bump", fmt::format("bump the revision by {}: too much", by),
+                "1000000000 is plenty");
+  }
+  plan.lists_again = compacts;
+  if (compacts) plan.misleads_clients = false;
+  // The newest revision is a bump already. It is enough unless other members went on from it. It also
+  // has to stay if the WAL still has the numbers from before it.
+  ASSIGN_OR_RETURN(const bool wal_lags, NeedsRenumbering(data, findings, plan.renumbering));
+  if (backend.latest_is_marker && (!compacts || backend.compacted >= latest) &&
+      (wal_lags || !clients_may_be_ahead)) {
+    if (is_usual) return {};
+    plan.warnings.push_back(fmt::format(
+        "revision {} already is a bump that nothing was written after: not bumped again", latest));
+    return {};
+  }
+  plan.revision_after = latest + by;
+  plan.renumbering = Raise(findings, latest, by, std::max<std::uint64_t>(backend.compacted, 1));
+  if (options.wal_spans_bumps) plan.renumbering.earlier_bump_unit = kRevisionUnit;
+  const auto encoded = EncodeRevision({plan.revision_after, 0});
+  const ByteView key = ByteView(encoded).first(kRevisionSize);
+  SetKey(request, kKeyBucket, key, ByteView());
+  if (compacts) SetKey(request, "meta", AsBytes("scheduledCompactRev"), key);
+  plan.kept.push_back(fmt::format(
+      "every key with its revisions; new writes start after revision {} instead of {}{}",
+      plan.revision_after, latest,
+      compacts ? ", and what is older counts as compacted, so watchers list again" : ""));
+  return {};
+}
+
+void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan& plan,
+                     bolt::TransactionRequest& request) {
+  // Etcd 3.4 writes down that an alarm has ended, but not that it has got so far in the log. Without
+  // the alarm it would carry out at its next start what it had refused.
+  for (const Alarm& alarm : findings.applied_alarms) {
+    const bool has_ended = findings.MinorVersion() == 3004 &&
+                           !std::ranges::contains(findings.backend->alarms, alarm) &&
+                           std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
+                             return at.request.deactivate && at.request.alarm == alarm;
+                           });
+    if (!has_ended) continue;
+    SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
+    plan.warnings.emplace_back(
+        "etcd 3.4 would carry out at its next start what it had refused for want of space: the "
+        "alarm is set again, until the log ends it");
+  }
+  if (!options.clear_alarms) return;
+  for (const auto& alarm : findings.backend->alarms) {
+    SetKey(request, "alarm", EncodeAlarmKey(alarm), std::nullopt);
+    plan.kept.push_back(fmt::format("service: alarm {} of member {} is cleared",
+                                    alarm.type == AlarmType::kNoSpace ? "NOSPACE" : "CORRUPT",
+                                    Hex16(alarm.member_id)));
+  }
+}
+
+void AddMembership(const std::vector<raftlog::Member>& members,
+                   const std::vector<std::uint64_t>& removed, bolt::TransactionRequest& request) {
+  bolt::BucketChanges present{"members", true, {}};
+  for (const auto& member : members) {
+    present.keys.push_back({TextBytes(raftlog::FormatMemberId(member.id)),
+                            TextBytes(raftlog::WriteMemberJson(member))});
+  }
+  bolt::BucketChanges gone{"members_removed", true, {}};
+  for (const std::uint64_t id : removed) {
+    gone.keys.push_back({TextBytes(raftlog::FormatMemberId(id)), TextBytes("removed")});
+  }
+  request.buckets.push_back(std::move(present));
+  request.buckets.push_back(std::move(gone));
+}
+
+Result<bolt::CommitPlan> PlanBackend(const FileView& data, const Findings& findings,
+                                     const bolt::TransactionRequest& request, Plan& plan) {
+  if (request.buckets.empty() && request.drop_pages.empty()) return bolt::CommitPlan{};
+  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
+  auto commit = bolt::PlanCommit(*file, findings.backend_path, request);
+  if (!commit) return Fail(std::move(commit.error().Within("plan the backend's transaction")));
+  plan.backend_pages = commit->edits.size();
+  return commit;
+}
+
+raftlog::SnapshotMark MarkFor(const NewSnapshot& snapshot, const Findings& findings) {
+  raftlog::SnapshotMark mark;
+  mark.index = snapshot.metadata.index;
+  mark.term = snapshot.metadata.term;
+  // 3.4 knows no configuration in the record (and no term in the backend).
+  const bool since_35 = findings.MinorVersion() >= 3005 || findings.backend->term != 0 ||
+                        findings.backend->conf_state.has_value();
+  if (since_35) mark.conf_state = snapshot.metadata.conf_state;
+  return mark;
+}
+
+Result<Attributes> AttributesLike(const FileView& data, std::string_view directory,
+                                  const std::vector<std::string>& same_kind,
+                                  std::string_view neighbour, std::uint32_t etcd_mode) {
+  for (const auto& name : same_kind) {
+    const auto status = data.Stat(JoinPath(directory, name));
+    if (status) return status->attributes;
+    if (!IsNotFound(status.error())) return Fail(status.error());
+  }
+  const auto status = data.Stat(neighbour);
+  if (!status && !IsNotFound(status.error())) return Fail(status.error());
+  Attributes attributes = status ? status->attributes : Attributes{};
+  attributes.mode = etcd_mode;
+  return attributes;
+}
+
+Result<std::string> FreeName(const FileView& data,
+                             std::initializer_list<std::string_view> directories,
+                             std::string_view wanted) {
+  for (int number = 1; number < 1000; ++number) {
+    std::string name(wanted);
+    if (number > 1) name += fmt::format("-{}", number);
+    bool is_free = true;
+    for (const std::string_view directory : directories) {
+      ASSIGN_OR_RETURN(const bool taken, Exists(data, JoinPath(directory, name)));
+      is_free = is_free && !taken;
+    }
+    if (is_free) return name;
+  }
+  return Fail(ErrorKind::kRefused, "too-many-restores",
+              fmt::format("plan restore: 999 earlier restores left their {}", wanted),
+              "remove the ones that are not needed any more");
+}
+
+Status NeedFree(const FileView& data, std::string_view path) {
+  ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
+  if (!taken) return {};
+  return Fail(ErrorKind::kRefused, "name-taken",
+              fmt::format("plan restore: {} is there already", path),
+              "look what it is and move it away");
+}
+
+std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
+                        std::vector<std::string>& lost) {
+  const std::uint64_t last = findings.LastIndex();
+  if (limit == CommitLimit::kLogEnd) return last;
+  const std::uint64_t known =
+      std::min(last, std::max({findings.CommitIndex(), findings.ConsistentIndex(),
+                               findings.recovery.applied_index}));
+  loss.entries = loss.chosen = loss.revisions = last - known;
+  if (last > known) {
+    lost.push_back(fmt::format("{} entries above the last known commit index {}, as asked",
+                               last - known, known));
+  }
+  return known;
+}
+
+bool DowngradeIsOver(const Findings& findings) {
+  return IsReadyToDowngrade(findings) && findings.node.minor == findings.MinorVersion();
+}
+
+void ExplainState(const Findings& findings, const PlanOptions& options, Plan& plan) {
+  const Backend& backend = *findings.backend;
+  const auto no_space = [](const Alarm& alarm) { return alarm.type == AlarmType::kNoSpace; };
+  // Also when the alarm is cleared: the database is as full as it was.
+  const bool full = std::ranges::any_of(backend.alarms, no_space);
+  plan.refuses_writes =
+      full || std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
+        return at.request.activate && no_space(at.request.alarm);
+      });
+  if (findings.recovery.method != Recovery::Method::kNone) {
+    plan.warnings.insert(plan.warnings.begin(), DescribeRecovery(findings));
+  } else if (!backend.meta_problem.empty()) {
+    plan.warnings.push_back("the backend's older state is used: " + backend.meta_problem);
+  }
+  if (full && options.clear_alarms) {
+    plan.warnings.emplace_back(
+        "alarm NOSPACE is cleared, but not its reason: before the next write free space (`etcdctl "
+        "compact`, then `defrag`) or raise --quota-backend-bytes");
+  } else if (full) {
+    plan.warnings.emplace_back(
+        "alarm NOSPACE stays set and blocks every write: free space after the start, then "
+        "`etcdctl alarm disarm`");
+  }
+  if (!options.clear_alarms && !std::ranges::all_of(backend.alarms, no_space)) {
+    plan.warnings.emplace_back(
+        "alarm CORRUPT stays set and blocks every request: --clear-alarms clears it, or after the "
+        "start `etcdctl alarm disarm`");
+  }
+  // In the same breath, so that "nothing" stays what a plan without losses says.
+  if (plan.lists_again && plan.revision_after > plan.revision_before && plan.loss.none() &&
+      !plan.lost.empty()) {
+    plan.lost.back() += ". Former revisions of keys can no longer be read";
+  }
+  if (!findings.DowngradeTarget().empty())
+    plan.warnings.push_back(DescribeDowngrade(findings, plan));
+  for (const auto& url : plan.survivor.peer_urls) {
+    if (url.find("localhost") == std::string::npos) continue;
+    plan.warnings.push_back(fmt::format(
+        "peer URL {} reaches only this machine: members elsewhere cannot join (--peer-url)", url));
+  }
+}
+
+}  // namespace rescue::etcd

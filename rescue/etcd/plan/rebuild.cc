@@ -1,0 +1,366 @@
+#include "rescue/bolt/meta.h"
+#include "rescue/bolt/node.h"
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/wal_check.h"
+#include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/strategies.h"
+#include "rescue/raftlog/continuation.h"
+
+namespace rescue::etcd {
+namespace {
+
+constexpr std::string_view kSnapAside = "member/snap.before-rebuild";
+constexpr std::string_view kUseBackup = "restore from a backup (--from), or use another survivor";
+
+Status CheckRebuild(const PlanOptions& options) {
+  if (!options.clear_alarms) return {};
+  return Fail(ErrorKind::kUsage, "not-for-strategy",
+              "plan rebuild: every alarm comes out of the log as it was",
+              "leave --clear-alarms out; `etcdctl alarm disarm` clears alarms after the start");
+}
+
+bool WasRescuedBefore(const Findings& findings) {
+  return findings.LedAloneFrom() != 0 || LastEntryBeforeRescue(*findings.log) != 0;
+}
+
+// Requests name revisions: what they compare, what they compact. One that no entry before it can
+// have made was made by something that is not in the log; or a former rescue has raised it.
+Status CheckRevisions(const FileView& data, const Findings& findings) {
+  const raftlog::Log& log = *findings.log;
+  raftlog::EntryReader reader(data, log);
+  std::uint64_t reachable = 1;  // an empty key space
+  const auto without_bumps = [was_bumped = WasRescuedBefore(findings)](std::uint64_t revision) {
+    return was_bumped ? revision % kRevisionUnit : revision;
+  };
+  const auto lacks = [&](std::uint64_t index, std::string_view what) {
+    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
+                      fmt::format("the log is not all that the cluster wrote: up to entry {} it "
+                                  "makes {} revisions at most, and {}",
+                                  index, reachable - 1, what),
+                      kUseBackup);
+  };
+  for (const auto& ref : log.entries) {
+    if (ref.has_request()) {
+      ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
+      const auto request = DecodeRequest(entry.data);
+      if (request && request->MayWrite()) ++reachable;
+      const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
+      if (std::ranges::any_of(named,
+                              [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
+        return lacks(ref.index, "this one names a newer one");
+      }
+    }
+    // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
+    // is of another past, and the backend has what counts.
+    const bool is_last_applied =
+        findings.backend && !findings.mended.is_end_guessed() &&
+        ref.index == (LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex());
+    if (is_last_applied && without_bumps(findings.backend->latest.main) > reachable) {
+      return lacks(ref.index,
+                   fmt::format("the backend has {} there", findings.backend->latest.main));
+    }
+  }
+  return {};
+}
+
+Status NeedWholeLog(const FileView& data, const Findings& findings) {
+  if (!findings.log) {
+    Error error = findings.log_error.value_or(Error{});
+    error.hint = "without a log there is nothing to rebuild from: use strategy restore";
+    return Fail(std::move(error.Within("plan rebuild")));
+  }
+  const raftlog::Log& log = *findings.log;
+  if (log.entries.empty() || log.entries.front().index != 1) {
+    return Unsuitable(
+        Strategy::kRebuild, "log-not-from-start",
+        log.entries.empty()
+            ? "the log holds no entry"
+            : fmt::format("the log starts at entry {}; what was before is only in the backend",
+                          log.entries.front().index),
+        kUseBackup);
+  }
+  if (!findings.snaps.empty() && findings.snaps.front().metadata.index > findings.LastIndex()) {
+    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
+                      "there is a .snap of entries that this log does not have: it was begun anew",
+                      kUseBackup);
+  }
+  if (BeganWithARestore(log)) {
+    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
+                      "the cluster began with a restored backup, which is not in the log",
+                      "restore from that backup (--from): what was written since is taken from the "
+                      "log");
+  }
+  if (findings.ConsistentIndex() > findings.LastIndex()) {
+    return Unsuitable(Strategy::kRebuild, "log-ends-before-backend",
+                      fmt::format("the log ends at entry {}, the backend has applied entry {}",
+                                  findings.LastIndex(), findings.ConsistentIndex()),
+                      "use strategy restore: it keeps what can be read of the backend");
+  }
+  // Whoever sent a request may have been wrong about revisions.
+  return findings.mended.log_is_whole ? Status() : CheckRevisions(data, findings);
+}
+
+// A bbolt file whose only bucket is an empty key space, as etcd itself starts with.
+Bytes EmptyBackend(std::uint64_t page_size) {
+  constexpr std::uint64_t kRoot = 2;
+  Bytes file(static_cast<std::size_t>((kRoot + 1) * page_size));
+  for (int slot = 0; slot < 2; ++slot) {
+    const auto number = static_cast<std::uint64_t>(slot);
+    const bolt::Meta meta{page_size, kRoot, 0, bolt::kNoFreelist, kRoot + 1, number, slot};
+    std::ranges::copy(bolt::EncodeMeta(meta),
+                      file.begin() + static_cast<std::ptrdiff_t>(number * page_size));
+  }
+  std::vector<bolt::Item> buckets(1);
+  buckets[0].key = ToBytes(AsBytes("key"));
+  buckets[0].value = bolt::EncodeInlineBucket({}, 0);
+  buckets[0].is_bucket = true;
+  const Bytes root = bolt::EncodePage(buckets, /*is_leaf=*/true, kRoot, 1, page_size);
+  std::ranges::copy(root, file.begin() + static_cast<std::ptrdiff_t>(kRoot * page_size));
+  return file;
+}
+
+// After a downgrade the log still sets the newer version first, at which the older etcd ends; and at
+// the beginning of a former downgrade, which was to a newer one than it is. The entry sets the one
+// that the cluster came to.
+Result<edit::EditList> PlanOneVersion(const FileView& data, const Findings& findings) {
+  edit::EditList edits;
+  if (!findings.log_was_downgraded) return edits;
+  const raftlog::Log& log = *findings.log;
+  const std::string& version = findings.log_cluster_version;
+  const std::size_t shortest = EncodeClusterVersion(version, raftlog::kFreeBytes).size();
+  raftlog::EntryReader reader(data, log);
+  for (const raftlog::EntryRef& ref : log.entries) {
+    if (ref.type != raftlog::EntryType::kNormal || ref.data_size < shortest) continue;
+    ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
+    const auto request = DecodeRequest(entry.data);
+    if (!request) continue;
+    const unsigned newest =
+        std::max(MinorOf(request->cluster_version), MinorOf(request->downgrade.value_or("")));
+    if (newest <= MinorOf(version)) continue;
+    const std::size_t spare = raftlog::kFreeBytes + entry.data.size() - shortest;
+    ASSIGN_OR_RETURN(edits.emplace_back(),
+                     PlanOtherData(data, log, ref, EncodeClusterVersion(version, spare)));
+  }
+  return edits;
+}
+
+struct Emptied {
+  edit::EditList edits;
+  std::string aside;  // where the old files go; empty when there are none
+};
+
+// Everything that the log does not need goes aside; what comes instead has applied nothing.
+Result<Emptied> PlanEmpty(const FileView& data, const Findings& findings) {
+  Emptied emptied;
+  const std::string snap(kSnapDirectory);
+  ASSIGN_OR_RETURN(auto directory, AttributesLike(data, "", {snap}, "member", 0700));
+  const std::string& segment = findings.log->segments.back().path;
+  ASSIGN_OR_RETURN(auto file, AttributesLike(data, "", {std::string(kBackendPath)}, segment, 0600));
+  ASSIGN_OR_RETURN(const bool has_snap, Exists(data, snap));
+  if (has_snap) {
+    ASSIGN_OR_RETURN(emptied.aside, FreeName(data, {""}, kSnapAside));
+    emptied.edits.push_back(edit::Rename{snap, emptied.aside});
+  }
+  const std::uint64_t page_size = findings.backend ? findings.backend->meta.page_size : 4096;
+  emptied.edits.push_back(edit::MakeDirectory{snap, std::move(directory)});
+  emptied.edits.push_back(
+      edit::CreateFile{std::string(kBackendPath), EmptyBackend(page_size), std::move(file)});
+  ASSIGN_OR_RETURN(auto marks, raftlog::PlanVoidMarks(data, *findings.log));
+  std::ranges::move(marks, std::back_inserter(emptied.edits));
+  ASSIGN_OR_RETURN(auto versions, PlanOneVersion(data, findings));
+  std::ranges::move(versions, std::back_inserter(emptied.edits));
+  return emptied;
+}
+
+// Where revisions are raised, nearly all of the log is written once more, and passes through memory
+// several times.
+constexpr std::uint64_t kLongestRewritten = 32 * kMiB;
+
+// How many entries at the start of the log add the members that the cluster began with; 0 where it is
+// too long to be renumbered.
+std::uint64_t FoundingEntries(const Findings& findings) {
+  std::uint64_t bytes = 0;
+  for (const auto& entry : findings.log->entries) bytes += entry.data_size;
+  if (bytes > kLongestRewritten) return 0;
+  std::uint64_t count = 0;
+  for (const ConfChangeAt& change : findings.conf_changes) {
+    if (change.index == count + 1) ++count;
+  }
+  return count;
+}
+
+// Whoever joins has to start from a backend that was raised, too, so there must be a snapshot of it:
+// as it was when the cluster had its members, and no key.
+Result<edit::EditList> PlanFounded(const FileView& data, const Findings& unapplied,
+                                   std::uint64_t founding) {
+  ASSIGN_OR_RETURN(const BootState state, Replay(unapplied, RuleFor(unapplied), founding));
+  std::vector<raftlog::Member> members;
+  members.reserve(state.store.members.size());
+  for (const auto& [id, member] : state.store.members) members.push_back(member);
+  bolt::TransactionRequest request;
+  AddMembership(members, {}, request);
+  const auto set = [&](std::string_view key, ByteView value) {
+    SetKey(request, "meta", AsBytes(key), value);
+  };
+  set("consistent_index", BytesOf(ub64(founding)));
+  if (unapplied.MinorVersion() >= 3005) {
+    set("term", BytesOf(ub64(unapplied.log->Find(founding)->term)));
+    // As Go writes raftpb.ConfState.
+    set("confState", AsBytes(fmt::format(R"({{"voters":[{}],"auto_leave":false}})",
+                                         fmt::join(state.voters, ","))));
+  }
+  ASSIGN_OR_RETURN(const auto file, data.Open(kBackendPath));
+  ASSIGN_OR_RETURN(auto commit, bolt::PlanCommit(*file, std::string(kBackendPath), request));
+  return std::move(commit.edits);
+}
+
+// Until all is in place, the last segment has the name that keeps any etcd from starting.
+edit::EditList BehindGuard(edit::EditList edits, const std::string& segment) {
+  const std::string guard(kGuardPath);
+  if (segment == guard) return edits;
+  for (edit::Edit& edit : edits) {
+    if (auto* write = std::get_if<edit::WriteRange>(&edit); write && write->path == segment) {
+      write->path = guard;
+    }
+  }
+  edits.insert(edits.begin(), edit::Rename{segment, guard});
+  edits.push_back(edit::Rename{guard, segment});
+  return edits;
+}
+
+void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
+  std::uint64_t bytes = 0;
+  for (const auto& entry : findings.log->entries) bytes += entry.data_size;
+  plan.kept = {
+      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
+                  Hex16(plan.survivor.id)),
+      fmt::format("every write: the log reaches back to its first entry, and etcd makes the "
+                  "backend anew from its {} entries ({}) when it starts",
+                  findings.log->entries.size(), FormatSize(bytes))};
+  if (!aside.empty()) {
+    plan.kept.push_back(fmt::format("the old backend, in {}: remove it when all is well", aside));
+  }
+}
+
+// As this strategy leaves it, and no etcd was started since: there is nothing to do, or little.
+bool WasRebuilt(const Findings& findings) {
+  if (!findings.backend) return false;
+  const Backend& backend = *findings.backend;
+  const bool holds_no_key =
+      backend.latest.main <= 1 || (backend.latest_is_marker && backend.raised_from == 0);
+  return holds_no_key && SimulateBoot(findings, RuleFor(findings)).leads_alone;
+}
+
+// A database that has diverged from the WAL holds acknowledged writes of its own.
+Status AddDivergedWrites(const FileView& data, const Findings& findings, Plan& plan) {
+  if (!LogIsForeign(findings) || findings.backend_error) return {};
+  constexpr WindowLimits kCompared{10'000, 16 * kMiB};
+  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
+  const auto database = bolt::Database::Open(*file);
+  const auto revisions =
+      database ? ReadNewestRevisions(*database, {1000, kMiB}) : Fail(database.error());
+  if (!revisions) return {};
+  ASSIGN_OR_RETURN(const auto window,
+                   ReadWalWindow(data, *findings.log, findings.LastIndex(), kCompared));
+  std::vector<NamedWrites> writes;
+  writes.reserve(window.size());
+  for (const WalRequest& it : window) writes.emplace_back(it.request);
+  const auto own = std::ranges::count_if(*revisions, [&](const RevisionRecords& revision) {
+    return !revision.is_bump() && std::ranges::none_of(writes, [&](const NamedWrites& write) {
+      return write.MayLeaveAll(revision.records);
+    });
+  });
+  // A single one is a corrupt record, and so may be more where pages are corrupt.
+  if (own < 2 || (findings.check && !findings.check->clean())) return {};
+  plan.loss.diverged = true;
+  plan.loss.records = static_cast<std::uint64_t>(own);
+  plan.lost = {fmt::format("{} of the newest {} revisions of the database are not in the WAL", own,
+                           revisions->size())};
+  return {};
+}
+
+PlanOptions Onward(PlanOptions options) {
+  options.strategy = Strategy::kForceNewCluster;
+  return options;
+}
+
+}  // namespace
+
+bool BackendIsLost(const Findings& findings) {
+  if (findings.backend_error || LogIsForeign(findings)) return true;
+  if (findings.check && findings.check->unreadable_count > 0) return true;
+  if (findings.mended.changed > 0 || findings.has_skipped) return true;
+  if (!findings.recovery.cause.empty()) return true;
+  return findings.check &&
+         std::ranges::any_of(findings.check->problems, &bolt::PageProblem::is_damage);
+}
+
+Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const PlanOptions& given) {
+  RETURN_IF_ERROR(CheckRebuild(given));
+  if (LogIsForeign(findings) && !IsMemberOfBackend(findings)) {
+    return Unsuitable(
+        Strategy::kRebuild, "log-foreign",
+        "the log is of a member that this backend does not know: the result would be "
+        "the data of another cluster",
+        "put the right log in place, or use strategy restore, which keeps the backend");
+  }
+  if (!BackendIsLost(findings)) {
+    if (WasRebuilt(findings)) return PlanForceNewCluster(data, findings, Onward(given));
+    return Unsuitable(Strategy::kRebuild, "backend-sound", "there is nothing to rebuild",
+                      "use strategy force-new-cluster");
+  }
+  RETURN_IF_ERROR(NeedWholeLog(data, findings));
+
+  // As if nothing had ever been applied: from there on it is force-new-cluster.
+  ASSIGN_OR_RETURN(Emptied emptied, PlanEmpty(data, findings));
+  ASSIGN_OR_RETURN(auto fresh, edit::MakeOverlay(data, emptied.edits));
+  const InspectOptions quick{.check_backend = false, .progress = {}, .node = findings.node};
+  ASSIGN_OR_RETURN(Findings unapplied, Inspect(*fresh, quick));
+  PlanOptions options = given;
+  // What was written since a former rescue has its numbers from there; now all before it gets them.
+  const bool was_raised = WasRescuedBefore(findings);
+  if (findings.backend && !findings.mended.is_end_guessed() &&
+      findings.backend->latest.main < kRevisionLimit) {
+    std::uint64_t& highest = options.bump_basis.highest_revision;
+    highest = std::max(highest, findings.backend->latest.main);
+  }
+  if (was_raised) {
+    options.bump_revision.reset();
+    options.bump_basis.predates_rescues = options.wal_spans_bumps = true;
+    options.mark_compacted = true;
+  }
+  const std::uint64_t founding = options.bump_revision == 0 ? 0 : FoundingEntries(unapplied);
+  if (was_raised && founding == 0) {
+    return Unsuitable(Strategy::kRebuild, "log-raised",
+                      "a former rescue has raised the revisions in this log, and it is too long to "
+                      "be written anew",
+                      kUseBackup);
+  }
+  if (founding > 0) {
+    ASSIGN_OR_RETURN(auto founded, PlanFounded(*fresh, unapplied, founding));
+    std::ranges::move(founded, std::back_inserter(emptied.edits));
+    ASSIGN_OR_RETURN(fresh, edit::MakeOverlay(data, emptied.edits));
+    ASSIGN_OR_RETURN(unapplied, Inspect(*fresh, quick));
+  }
+  // The backend is made from this very log.
+  if (unapplied.history) unapplied.history->answer = Continuity::kContinues;
+  unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
+  unapplied.newer_writes = findings.newer_writes;
+  ASSIGN_OR_RETURN(Plan plan, PlanForceNewCluster(*fresh, unapplied, Onward(options)));
+  plan.strategy = Strategy::kRebuild;
+  std::ranges::move(plan.edits, std::back_inserter(emptied.edits));
+  plan.edits = BehindGuard(std::move(emptied.edits), findings.log->segments.back().path);
+  plan.backend_pages = 1;  // a backend that has to be checked afterwards
+  plan.tail_entries = 0;   // nothing is newer than a backend that is given up
+  const std::uint64_t raised_by = plan.revision_after - plan.revision_before;
+  plan.revision_before = findings.backend ? findings.backend->latest.main : 0;
+  plan.revision_after =
+      (was_raised ? plan.revision_before % kRevisionUnit : plan.revision_before) + raised_by;
+  RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
+  if (plan.loss.none() && plan.lost.empty()) plan.lost.push_back(NothingLost(unapplied));
+  Explain(findings, emptied.aside, plan);
+  return plan;
+}
+
+}  // namespace rescue::etcd

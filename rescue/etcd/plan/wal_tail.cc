@@ -1,0 +1,142 @@
+#include "rescue/etcd/plan/wal_tail.h"
+
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/plan_steps.h"
+
+namespace rescue::etcd {
+
+std::string WhyNotCarried(const Findings& findings) {
+  if (!findings.log) return "the log is missing or unreadable";
+  if (LogIsForeign(findings)) return "the log belongs to another member or another time";
+  const std::uint64_t ci = findings.ConsistentIndex();
+  const std::uint64_t last = findings.LastIndex();
+  // Of a backend that was just received there is nothing later.
+  if (last < ci && !findings.received_index) {
+    return fmt::format("the log ends at entry {}, before the backend's entry {}", last, ci);
+  }
+  if (last > ci && !findings.log->CanReplayAfter(ci)) {
+    const auto& entries = findings.log->entries;
+    return fmt::format("the log lacks entries {} to {}", ci + 1,
+                       entries.empty() ? last : entries.front().index - 1);
+  }
+  return {};
+}
+
+namespace {
+
+void NoteLossWithoutLog(const Findings& findings, const std::string& reason, CarriedTail& carried) {
+  const std::uint64_t ci = findings.ConsistentIndex();
+  std::uint64_t last = std::max(findings.LastIndex(), findings.CommitIndex());
+  if (findings.log) last = std::max(last, findings.log->end.last_index_after_end);
+  const bool foreign = findings.log && LogIsForeign(findings);
+  if (findings.log && !foreign && last > ci) {
+    carried.loss.entries = last - ci;
+    carried.loss.revisions = last - ci;
+    carried.lost.push_back(
+        fmt::format("{} entries after entry {}, because {}", last - ci, ci, reason));
+    return;
+  }
+  carried.loss.unknown = true;
+  if (foreign) {
+    carried.lost.push_back(
+        fmt::format("what only the log holds, up to {} entries: it is of another past than the "
+                    "backend",
+                    findings.log->entries.size()));
+  } else if (findings.log) {
+    carried.lost.push_back(fmt::format(
+        "whatever came after entry {}, and nobody can say how much: the log ends "
+        "before it, as on a disk that lost what it had confirmed, or where etcd has its "
+        "log elsewhere (--wal-dir)",
+        ci));
+  } else {
+    carried.lost.push_back(fmt::format(
+        "what etcd had not yet put into the backend (up to 100 ms or 10 000 writes): {}", reason));
+  }
+}
+
+// Committed entries that the log no longer shows.
+void NoteDamagedEnd(const Findings& findings, CarriedTail& carried) {
+  const auto& tail = findings.log->end;
+  const std::uint64_t last = findings.LastIndex();
+  const std::uint64_t known = std::max(findings.CommitIndex(), tail.last_index_after_end);
+  if (known > last) {
+    carried.loss.entries += known - last;
+    carried.loss.revisions += known - last;
+    carried.lost.push_back(
+        fmt::format("entries {} to {}: {}", last + 1, known,
+                    tail.reason.empty() ? "the log ends before them" : tail.reason));
+  } else if (tail.kind == raftlog::LogEndKind::kDamaged) {
+    carried.loss.entries += 1;
+    carried.loss.unknown = true;
+    carried.lost.push_back(fmt::format("at least one entry after {}: {}", last, tail.reason));
+  }
+}
+
+// True when the entry's content must not reach the new cluster.
+bool MustBeEmptied(const raftlog::Entry& entry, const CarryOptions& options) {
+  if (entry.type != raftlog::EntryType::kNormal) return true;
+  const auto request = DecodeRequest(entry.data);
+  if (!request) return false;
+  if (request->published) return request->published->member_id != options.self;
+  if (request->v2_request) return options.without_v2;
+  return options.without_alarms && request->alarm && request->alarm->activate;
+}
+
+}  // namespace
+
+CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
+  CarriedTail carried;
+  const std::uint64_t ci = findings.ConsistentIndex();
+  carried.through = ci;
+  if (const std::string reason = WhyNotCarried(findings); !reason.empty()) {
+    NoteLossWithoutLog(findings, reason, carried);
+    return carried;
+  }
+  carried.through = std::max(ChooseEnd(findings, options.commit, carried.loss, carried.lost), ci);
+  NoteDamagedEnd(findings, carried);
+  const auto is_carried = [&](const auto& at) {
+    return at.index > ci && at.index <= carried.through;
+  };
+  for (const auto& entry : findings.log->entries) {
+    if (!is_carried(entry)) continue;
+    ++carried.entries;
+    carried.bytes += entry.data_size;
+  }
+  const auto count = [&](const auto& list, const auto& matches) {
+    carried.emptied += static_cast<std::uint64_t>(
+        std::ranges::count_if(list, [&](const auto& at) { return is_carried(at) && matches(at); }));
+  };
+  count(findings.conf_changes, [](const auto&) { return true; });
+  count(findings.published,
+        [&](const PublishedAt& at) { return at.attributes.member_id != options.self; });
+  if (options.without_alarms) {
+    count(findings.alarm_requests, [](const AlarmAt& at) { return at.request.activate; });
+  }
+  return carried;
+}
+
+TailReader::TailReader(const FileView& data, const Findings& findings, CarryOptions options,
+                       std::uint64_t through)
+    : findings_(findings), options_(options), through_(through), reader_(data, *findings.log) {}
+
+Result<std::optional<raftlog::Entry>> TailReader::Next() {
+  const auto& entries = findings_.log->entries;
+  while (next_ < entries.size() && entries[next_].index <= findings_.ConsistentIndex()) ++next_;
+  if (next_ == entries.size() || entries[next_].index > through_) {
+    return std::optional<raftlog::Entry>();
+  }
+  ASSIGN_OR_RETURN(raftlog::Entry entry, reader_.Read(entries[next_++]));
+  if (MustBeEmptied(entry, options_)) {
+    entry.type = raftlog::EntryType::kNormal;
+    entry.data.clear();
+  }
+  if (options_.renumbering.by != 0 && !entry.data.empty()) {
+    auto shifted = ShiftRevisions(entry.data, options_.renumbering);
+    if (shifted && *shifted) entry.data = **std::move(shifted);
+  }
+  entry.index += options_.shift;
+  entry.term = std::max(entry.term, options_.first_term);
+  return std::optional(std::move(entry));
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,1 @@
+rescue_library(host DEPENDS lib_base)

@@ -1,0 +1,101 @@
+#include "rescue/host/sockets.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+
+#include <fstream>
+
+#include "rescue/base/text_encoding.h"
+#include "rescue/host/processes.h"
+
+namespace rescue::disk {
+namespace {
+
+constexpr std::size_t kIpv4At = 12;  // in an address of 16 bytes
+
+IpAddress Mapped() {
+  IpAddress address{};
+  address[kIpv4At - 1] = address[kIpv4At - 2] = std::byte{0xff};
+  return address;
+}
+
+// Of "0100007F:094B".
+unsigned PortOf(const std::string& place) {
+  return static_cast<unsigned>(std::strtoul(&place[place.rfind(':') + 1], nullptr, 16));
+}
+
+// "sl local rem st tx:rx tr:when retrnsmt uid timeout inode", proc_pid_net(5).
+std::vector<Socket> ReadSockets(std::string_view process, const std::set<std::string>* only) {
+  constexpr std::string_view kEstablished = "01";
+  constexpr std::string_view kListening = "0A";
+  std::vector<Socket> found;
+  for (const char* table : {"tcp", "tcp6"}) {
+    std::ifstream file(fmt::format("/proc/{}/net/{}", process, table));
+    std::string line;
+    std::getline(file, line);  // names of the columns
+    while (std::getline(file, line)) {
+      const auto word = WordsOf(line);
+      if (word.size() < 10) continue;
+      if (word[3] != kEstablished && word[3] != kListening) continue;
+      if (only != nullptr && !only->contains(word[9])) continue;
+      found.push_back({word[3] == kListening ? Socket::State::kListens : Socket::State::kConnected,
+                       PortOf(word[1]), PortOf(word[2])});
+    }
+  }
+  return found;
+}
+
+std::optional<IpAddress> AddressOf(const sockaddr* address) {
+  IpAddress found = Mapped();
+  if (address != nullptr && address->sa_family == AF_INET) {
+    std::memcpy(&found[kIpv4At], &reinterpret_cast<const sockaddr_in*>(address)->sin_addr, 4);
+    return found;
+  }
+  if (address == nullptr || address->sa_family != AF_INET6) return std::nullopt;
+  std::memcpy(found.data(), &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr, 16);
+  return found;
+}
+
+}  // namespace
+
+std::optional<IpAddress> ParseIpAddress(const std::string& text) {
+  IpAddress address = Mapped();
+  if (::inet_pton(AF_INET, text.c_str(), &address[kIpv4At]) == 1) return address;
+  if (::inet_pton(AF_INET6, text.c_str(), address.data()) == 1) return address;
+  return std::nullopt;
+}
+
+std::vector<Socket> TcpSocketsOf(pid_t process) {
+  const std::set<std::string> own = SocketsOf(process);
+  return ReadSockets(std::to_string(process), &own);
+}
+
+bool IsListenedTo(unsigned port) {
+  return std::ranges::any_of(ReadSockets("self", nullptr), [&](const Socket& socket) {
+    return socket.state == Socket::State::kListens && socket.own_port == port;
+  });
+}
+
+// Not by trying to bind to it: a node with a virtual address may bind to any (ip_nonlocal_bind).
+bool IsOfThisMachine(const IpAddress& address) {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return false;
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> all(list, &::freeifaddrs);
+  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+    const auto own = AddressOf(one->ifa_addr);
+    if (!own) continue;
+    if (*own == address) return true;
+    auto mask = AddressOf(one->ifa_netmask);
+    if ((one->ifa_flags & IFF_LOOPBACK) == 0 || !mask) continue;
+    if (one->ifa_addr->sa_family == AF_INET) std::fill_n(mask->begin(), kIpv4At, std::byte{0xff});
+    bool in_range = true;
+    for (std::size_t i = 0; i < address.size(); ++i) {
+      in_range = in_range && ((address[i] ^ (*own)[i]) & (*mask)[i]) == std::byte{0};
+    }
+    if (in_range) return true;
+  }
+  return false;
+}
+
+}  // namespace rescue::disk

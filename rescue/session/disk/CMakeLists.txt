@@ -1,0 +1,1 @@
+rescue_library(session_disk DEPENDS lib_report)

@@ -1,0 +1,63 @@
+#include "rescue/undelete/encryption_config.h"
+
+#include "rescue/host/processes.h"
+#include "rescue/node/machine.h"
+
+namespace rescue::session {
+namespace {
+
+constexpr const char* kFlag = "encryption-provider-config";
+// Kubeadm's and most others'; RKE2's.
+constexpr std::string_view kPods[] = {
+    "etc/kubernetes/manifests/kube-apiserver.yaml",
+    "var/lib/rancher/rke2/agent/pod-manifests/kube-apiserver.yaml"};
+// K3s has its API server inside of itself.
+constexpr std::string_view kConfigurations[] = {
+    "var/lib/rancher/k3s/server/cred/encryption-config.json",
+    "var/lib/rancher/rke2/server/cred/encryption-config.json"};
+
+std::optional<std::string> NamedBy(const node::Manifest& server) {
+  const node::Variables flags = node::ParseFlags(server.flags);
+  const auto named = flags.find(kFlag);
+  return named == flags.end() ? std::nullopt : std::optional(named->second);
+}
+
+Result<Bytes> ReadHere(const std::string& path) {
+  ASSIGN_OR_RETURN(auto text, ReadSmallFile(path, kMiB));
+  if (text) return *std::move(text);
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("open {}: it is not there", path),
+              "name the file of the API server's --encryption-provider-config");
+}
+
+}  // namespace
+
+Result<kubernetes::StorageKeys> ReadStorageKeys(const Target& target, const std::string& path) {
+  kubernetes::StorageKeys keys;
+  if (!path.empty()) {
+    ASSIGN_OR_RETURN(const Bytes text, ReadHere(path));
+    RETURN_IF_ERROR(keys.Add(text));
+    return keys;
+  }
+  // What another one lacks, the next may have; what cannot be opened is said of each object.
+  const auto add = [&](const Result<Bytes>& text) {
+    if (text) (void)keys.Add(*text);
+  };
+  if (target.volume == nullptr) {
+    for (const pid_t process : disk::ProcessesNamed("kube-apiserver")) {
+      const auto named = NamedBy(node::ArgumentsOf(process));
+      if (named) add(ReadHere(node::SeenBy(process, *named)));
+    }
+  }
+  const auto files =
+      target.volume == nullptr ? node::MachineFiles() : node::VolumeFiles(*target.volume);
+  for (const std::string_view pod : kPods) {
+    const auto manifest = node::ReadManifest(*files, pod, node::ManifestForm::kApiServer, pod);
+    const auto named = manifest ? NamedBy(*manifest) : std::nullopt;
+    const auto on_host = named ? node::HostPath(*manifest, *named) : std::nullopt;
+    if (on_host) add(ReadWhole(*files, on_host->substr(1), kMiB));
+  }
+  for (const std::string_view file : kConfigurations) add(ReadWhole(*files, file, kMiB));
+  return keys;
+}
+
+}  // namespace rescue::session

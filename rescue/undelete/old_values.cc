@@ -1,0 +1,342 @@
+#include "rescue/undelete/old_values.h"
+
+#include <numeric>
+#include <unordered_set>
+
+#include "rescue/bolt/page.h"
+#include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/stable_read.h"
+
+namespace rescue::etcd {
+namespace {
+
+constexpr std::hash<std::string_view> kHash;
+constexpr std::size_t kBlock = kMiB;
+// Of keys whose deletion the log no longer has; a few hundred bytes each.
+constexpr std::size_t kMostAdded = 200'000;
+// Records in one piece: some 2 ms. Etcd ends a transaction every 100 ms, and the piece that was being
+// read then is read again: with 20,000 that was a third of all on a busy machine.
+constexpr std::size_t kMostAtOnce = 4000;
+
+using VisitRecord = std::function<void(const KeyRecord& record)>;
+
+class PageReader {
+ public:
+  PageReader(const ReadableFile& file, const bolt::Meta& meta) : file_(file), meta_(meta) {}
+
+  Status ForEach(const WantsKey& wants, const VisitRecord& take) const {
+    ReadBuffer block(std::max<std::size_t>(kBlock, meta_.page_size));
+    for (std::uint64_t page = 2; page < meta_.high_water_mark;) {
+      ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(page * meta_.page_size, block.bytes()));
+      const std::uint64_t count = got / meta_.page_size;
+      if (count == 0) break;
+      for (std::uint64_t i = 0; i < count; ++i) {
+        const ByteView bytes = block.bytes().subspan(i * meta_.page_size, meta_.page_size);
+        if (HeaderOf(bytes).id == page + i && MayMatter(bytes, wants)) {
+          ReadPage(page + i, wants, take);
+        }
+      }
+      page += count;
+    }
+    return {};
+  }
+
+ private:
+  bolt::PageInfo HeaderOf(ByteView page) const {
+    return bolt::DecodeHeader(*ByteReader(page).Read<bolt::PageHeader>(), meta_.page_size);
+  }
+
+  bool MayMatter(ByteView page, const WantsKey& wants) const {
+    const bolt::PageInfo info = HeaderOf(page);
+    if (!info.is_leaf() || info.element_table_end() > page.size()) return false;
+    for (std::uint32_t i = 0; i < info.count; ++i) {
+      const auto element = bolt::DecodeElement(page.subspan(sizeof(bolt::PageHeader)), i, true);
+      if (element.key_size != kTombstoneSize && element.key_size != kRevisionSize) return false;
+      if (MayBeWanted(page.subspan(std::min(element.value_at(), page.size())), wants)) return true;
+    }
+    return false;
+  }
+
+  // Each record that matters is read twice: the page may be written over at this moment. What does
+  // not look like a page of this kind is no error: most of it was never one.
+  void ReadPage(std::uint64_t page, const WantsKey& wants, const VisitRecord& take) const {
+    const auto loaded = bolt::LoadedPage::Load(file_, meta_, page);
+    if (!loaded) return;
+    std::optional<std::uint64_t> whole;
+    std::optional<Result<bolt::LoadedPage>> again;
+    Bytes scratch;
+    Bytes other;
+    for (std::uint32_t i = 0; i < loaded->count(); ++i) {
+      const bolt::Element place = loaded->At(i);
+      if (place.key_size != kRevisionSize && place.key_size != kTombstoneSize) return;
+      const auto key = loaded->Key(i, other);
+      if (!key) return;
+      const auto value = loaded->Value(i, scratch);
+      if (!value) return;
+      const auto record = DecodeKeyRecord(*key, *value);
+      const bool is_sound =
+          record && (record->tombstone || record->mod_revision == record->revision.main);
+      if (!is_sound || !wants(AsText(record->key))) continue;
+      if (!whole) whole = WholeBytes(loaded->info());
+      if (place.value_at() + place.value_size > *whole) continue;
+      if (!again) again = bolt::LoadedPage::Load(file_, meta_, page);
+      if (!*again || (*again)->count() <= i) continue;
+      Bytes second;
+      const auto same = (*again)->Value(i, second);
+      if (same && Equal(*same, *value)) take(*record);
+    }
+  }
+
+  // A long page that is free may have been written over from the middle on.
+  std::uint64_t WholeBytes(const bolt::PageInfo& info) const {
+    for (std::uint64_t i = 1; i <= info.overflow; ++i) {
+      const auto bytes =
+          ReadExactly(file_, (info.id + i) * meta_.page_size, sizeof(bolt::PageHeader));
+      if (!bytes || HeaderOf(*bytes).id == info.id + i) return i * meta_.page_size;
+    }
+    return info.extent();
+  }
+
+  const ReadableFile& file_;
+  const bolt::Meta meta_;
+};
+
+// Leaves that were written together lie one behind the other, and a call for each of them is a third
+// of a walk's time. For one look between two transactions: it keeps what it has read.
+class ReadsAhead final : public ReadableFile {
+ public:
+  ReadsAhead(const ReadableFile& file, std::span<std::byte> room) : file_(file), room_(room) {}
+
+  std::uint64_t size() const override { return file_.size(); }
+  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
+    // Not while it reads the meta pages: their tree has to be read after them.
+    const bool goes_on = offset == std::exchange(end_, offset + into.size()) && offset > kMiB;
+    const auto find = [&] { return Slice(held_, offset - start_, into.size()); };
+    if (!find() && goes_on && into.size() < room_.size()) {
+      start_ = offset;
+      held_ = room_.first(file_.ReadAt(offset, room_).value_or(0));
+    }
+    const auto found = find();
+    if (!found) return file_.ReadAt(offset, into);
+    std::ranges::copy(*found, into.begin());
+    return into.size();
+  }
+
+ private:
+  const ReadableFile& file_;
+  const std::span<std::byte> room_;
+  mutable ByteView held_;
+  mutable std::uint64_t start_ = 0;  // of what is held
+  mutable std::uint64_t end_ = 0;    // of the last read
+};
+
+// The records of the key space from a revision on, up to another one. In pieces: each is read before
+// etcd's next transaction ends. Only what `matters` is decoded; `make` says what is to be kept of
+// it, or nothing; `take` gets that.
+template <typename Make, typename Take>
+Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uint64_t first,
+                           std::uint64_t last, const auto& matters, const Make& make,
+                           const Take& take) {
+  const auto start = EncodeRevision({first, 0});
+  Bytes from(start.begin(), start.begin() + kRevisionSize);
+  std::size_t most = kMostAtOnce;
+  ReadBuffer room(64 * kKiB);
+  for (bool is_through = false; !is_through;) {
+    std::vector<typename std::invoke_result_t<Make, const KeyRecord&>::value_type> piece;
+    std::size_t count = 0;
+    Bytes next;
+    const auto read = [&](const ReadableFile& file, const bolt::Database&) {
+      const ReadsAhead ahead(file, room.bytes());
+      const auto database = bolt::Database::Open(ahead);
+      if (!database) return true;
+      const auto bucket = database->FindBucket(AsBytes(kKeyBucket));
+      if (!bucket || !*bucket) return true;
+      is_through = true;
+      const Status walked = (*bucket)->ForEach(
+          [&](ByteView key, ByteView value, bool) {
+            const auto revision = DecodeRevision(key);
+            if (revision && revision->main > last) return false;
+            if (matters(key, value)) {
+              const auto record = DecodeKeyRecord(key, value);
+              auto kept = record ? make(*record) : std::nullopt;
+              if (kept) piece.push_back(*std::move(kept));
+            }
+            is_through = ++count < most;
+            if (!is_through) next.assign(key.begin(), key.end());
+            return is_through;
+          },
+          from);
+      return !walked.has_value();
+    };
+    ASSIGN_OR_RETURN(const auto damaged, LookAtOnce(data, path, read));
+    if (!damaged) {
+      is_through = false;
+      most = most / 2 + 1;
+      continue;
+    }
+    if (*damaged) {
+      return Fail(ErrorKind::kDataDamaged, "backend-damaged",
+                  fmt::format("read {}: its keys cannot be listed", path),
+                  "etcd-rescue check says what is damaged");
+    }
+    most = std::min(2 * most, kMostAtOnce);
+    for (auto& kept : piece) take(std::move(kept));
+    next.push_back(std::byte{0});  // the one behind it
+    from = std::move(next);
+  }
+  return {};
+}
+
+using DeletedAt = std::map<std::string, std::uint64_t, std::less<>>;  // keys and revisions
+
+// One way through these revisions: the last values of the `deleted` keys go into `copies`. Gives the
+// deletions of other keys on the way that `wants` chooses.
+Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
+                              const LogReach& revisions,
+                              const std::function<bool(const KeyRecord&)>& wants,
+                              DeletedAt& deleted, KeyCopies& copies) {
+  struct Change {
+    std::string key;
+    std::uint64_t revision;
+    bool deletes;
+    Bytes value;
+  };
+  DeletedAt found;
+  const auto may_be_deleted = SieveOf(deleted);
+  RETURN_IF_ERROR(ForEachRecordBeside(
+      data, path, revisions.first, revisions.last,
+      [&](ByteView key, ByteView record) {
+        return key.size() == kTombstoneSize ||
+               (!deleted.empty() && MayBeWanted(record, may_be_deleted));
+      },
+      [&](const KeyRecord& record) -> std::optional<Change> {
+        const std::string_view key = AsText(record.key);
+        const bool is_known = deleted.contains(key);
+        if (record.tombstone ? is_known || !wants(record) : !is_known) return std::nullopt;
+        return Change{std::string(key), record.revision.main, record.tombstone,
+                      ToBytes(record.value)};
+      },
+      [&](const Change& it) {
+        if (it.deletes && (deleted.size() + found.size() < kMostAdded || found.contains(it.key))) {
+          found[it.key] = it.revision;
+        }
+        const auto deletion = deleted.find(it.key);
+        if (it.deletes || deletion == deleted.end()) return;
+        if (it.revision > deletion->second) {  // it was made again
+          deleted.erase(deletion);
+          copies.erase(it.key);
+        } else {
+          copies[it.key].Offer(it.revision, it.value);
+        }
+      }));
+  return found;
+}
+
+}  // namespace
+
+void KeyCopy::Offer(std::uint64_t revision, ByteView newer) {
+  if (is_last || revision <= found || (wanted != 0 && revision > wanted)) return;
+  found = revision;
+  is_last = revision == wanted;
+  value = ToBytes(newer);
+}
+
+Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path) {
+  Result<RevisionBounds> bounds;
+  std::optional<bool> damaged;
+  while (!damaged) {
+    ASSIGN_OR_RETURN(damaged, LookAtOnce(data, path, [&](const auto&, const auto& database) {
+                       bounds = ReadRevisionBounds(database);
+                       return !bounds;
+                     }));
+  }
+  return bounds;
+}
+
+Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
+  ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
+  const auto offer = [&](const KeyRecord& record) {
+    const auto copy = copies.find(AsText(record.key));
+    if (copy == copies.end() || record.tombstone) return true;
+    copy->second.Offer(record.revision.main, record.value);
+    return true;
+  };
+  // A few small records have no page of their own. What is damaged is said elsewhere.
+  const auto bucket = opened.FindBucket(AsBytes(kKeyBucket));
+  if (bucket && *bucket && (*bucket)->is_inline()) (void)ForEachKeyRecord(opened, offer);
+  return PageReader(database, opened.meta()).ForEach(SieveOf(copies), offer);
+}
+
+Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
+                     const WantsKey& wants, KeyCopies& copies) {
+  ASSIGN_OR_RETURN(const RevisionBounds bounds, ReadBoundsBeside(data, path));
+  DeletedAt deleted;
+  for (const auto& [key, copy] : copies) {
+    if (copy.wanted == 0) deleted[key] = log.last;
+  }
+  const auto is_older = [&](const KeyRecord& record) {
+    return bounds.compacted <= record.revision.main && record.revision.main <= log.first &&
+           wants(AsText(record.key));
+  };
+  // In stretches, the newest first: on the way through one, the values of what was deleted in the
+  // newer ones are found. What a compaction has left is the last one, and is read only once.
+  std::optional<std::uint64_t> again;
+  for (std::uint64_t end = log.last + 1, first = 0; end > 0; end = first) {
+    first = end > bounds.compacted ? std::midpoint(bounds.compacted, end) : 0;
+    const bool may_add = bounds.compacted < std::min(end, log.first + 1) && first <= log.first;
+    if (deleted.empty() && !may_add) continue;
+    ASSIGN_OR_RETURN(DeletedAt older,
+                     WalkHistory(data, path, {first, end - 1}, is_older, deleted, copies));
+    if (!older.empty()) again = first;
+    deleted.merge(older);
+  }
+  // A value may be in the same stretch as its deletion, and a key may have been made again since.
+  if (again) {
+    RETURN_IF_ERROR(WalkHistory(
+        data, path, {*again, log.last}, [](const KeyRecord&) { return false; }, deleted, copies));
+  }
+  // A compaction in between may have taken the last one away before it was read.
+  ASSIGN_OR_RETURN(const RevisionBounds now, ReadBoundsBeside(data, path));
+  for (const auto& [key, revision] : deleted) {
+    const auto copy = copies.find(key);
+    if (copy != copies.end() && copy->second.found != 0) {
+      copy->second.is_last = now.compacted == bounds.compacted;
+    }
+  }
+  return {};
+}
+
+Status FindVanished(const FileView& data, std::string_view path, const ReadableFile& snapshot,
+                    const WantsKey& wants, KeyCopies& copies) {
+  std::unordered_set<std::uint64_t> living;  // hashes
+  using Change = std::pair<std::uint64_t, bool>;
+  RETURN_IF_ERROR(ForEachRecordBeside(
+      data, path, 0, ~std::uint64_t{0}, [](ByteView, ByteView) { return true; },
+      [](const KeyRecord& record) {
+        return std::optional(Change(kHash(AsText(record.key)), !record.tombstone));
+      },
+      [&](const Change& it) {
+        if (it.second) {
+          living.insert(it.first);
+        } else {
+          living.erase(it.first);
+        }
+      }));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(snapshot));
+  KeyCopies vanished;
+  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
+    const std::string key(AsText(record.key));
+    if (living.contains(kHash(AsText(record.key))) || !wants(key)) return true;
+    if (record.tombstone) {
+      vanished.erase(key);
+    } else {
+      vanished[key].Offer(record.revision.main, record.value);
+    }
+    return true;
+  }));
+  copies.merge(vanished);
+  return {};
+}
+
+}  // namespace rescue::etcd

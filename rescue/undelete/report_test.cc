@@ -1,0 +1,23 @@
+#include "rescue/undelete/report.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+namespace rescue::report {
+namespace {
+
+TEST_CASE("WhatCannotBeReadIsNotCalledEncrypted") {
+  MissingObject object;
+  object.kind = "thing";
+  object.place = "shop/a";
+  object.with = "namespace shop";
+  object.state = ObjectState::kClosed;
+  object.problem = "it is neither protobuf nor JSON";
+  Missing missing;
+  missing.objects = {object, object};
+  CHECK(ToText(missing, /*all=*/false) ==
+        TextLines{"-  namespace shop  2 objects, 0 as they last were; 2 unreadable (-v says why)"});
+  CHECK(ToText(missing, /*all=*/true).at(1).ends_with(object.problem));
+}
+
+}  // namespace
+}  // namespace rescue::report

@@ -1,0 +1,288 @@
+#include "rescue/undelete/wal_deletions.h"
+
+#include <deque>
+#include <unordered_set>
+
+#include "rescue/base/proto.h"
+#include "rescue/etcd/inspect/lease_renewal.h"
+#include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/replay.h"
+
+namespace rescue::etcd {
+namespace {
+
+using Wants = std::function<bool(std::string_view key)>;
+
+// The highest revision that a request compares with; 0: none.
+std::uint64_t RevisionNamedBy(const KeyRequest& request) {
+  std::uint64_t named = 0;
+  for (const Condition& it : request.operation.comparisons) {
+    if (it.target == Condition::Target::kModification) named = std::max(named, it.number);
+  }
+  return named;
+}
+
+// Of one key, while the log goes by.
+struct Course {
+  DeletedKey result;
+  bool is_there = false;
+  bool was_deleted = false;
+  std::vector<PastValue> values;  // of the present life
+  std::uint64_t lease = 0;
+  std::uint64_t replaced = 0;  // the revision that its last write has named
+  std::uint64_t since = 0;     // that write's own is this one at least
+};
+
+class DeletionFinder {
+ public:
+  DeletionFinder(const FileView& data, const raftlog::Log& log, const Wants& wants)
+      : log_(log), reader_(data, log), wants_(wants) {}
+
+  Result<Deletions> Run() {
+    RETURN_IF_ERROR(LookThrough());
+    const auto may_be_deleted = SieveOfHashes(deleted_);
+    const auto is_deleted = [&](std::uint32_t key) {
+      return may_be_deleted(key) && deleted_.contains(key);
+    };
+    const PutMatters is_followed = [&](std::string_view key) {
+      return (!ranges_.empty() || may_be_deleted(QuickHash(key))) && IsFollowed(key);
+    };
+    auto keys = mentioned_.begin();
+    for (const Mention& mention : mentions_) {
+      const auto first = std::exchange(keys, keys + mention.keys);
+      const bool matters = !ranges_.empty() || !revoked_.empty() || mention.keys == 0 ||
+                           std::any_of(first, keys, is_deleted);
+      if (!matters) continue;
+      ASSIGN_OR_RETURN(const auto request,
+                       ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
+      if (request) Follow(mention, *request);
+    }
+    Deletions found;
+    found.writes = writes_;
+    for (auto& [key, course] : courses_) {
+      if (!course.was_deleted) continue;
+      DeletedKey& one = found.keys.emplace_back(std::move(course.result));
+      one.key = key;
+      one.deleted_at = TimeOf(one.deleted);
+      if (course.is_there) one.now = course.values.back();
+    }
+    std::ranges::stable_sort(found.keys, {}, &DeletedKey::deleted);
+    return found;
+  }
+
+ private:
+  // A request that may name wanted keys. There are millions.
+  struct Mention {
+    std::uint64_t named = 0;  // the highest revision that anybody has named up to there
+    std::uint32_t keys = 0;   // so many in mentioned_; none: a lease or an alarm
+    std::uint32_t entry = 0;
+  };
+
+  // Most keys are never deleted: only of those that are, the requests are looked at again.
+  Status LookThrough() {
+    mentions_.reserve(log_.entries.size());
+    // Of one among many: asking whether it is wanted would cost more than it saves.
+    const PutMatters mark_at_once = [this](std::string_view key) {
+      mentioned_.push_back(QuickHash(key));
+      return false;
+    };
+    for (std::uint32_t entry = 0; entry < log_.entries.size(); ++entry) {
+      const std::size_t before = mentioned_.size();
+      ASSIGN_OR_RETURN(const auto request,
+                       ReadKeyRequest(reader_, log_.entries[entry], mark_at_once));
+      if (request) Mark(entry, *request);
+      const auto keys = static_cast<std::uint32_t>(mentioned_.size() - before);
+      if (keys > 0) mentions_.push_back({named_, keys, entry});
+    }
+    return {};
+  }
+
+  void Mark(std::uint32_t entry, const KeyRequest& request) {
+    named_ = std::max(named_, RevisionNamedBy(request));
+    if (request.MayWrite()) ++writes_;
+    if (request.alarm) mentions_.push_back({named_, 0, entry});
+    if (request.kind == RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
+      mentions_.push_back({named_, 0, entry});
+      revoked_.insert(request.lease);
+    }
+    ForEachWrite(request, [&](const Operation& write) {
+      const std::int64_t time = RenewedAt(write.key, write.value);
+      if (time != 0) clock_.emplace_back(entry, time);
+      if (!write.range_end.empty()) {
+        ranges_.emplace_back(write.key, write.range_end);
+      } else if (!wants_(write.key)) {
+        return;
+      }
+      mentioned_.push_back(QuickHash(write.key));
+      if (write.kind == Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
+      if (write.lease != 0) leases_.insert(write.lease);
+    });
+  }
+
+  bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
+    const auto holds = [&](const auto& range) { return IsInRange(range.first, range.second, key); };
+    return (deleted_.contains(QuickHash(key)) || (lease != 0 && revoked_.contains(lease)) ||
+            std::ranges::any_of(ranges_, holds)) &&
+           wants_(key);
+  }
+
+  void Follow(const Mention& mention, const KeyRequest& request) {
+    for (const Condition& comparison : request.operation.comparisons) {
+      if (IsFollowed(comparison.key)) Learn(comparison);
+    }
+    auto possible = space_.Possible(request, mention.named + 1);
+    // Where nothing is known against it, it was carried out: who asked had looked.
+    const auto found = std::ranges::find_if(possible, &Effect::writes);
+    Effect did = found == possible.end() ? Effect() : std::move(*found);
+    std::erase_if(did.records, [this](const WrittenRecord& record) {
+      return !IsFollowed(record.key, record.state.lease);
+    });
+    space_.Take(request, did);
+    for (const WrittenRecord& record : did.records) {
+      Course& course = courses_[record.key];
+      if (record.deletes()) {
+        Delete(course, mention, request);
+      } else {
+        Put(course, mention, request, record);
+      }
+    }
+    if (did.is_open) DeleteKnown(mention, request);
+  }
+
+  // Which keys a range or a lease has deleted is known of those that the log has.
+  void DeleteKnown(const Mention& mention, const KeyRequest& request) {
+    Effect gone;
+    const auto remove = [&](const std::string& key, Course& course) {
+      if (!course.is_there) return;
+      Delete(course, mention, request);
+      gone.records.emplace_back().key = key;
+    };
+    if (request.kind == RequestKind::kLeaseRevoke) {
+      for (auto& [key, course] : courses_) {
+        if (course.lease == request.lease) remove(key, course);
+      }
+    }
+    ForEachWrite(request, [&](const Operation& write) {
+      if (write.kind != Operation::Kind::kDeletion) return;
+      for (auto it = courses_.lower_bound(write.key);
+           it != courses_.end() && IsInRange(write.key, write.range_end, it->first); ++it) {
+        remove(it->first, it->second);
+      }
+    });
+    space_.Take({}, gone);
+  }
+
+  // Who names a revision has seen the key with it. Numbers that the log does not tell are taken from
+  // there: the log's own writes are known by what they replaced.
+  void Learn(const Condition& comparison) {
+    using Target = Condition::Target;
+    const std::uint64_t seen = comparison.number;
+    if (comparison.target == Target::kValue || comparison.target == Target::kLease || seen == 0 ||
+        comparison.relation != Condition::Relation::kEqual || !comparison.range_end.empty()) {
+      return;
+    }
+    auto [it, is_new] = courses_.try_emplace(std::string(comparison.key));
+    Course& course = it->second;
+    const auto known = space_.keys().find(comparison.key);
+    KeyState state = known == space_.keys().end() ? KeyState() : known->second;
+    if (comparison.target == Target::kModification) {
+      if (!is_new && seen <= course.replaced) return;  // it comes too late
+      if (!is_new && seen < course.since) {
+        // The last write was not carried out: what it named had been replaced before the log begins.
+        if (!course.values.empty()) course.values.pop_back();
+        course.was_deleted = course.was_deleted && course.is_there;
+        course.is_there = false;
+      }
+      state.modified = seen;
+    }
+    if (!course.is_there) {
+      course.values = {{}};
+      course.is_there = true;
+    }
+    if (comparison.target == Target::kModification) course.values.back().revision = seen;
+    state.created = comparison.target == Target::kCreation ? seen : std::max(state.created, 1UL);
+    state.version = comparison.target == Target::kVersion ? seen : std::max(state.version, 1UL);
+    Effect effect;
+    effect.records.push_back({it->first, state, {}, false});
+    space_.Take({}, effect);
+  }
+
+  void Put(Course& course, const Mention& mention, const KeyRequest& request,
+           const WrittenRecord& record) {
+    PastValue value;
+    if (record.value) {
+      value.entry = mention.entry;
+      value.offset = static_cast<std::uint32_t>(raftlog::OffsetIn(request.encoded, *record.value));
+      value.digest = record.state.value;
+    } else if (!course.values.empty()) {  // it only gets another lease
+      value = course.values.back();
+      value.revision = 0;
+    }
+    if (!course.is_there) course.values.clear();
+    course.values.push_back(value);
+    course.is_there = true;
+    course.lease = record.state.lease;
+    course.replaced = RevisionNamedBy(request);
+    course.since = mention.named + 1;
+  }
+
+  void Delete(Course& course, const Mention& mention, const KeyRequest& request) {
+    course.result.deleted = mention.entry;
+    course.result.values = std::exchange(course.values, {});
+    course.was_deleted = true;
+    course.is_there = false;
+    course.replaced = std::max(course.replaced, RevisionNamedBy(request));
+    course.since = mention.named + 1;
+  }
+
+  // Somebody renews a lease every two seconds; the next one after the entry is close.
+  std::int64_t TimeOf(std::uint32_t entry) const {
+    const auto next =
+        std::ranges::lower_bound(clock_, entry, {}, &std::pair<std::uint32_t, std::int64_t>::first);
+    return next == clock_.end() ? clock_.empty() ? 0 : clock_.back().second : next->second;
+  }
+
+  const raftlog::Log& log_;
+  raftlog::EntryReader reader_;
+  const Wants& wants_;
+
+  std::uint64_t writes_ = 0;
+  std::uint64_t named_ = 0;
+  std::vector<Mention> mentions_;
+  std::deque<std::uint32_t> mentioned_;                        // hashes of their keys
+  std::unordered_set<std::uint32_t> deleted_;                  // hashes of keys
+  std::vector<std::pair<std::string, std::string>> ranges_;    // that were deleted at once
+  std::unordered_set<std::uint64_t> leases_;                   // of wanted keys
+  std::unordered_set<std::uint64_t> revoked_;                  // of these
+  std::vector<std::pair<std::uint32_t, std::int64_t>> clock_;  // entries and their times
+
+  KeySpace space_{[](std::string_view) { return std::nullopt; }, Users()};
+  std::map<std::string, Course, std::less<>> courses_;
+};
+
+}  // namespace
+
+Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log, const Wants& wants) {
+  return DeletionFinder(data, log, wants).Run();
+}
+
+Result<PastValueReader> PastValueReader::Open(const FileView& data, const raftlog::Log& log) {
+  PastValueReader reader;
+  reader.entries_ = log.entries;
+  for (const raftlog::Segment& segment : log.segments) {
+    ASSIGN_OR_RETURN(reader.segments_.emplace_back(), data.Open(segment.path));
+  }
+  return reader;
+}
+
+Result<Bytes> PastValueReader::Read(const PastValue& value) const {
+  if (value.entry < entries_.size()) {
+    const raftlog::EntryRef& ref = entries_[value.entry];
+    auto bytes = ReadExactly(*segments_[ref.segment], std::uint64_t{ref.data_offset} + value.offset,
+                             LengthIn(value.digest));
+    if (!bytes || DigestOf(*bytes) == value.digest) return bytes;
+  }
+  return Fail(ErrorKind::kOther, "log-changed", "read the log: it was changed meanwhile");
+}
+
+}  // namespace rescue::etcd
