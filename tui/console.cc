@@ -14,7 +14,7 @@ namespace {
 // In front of every screen.
 const std::string& Product() {
   static const std::string product = [] {
-    const std::string mark = session::ImageMark();
+    const std::string mark = host::ImageMark();
     return "etcd-rescue " RESCUE_VERSION + (mark.empty() ? "" : "  " + mark);
   }();
   return product;

@@ -60,7 +60,7 @@ Effects DoInOverlay(Model& model, Action action) {
     return LeaveOrWelcome(model);
   }
   if (closed == Overlay::kQuit && action == Action::kPowerOff) {
-    return With(ForgetKeys{}, Leave{session::AtEnd::kPowerOff, 0});
+    return With(ForgetKeys{}, Leave{host::AtEnd::kPowerOff, 0});
   }
   return {};
 }

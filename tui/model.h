@@ -148,7 +148,7 @@ struct ForgetKeys {};
 struct UseLines {};
 struct UseScreen {};
 struct Leave {
-  session::AtEnd machine = session::AtEnd::kWait;
+  host::AtEnd machine = host::AtEnd::kWait;
   int exit_code = 0;
 };
 using Effect = std::variant<StartTask, ForgetKeys, UseLines, UseScreen, Leave>;

@@ -353,9 +353,9 @@ Effects ActOnReport(Model& model, Action action) {
       GoToReview(model, /*undo=*/true);
       return {};
     case Action::kPowerOff:
-      return With(ForgetKeys{}, Leave{session::AtEnd::kPowerOff, 0});
+      return With(ForgetKeys{}, Leave{host::AtEnd::kPowerOff, 0});
     case Action::kReboot:
-      return With(ForgetKeys{}, Leave{session::AtEnd::kReboot, 0});
+      return With(ForgetKeys{}, Leave{host::AtEnd::kReboot, 0});
     default:
       return {};
   }

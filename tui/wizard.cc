@@ -95,7 +95,7 @@ class Wizard {
     if (!model_.setup.appliance && model_.result_status && !slots_.front().console->in_lines()) {
       SayWhatNext();
     }
-    (void)session::CarryOut(leave_->machine);
+    (void)host::CarryOut(leave_->machine);
     return leave_->exit_code;
   }
 

@@ -21,13 +21,13 @@ void CompleteFromMachine(WizardOptions& options) {
     if (::access(secret.c_str(), R_OK) == 0) options.setup.credential = secret;
   }
   if (options.interface == WizardOptions::Interface::kAuto) {
-    const std::string ui = session::AskedAtBoot(kInterfaceWord);
+    const std::string ui = host::AskedAtBoot(kInterfaceWord);
     if (ui == "line") options.interface = WizardOptions::Interface::kLines;
     if (ui == "screen") options.interface = WizardOptions::Interface::kScreen;
   }
   Setup& setup = options.setup;
   if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
-    setup.data_directories = session::LocalDataDirectories().value_or(std::vector<std::string>());
+    setup.data_directories = datadir::LocalDataDirectories().value_or(std::vector<std::string>());
     setup.found_here = !setup.data_directories.empty();
   }
   if (setup.appliance) {

@@ -6,7 +6,7 @@ namespace rescue::backup {
 
 void EncodeKeyRecord(const Event& event, std::string& into) {
   into.clear();
-  raftlog::ProtoWriter writer(into);
+  ProtoWriter writer(into);
   writer.add_bytes(1, event.key.data(), event.key.size());
   if (event.tombstone) return;
   if (event.create_revision != 0) writer.add_uint64(2, event.create_revision);

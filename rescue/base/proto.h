@@ -14,7 +14,7 @@
 
 #include "rescue/base/base.h"
 
-namespace rescue::raftlog {
+namespace rescue {
 
 using ProtoReader = protozero::pbf_reader;
 using ProtoWriter = protozero::pbf_writer;
@@ -189,4 +189,4 @@ inline std::size_t OffsetIn(ByteView whole, ByteView part) {
   return part.empty() ? whole.size() : static_cast<std::size_t>(part.data() - whole.data());
 }
 
-}  // namespace rescue::raftlog
+}  // namespace rescue

@@ -51,7 +51,7 @@ Result<bool> TookPowerKey(int device) {
 }
 
 Status CheckIsAppliance(const std::string& os_release) {
-  if (session::IsAppliance(os_release)) return {};
+  if (host::IsAppliance(os_release)) return {};
   return Fail(ErrorKind::kRefused, "not-the-appliance",
               "work for the appliance: this machine is another one",
               "on any other machine use its own systemctl poweroff");
@@ -59,7 +59,7 @@ Status CheckIsAppliance(const std::string& os_release) {
 
 Status PowerOff() {
   RETURN_IF_ERROR(CheckIsAppliance());
-  return session::CarryOut(session::AtEnd::kPowerOff);
+  return host::CarryOut(host::AtEnd::kPowerOff);
 }
 
 Status WatchPowerButton() {

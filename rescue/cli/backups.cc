@@ -25,7 +25,7 @@ struct BackupsCommand {
     ASSIGN_OR_RETURN(auto listing,
                      session::ListBackups(backups, !places.request.quick, looking.Progress()));
     if (!places.directories.empty() || !places.disks.empty()) {
-      const auto look = [&](const session::Target& target) -> Result<std::string> {
+      const auto look = [&](const datadir::Target& target) -> Result<std::string> {
         ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
         listing.survivor = report::RevisionsOf(findings);
         return fmt::format("the survivor's backend is at revision {}", listing.survivor->backend);

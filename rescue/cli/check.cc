@@ -67,10 +67,10 @@ struct CheckCommand {
     }
     GuardSecrets();
     StepBack(/*is_waiting=*/false);
-    Result<report::Readiness> ready = Look();
+    Result<diagnose::Readiness> ready = Look();
     Status status = ready ? Status() : Fail(ready.error());
     if (ready && !textfile.empty()) {
-      const std::string figures = report::ToMetrics(*ready, std::time(nullptr));
+      const std::string figures = diagnose::ToMetrics(*ready, std::time(nullptr));
       // Another user reads it, perhaps at this moment.
       status = WriteWhole(textfile, AsBytes(figures), /*replace=*/true, 0644);
     }
@@ -78,17 +78,17 @@ struct CheckCommand {
     const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         nlohmann::json document = report::FrameJson("check", status);
-        if (ready) document["check"] = report::ToJson(*ready);
+        if (ready) document["check"] = diagnose::ToJson(*ready);
         if (status) document["exit"] = document["exit_code"] = worried;
         return out.Line(JsonText(document));
       }
-      if (ready) out.Lines(report::ToText(report::Answer(*ready), out.emphasis()));
+      if (ready) out.Lines(report::ToText(diagnose::Answer(*ready), out.emphasis()));
     });
     return code == 0 ? worried : code;
   }
 
  private:
-  Result<report::Readiness> Look() const {
+  Result<diagnose::Readiness> Look() const {
     PlaceWords here = places;
     const auto backup = std::exchange(here.request.change.backup, {});
     PlaceWords disk = here;
@@ -104,9 +104,9 @@ struct CheckCommand {
     NameTheOnly(here);
     ASSIGN_OR_RETURN(const auto request, MakeRequest(here));
     ASSIGN_OR_RETURN(const auto target,
-                     session::OpenDirectory(request.data_directory, request.journal_directory,
+                     datadir::OpenDirectory(request.data_directory, request.journal_directory,
                                             request.log_directory));
-    return session::CheckReadiness(target, backup, locked.disk);
+    return diagnose::CheckReadiness(target, backup, locked.disk);
   }
 };
 

@@ -116,7 +116,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
   // The error would suggest a restore, which is wrong if only this member's data is gone.
   if (!made && NeedsPlan(command) && words.places.directories.empty() &&
       words.places.disks.empty()) {
-    RETURN_IF_ERROR(session::RefuseLiveMembersWithoutData({}, {}));
+    RETURN_IF_ERROR(live::RefuseLiveMembersWithoutData({}, {}));
   }
   ASSIGN_OR_RETURN(auto request, std::move(made));
   request.command = command;

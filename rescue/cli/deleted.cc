@@ -25,7 +25,7 @@ bool IsPlace(const std::string& word) {
 
 struct DeletedCommand {
   PlaceWords places;
-  session::MissingRequest wanted;
+  undelete::MissingRequest wanted;
   std::optional<std::string> prefix;
   std::string folder;
   bool show_value = false;
@@ -66,7 +66,7 @@ struct DeletedCommand {
   int Run(const Typed& typed) const {
     GuardSecrets();
     StepBack(/*is_waiting=*/true);
-    session::MissingRequest request = wanted;
+    undelete::MissingRequest request = wanted;
     PlaceWords here = places;
     request.backup = std::exchange(here.request.change.backup, {});
     const auto [named, end] = std::ranges::stable_partition(
@@ -75,9 +75,9 @@ struct DeletedCommand {
     request.names.erase(named, end);
     if (prefix) return RunKeys(here, request, typed);
     const bool lists = request.names.empty() || places.json;
-    session::FoundMissing found;
-    const Status status = Look(here, [&](const session::Target& target) -> Status {
-      ASSIGN_OR_RETURN(found, session::FindMissing(target, request, !lists));
+    undelete::FoundMissing found;
+    const Status status = Look(here, [&](const datadir::Target& target) -> Status {
+      ASSIGN_OR_RETURN(found, undelete::FindMissing(target, request, !lists));
       return {};
     });
     if (lists || !status) return List(found.missing, status, typed, "{}{} | kubectl create -f -");
@@ -85,31 +85,31 @@ struct DeletedCommand {
   }
 
  private:
-  using Work = std::function<Status(const session::Target&)>;
+  using Work = std::function<Status(const datadir::Target&)>;
 
   // Beside an etcd that serves; a disk through its view.
   static Status Look(const PlaceWords& here, const Work& look) {
     Console talk(STDERR_FILENO);
     StageLines lines(talk, /*brief=*/true, !here.progress.empty());
-    return Looking{lines}.Beside(here, [&](const session::Target& target) -> Result<std::string> {
+    return Looking{lines}.Beside(here, [&](const datadir::Target& target) -> Result<std::string> {
       RETURN_IF_ERROR(look(target));
       return std::string("read");
     });
   }
 
   // `way`: how the names bring it back, behind what was typed.
-  int List(const report::Missing& missing, const Status& status, const Typed& typed,
+  int List(const undelete::Missing& missing, const Status& status, const Typed& typed,
            const std::string& way) const {
     return Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         nlohmann::json document = report::FrameJson("deleted", status);
-        if (status) document["deleted"] = report::ToJson(missing);
+        if (status) document["deleted"] = undelete::ToJson(missing);
         return out.Line(JsonText(document));
       }
       if (!status) return;
       if (missing.objects.empty()) out.Line(kNothing);
-      out.Lines(report::ToText(missing, places.verbose));
-      const std::string names = prefix ? "" : report::NamesToType(missing);
+      out.Lines(undelete::ToText(missing, places.verbose));
+      const std::string names = prefix ? "" : undelete::NamesToType(missing);
       if (missing.objects.empty() || (names.empty() && !prefix)) return;
       std::string command = "etcd-rescue";
       for (const std::string& word : typed.words) {
@@ -121,11 +121,11 @@ struct DeletedCommand {
   }
 
   // Documents for kubectl; what a person has to know goes beside them.
-  int Print(const session::FoundMissing& found) const {
+  int Print(const undelete::FoundMissing& found) const {
     const bool hides = ::isatty(STDOUT_FILENO) == 1 && !show_secrets;
     std::size_t hidden = 0;
     return Finish({}, /*has_written=*/false, [&](Console& out) {
-      for (const session::Document& document : found.documents) {
+      for (const undelete::Document& document : found.documents) {
         if (hides && document.kind == "Secret") {
           ++hidden;
         } else {
@@ -143,29 +143,29 @@ struct DeletedCommand {
         talk.Line(kNothing);
       }
       // What is not among the documents, and what they do not do.
-      report::Missing rest = found.missing;
+      undelete::Missing rest = found.missing;
       rest.made_again = 0;
-      std::erase_if(rest.objects, [&](const report::MissingObject& it) {
-        return it.state == report::ObjectState::kLast ||
-               (wanted.older && it.state == report::ObjectState::kOlder);
+      std::erase_if(rest.objects, [&](const undelete::MissingObject& it) {
+        return it.state == undelete::ObjectState::kLast ||
+               (wanted.older && it.state == undelete::ObjectState::kOlder);
       });
-      talk.Lines(report::ToText(rest, places.verbose));
+      talk.Lines(undelete::ToText(rest, places.verbose));
     });
   }
 
-  int RunKeys(const PlaceWords& here, const session::MissingRequest& request,
+  int RunKeys(const PlaceWords& here, const undelete::MissingRequest& request,
               const Typed& typed) const {
-    report::Missing missing;
+    undelete::Missing missing;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
-    const Status status = Look(here, [&](const session::Target& target) -> Status {
+    const Status status = Look(here, [&](const datadir::Target& target) -> Status {
       std::unique_ptr<RealFileSystem> files;
       if (!folder.empty()) {
         ASSIGN_OR_RETURN(files, RealFileSystem::OpenRoot(folder));
       }
       const std::string put = node::EtcdctlFor(*target.places.kind, "") + " put -- ";
-      const auto take = [&](const report::MissingObject& key, ByteView value) -> Status {
-        if (key.state == report::ObjectState::kOlder && !request.older) return {};
+      const auto take = [&](const undelete::MissingObject& key, ByteView value) -> Status {
+        if (key.state == undelete::ObjectState::kOlder && !request.older) return {};
         if (show_value) values[key.key] = ToBytes(value);
         if (!files) return {};
         const std::string name = fmt::format("{:04}", commands.size() + 1);
@@ -176,7 +176,7 @@ struct DeletedCommand {
             (value.empty() ? " ''" : " < " + ShellWord((fs::path(folder) / name).string())));
         return {};
       };
-      ASSIGN_OR_RETURN(missing, session::FindMissingKeys(target, *prefix, request.backup, take));
+      ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(target, *prefix, request.backup, take));
       // One that is named in full, though others begin as it does.
       if (values.contains(*prefix)) values = {{*prefix, values[*prefix]}};
       if (!show_value || values.size() == 1) return {};

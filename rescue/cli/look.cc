@@ -26,11 +26,11 @@ Status Looking::Beside(PlaceWords words, Look look) {
   NameTheOnly(words);
   ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
   ASSIGN_OR_RETURN(const auto target,
-                   session::OpenDirectory(request.data_directory, request.journal_directory,
+                   datadir::OpenDirectory(request.data_directory, request.journal_directory,
                                           request.log_directory));
   // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
   Result<std::string> read;
-  (void)session::LookBeside(target, {}, [&] {
+  (void)live::LookBeside(target, {}, [&] {
     read = look(target);
     return read || !IsReadError(read.error());
   });
@@ -68,7 +68,7 @@ int LookAtBackend(const PlaceWords& words, const char* name,
   return ShowFound(words, name, /*has_written=*/false, [&](Looking& looking, Found& found) {
     const auto at_file = [&](const ReadableFile& file) { return look(file, found); };
     if (!OnlyFile(words).empty()) return session::LookAtFile(OnlyFile(words), at_file);
-    return looking.Into(words, [&](const session::Target& target) -> Result<std::string> {
+    return looking.Into(words, [&](const datadir::Target& target) -> Result<std::string> {
       ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
       if (findings.backend_error) return Fail(*findings.backend_error);
       return ReadAll(*target.data, [&](const FileView& data) -> Result<std::string> {
@@ -86,12 +86,12 @@ int LookAtBackend(const PlaceWords& words, const char* name,
 }
 
 int ShowAfterwards(const PlaceWords& words, const char* name,
-                   Result<std::string> (*take)(const session::Target&, Found&)) {
+                   Result<std::string> (*take)(const datadir::Target&, Found&)) {
   return ShowFound(
       words, name, /*has_written=*/false, [&](Looking& looking, Found& found) -> Status {
         PlaceWords here = words;
         if (here.directories.empty() && here.disks.empty()) {
-          ASSIGN_OR_RETURN(here.directories, session::LocalDataDirectories());
+          ASSIGN_OR_RETURN(here.directories, datadir::LocalDataDirectories());
           if (here.directories.empty()) {
             return Fail(ErrorKind::kUsage, "no-target", "no etcd has data on this machine",
                         "on the node of a member that votes, `etcd-rescue next` says how this one "
@@ -99,7 +99,7 @@ int ShowAfterwards(const PlaceWords& words, const char* name,
           }
         }
         return looking.Beside(here,
-                              [&](const session::Target& target) { return take(target, found); });
+                              [&](const datadir::Target& target) { return take(target, found); });
       });
 }
 

@@ -33,7 +33,7 @@ struct Found {
 
 struct Looking {
   // Gives the stage's line.
-  using Look = std::function<Result<std::string>(const session::Target&)>;
+  using Look = std::function<Result<std::string>(const datadir::Target&)>;
 
   session::Observer& observer;
   std::vector<session::Outcome> outcomes = std::vector<session::Outcome>(1);
@@ -55,7 +55,7 @@ int LookAtBackend(const PlaceWords& words, const char* name,
 
 // The same after a rescue, when an etcd may run there again.
 int ShowAfterwards(const PlaceWords& words, const char* name,
-                   Result<std::string> (*take)(const session::Target&, Found&));
+                   Result<std::string> (*take)(const datadir::Target&, Found&));
 
 // "" unless all that was named is one file.
 std::string OnlyFile(const PlaceWords& words);

@@ -9,7 +9,7 @@ struct MembersCommand {
   void Declare(CLI::App& command) { places.Declare(command); }
   int Run(const Typed&) const {
     return ShowFound(places, "members", /*has_written=*/false, [&](Looking& looking, Found& found) {
-      return looking.Into(places, [&](const session::Target& target) -> Result<std::string> {
+      return looking.Into(places, [&](const datadir::Target& target) -> Result<std::string> {
         ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
         const auto audit = etcd::AuditMembership(findings);
         found.Take(audit);

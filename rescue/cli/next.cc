@@ -4,8 +4,8 @@
 namespace rescue::cli {
 namespace {
 
-Result<std::string> TakeNext(const session::Target& target, Found& found) {
-  ASSIGN_OR_RETURN(const auto way, session::FindWayBack(target));
+Result<std::string> TakeNext(const datadir::Target& target, Found& found) {
+  ASSIGN_OR_RETURN(const auto way, live::FindWayBack(target));
   found.document = report::ToJson(way);
   found.lines = report::ToText(report::Answer(way));
   return found.lines.front();

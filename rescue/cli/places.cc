@@ -47,7 +47,7 @@ std::unexpected<Error> NoTarget(std::string message, std::string_view hint) {
 
 // The data directories of this machine are worth a word to somebody who named none.
 Result<std::string> OfferPlaces(const std::string& backup) {
-  const auto found = session::LocalDataDirectories();
+  const auto found = datadir::LocalDataDirectories();
   if (!found && found.error().code == "permission") return Fail(found.error());
   if ((!found || found->empty()) && !backup.empty()) {
     return fmt::format("say where its data is to be: {}", session::PlanBackup(ShellWord(backup)));
@@ -244,7 +244,7 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
 
 void NameTheOnly(PlaceWords& words) {
   if (!words.directories.empty() || !words.disks.empty()) return;
-  auto found = session::LocalDataDirectories();
+  auto found = datadir::LocalDataDirectories();
   if (found && found->size() == 1) words.directories = *std::move(found);
 }
 

@@ -6,10 +6,10 @@ namespace rescue::cli {
 namespace {
 
 // It ends with what `next` says.
-Result<std::string> TakeReport(const session::Target& target, Found& found) {
-  const session::JournalPlace& journal = target.journal;
+Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
+  const datadir::JournalPlace& journal = target.journal;
   ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
-  const auto way = session::FindWayBack(target);
+  const auto way = live::FindWayBack(target);
   std::string page = kept ? report::Page(*kept, way && way->runs) : "";
   if (page.empty()) {
     return Fail(ErrorKind::kRefused, "no-report",

@@ -127,7 +127,7 @@ struct RunCommand {
     Console console(words.json ? -1 : STDOUT_FILENO);
     for (const auto& device : terminals.consoles) console.Add(device);
     console.Line("etcd-rescue " RESCUE_VERSION ": one job, unattended");
-    if (const auto mark = session::ImageMark(); !mark.empty()) console.Line(mark);
+    if (const auto mark = host::ImageMark(); !mark.empty()) console.Line(mark);
     unattended::JobEnd end;
     if (job) {
       StageLines lines(console, /*brief=*/false, !words.progress.empty());
@@ -145,7 +145,7 @@ struct RunCommand {
     }
     if (terminals.appliance) {
       console.Drain();
-      (void)session::CarryOut(
+      (void)host::CarryOut(
           job ? unattended::ActionAfter(*job, end.status.has_value(), unattended::AtEnd::kPowerOff)
               : at_failure);
     }

@@ -24,7 +24,7 @@ struct SaveCommand {
                               [&](const auto& target) { return Save(target, looking, found); });
         });
   }
-  Result<std::string> Save(const session::Target& target, Looking& looking, Found& found) const {
+  Result<std::string> Save(const datadir::Target& target, Looking& looking, Found& found) const {
     ASSIGN_OR_RETURN(
         const auto saved,
         session::SaveSnapshot(target, {out, with_tail, !places.request.quick}, looking.Progress()));

@@ -124,7 +124,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   if (own) {
     if (lacks_name) attempt.SetName(own->name);
     if (change.options.peer_urls.empty()) attempt.SetPeerUrls({own->peer_url});
-  } else if (const auto directory = session::SuggestedLogDirectory(error)) {
+  } else if (const auto directory = datadir::SuggestedLogDirectory(error)) {
     attempt.request.log_directory = *directory;
     attempt.Add("--wal-dir " + ShellWord(*directory));
   } else if (code == "address-unclear" && outcome.node && outcome.node->layout.etcd) {

@@ -20,7 +20,7 @@
 #include "rescue/raftlog/log.h"
 #include "rescue/raftlog/snap.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 namespace fs = std::filesystem;
@@ -32,8 +32,8 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
                              const node::NodeKind& kind) {
   struct stat status{};
   (void)::fstat(fd.get(), &status);
-  const pid_t locker = disk::LockerOf(status.st_dev, status.st_ino);
-  const std::string who = locker == 0 ? "" : disk::ProcessName(locker);
+  const pid_t locker = host::LockerOf(status.st_dev, status.st_ino);
+  const std::string who = locker == 0 ? "" : host::ProcessName(locker);
   if (locker != 0 && !who.ends_with(fmt::format("({})", kind.program))) {
     return Fail(
         ErrorKind::kRefused, "in-use",
@@ -417,10 +417,10 @@ std::function<Status()> NobodyWaits(const DataPlaces& places) {
     const auto now = files.IdentityOf(etcd::kBackendPath);
     if (now && *now == *before) return {};
     if (places.kill_waiting_etcd != nullptr) places.kill_waiting_etcd(places);
-    const auto holders = disk::HoldersOfFile(before->device, before->inode);
+    const auto holders = host::HoldersOfFile(before->device, before->inode);
     if (holders.empty()) return {};
     return Fail(ErrorKind::kRefused, "in-use",
-                fmt::format("replace {}: {}", etcd::kBackendPath, disk::HoldersText(holders)),
+                fmt::format("replace {}: {}", etcd::kBackendPath, host::HoldersText(holders)),
                 "etcd was started meanwhile: stop it, then run this again");
   };
 }
@@ -499,4 +499,4 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   return {};
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -8,7 +8,7 @@
 #include "rescue/node/layout.h"
 #include "rescue/report/outcome.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 using report::NodeFacts;
 
@@ -133,4 +133,4 @@ Status RefuseLinked(const Target& target, const edit::EditList& edits);
 // With `finish`, one that lacks only names is no error but a plan.
 Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish = nullptr);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 // Etcd makes the next segment of its log beforehand, with all its room.
@@ -50,4 +50,4 @@ std::string FreeDiskStep(const Target& target, const FileView& machine) {
                             ShellWord(TopOf(target, machine).string()));
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

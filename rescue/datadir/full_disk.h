@@ -4,10 +4,10 @@
 
 #include "rescue/datadir/data_dir.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 // A step with its commands, as the next steps have them; empty where there is room enough. `machine`
 // is the node's root, as node::MachineFiles() gives it.
 std::string FreeDiskStep(const Target& target, const FileView& machine);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -5,7 +5,7 @@
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 constexpr std::size_t kMetaBytes = sizeof(bolt::PageHeader) + sizeof(bolt::MetaBody);
@@ -187,4 +187,4 @@ Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target) {
   return outcome;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

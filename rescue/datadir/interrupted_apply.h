@@ -12,7 +12,7 @@
 #include "rescue/datadir/data_dir.h"
 #include "rescue/etcd/plan/plan.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 struct Interrupted {
   std::string journal;  // its name
@@ -32,4 +32,4 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target);
 // there is to do. Error "changed-since" (kRefused) when the change can only be finished.
 Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -10,10 +10,10 @@
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
-using enum Command;
+using enum report::Command;
 using rescue::testing::FaultFileSystem;
 using rescue::testing::FaultScript;
 using testing::Tree;
@@ -100,7 +100,7 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
   for (std::uint64_t at = 0; Die(*survivor, plan.edits, at); ++at) {
     const auto files = survivor->Files();
     if (!Exists(*files, etcd::kGuardPath).value()) {
-      (void)testing::RunOn(*survivor, kUndo, kInPlace);
+      (void)session::testing::RunOn(*survivor, kUndo, kInPlace);
       continue;
     }
     const std::uint64_t starts = at % 4;
@@ -110,18 +110,18 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
     for (std::uint64_t start = 0; start < starts; ++start) {
       newer ? StartNewerEtcd(*files) : StartEtcd(*files);
     }
-    const auto refused = testing::RunOn(*survivor, kVerify, kInPlace);
+    const auto refused = session::testing::RunOn(*survivor, kVerify, kInPlace);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "unfinished-journal");
-    if (testing::RunOn(*survivor, kUndo, kInPlace)) {
+    if (session::testing::RunOn(*survivor, kUndo, kInPlace)) {
       CHECK(testing::TreeOf(*files) == before);
       ++undone;
       continue;
     }
     CHECK(refused.error().hint.find("etcd-rescue apply") != std::string::npos);
-    testing::MustRun(*survivor, kPlan, kInPlace);
-    testing::MustRun(*survivor, kApply, kInPlace);
-    testing::MustRun(*survivor, kVerify, kInPlace);
+    session::testing::MustRun(*survivor, kPlan, kInPlace);
+    session::testing::MustRun(*survivor, kApply, kInPlace);
+    session::testing::MustRun(*survivor, kVerify, kInPlace);
     CHECK_FALSE(Exists(*files, etcd::kGuardPath).value());
     ++finished;
     survivor = std::make_unique<Unpacked>(variant.survivor);
@@ -130,4 +130,4 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
   CHECK(finished >= 1);
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

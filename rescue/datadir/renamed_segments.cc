@@ -4,7 +4,7 @@
 #include "rescue/base/watched_view.h"
 #include "rescue/raftlog/log.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 using raftlog::SegmentName;
@@ -126,4 +126,4 @@ Status RefuseRenamedSegments(const Target& target, const etcd::Findings& finding
           fmt::join(commands, " && ")));
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -4,10 +4,10 @@
 
 #include "rescue/datadir/data_dir.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 // Error kRefused "log-renamed" if the WAL directory has a file with a segment that the WAL lacks.
 // The hint has the commands that restore the names. Extra copies of segments are ignored.
 Status RefuseRenamedSegments(const Target& target, const etcd::Findings& findings);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -6,7 +6,7 @@
 #include "rescue/session/pipeline.h"
 #include "tests/support/fixtures.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 namespace fs = std::filesystem;
@@ -16,12 +16,12 @@ struct MemberWithOneSegment : rescue::testing::Unpacked {
   fs::path segment = wal / "0000000000000000-0000000000000000.wal";
 
   Status Plan() const {
-    Request request;
-    request.command = Command::kPlan;
+    session::Request request;
+    request.command = report::Command::kPlan;
     request.data_directory = data();
-    Observer silent;
-    Outcome outcome;
-    return Run(request, silent, outcome);
+    session::Observer silent;
+    report::Outcome outcome;
+    return session::Run(request, silent, outcome);
   }
 };
 
@@ -56,4 +56,4 @@ TEST_CASE("ARenamedLastSegmentIsNoticedAndACopyIsIgnored") {
 }
 
 }  // namespace
-}  // namespace rescue::session
+}  // namespace rescue::datadir

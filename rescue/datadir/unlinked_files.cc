@@ -6,7 +6,7 @@
 #include "rescue/host/processes.h"
 #include "rescue/node/kinds.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 namespace fs = std::filesystem;
@@ -39,7 +39,7 @@ Status RefuseDeleted(const std::string& directory) {
   std::set<std::string_view> programs;
   for (const node::NodeKind& kind : node::NodeKinds()) programs.insert(kind.program);
   for (const std::string_view program : programs) {
-    for (const pid_t process : disk::ProcessesNamed(program)) {
+    for (const pid_t process : host::ProcessesNamed(program)) {
       const auto files = DeletedFiles(process, directory);
       const bool has_backend = std::ranges::any_of(
           files, [](const OpenFile& file) { return file.path.ends_with(etcd::kBackendPath); });
@@ -54,7 +54,7 @@ Status RefuseDeleted(const std::string& directory) {
       return Fail(
           ErrorKind::kRefused, "deleted-files",
           fmt::format("open {}: {} was deleted there, and {} has the only copy: do not stop it",
-                      directory, etcd::kBackendPath, disk::ProcessName(process)),
+                      directory, etcd::kBackendPath, host::ProcessName(process)),
           fmt::format("put back what it has open, and let it start anew: {} && kill -9 {}", save,
                       process));
     }
@@ -62,4 +62,4 @@ Status RefuseDeleted(const std::string& directory) {
   return {};
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

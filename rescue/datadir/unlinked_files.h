@@ -3,10 +3,10 @@
 
 #include "rescue/base/base.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 // Error kRefused "deleted-files", with the commands that put them back, when an etcd has files of
 // this data directory open that are no longer there.
 Status RefuseDeleted(const std::string& directory);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

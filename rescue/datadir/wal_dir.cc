@@ -6,7 +6,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/raftlog/log.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 namespace {
 
 namespace fs = std::filesystem;
@@ -244,4 +244,4 @@ Result<LogPlace> FindLogOnVolume(const RealFileSystem& volume, const RealFileSys
   return UnlessNearby(directory, volume, layout.data_directory, "", std::move(usual), layout);
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

@@ -6,7 +6,7 @@
 #include "rescue/base/real_file_system.h"
 #include "rescue/datadir/data_dir.h"
 
-namespace rescue::session {
+namespace rescue::datadir {
 
 struct LogPlace {
   std::unique_ptr<RealFileSystem> files;  // rooted at the log's directory; null: member/wal itself
@@ -34,4 +34,4 @@ std::string PathBelowRoot(const std::string& path);
 // Returns the --wal-dir that an error of the two functions above suggests, if it suggests one.
 std::optional<std::string> SuggestedLogDirectory(const Error& error);
 
-}  // namespace rescue::session
+}  // namespace rescue::datadir

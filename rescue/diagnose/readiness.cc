@@ -14,10 +14,8 @@
 #include "rescue/session/open_backups.h"
 #include "rescue/session/unlock.h"
 
-namespace rescue::session {
+namespace rescue::diagnose {
 namespace {
-
-using report::Topic;
 
 constexpr std::int64_t kDay = std::int64_t{24} * 60 * 60;
 constexpr std::int64_t kSoon = 30 * kDay;             // to renew certificates
@@ -28,10 +26,10 @@ constexpr int kMostLooks = 10;
 
 class Check {
  public:
-  explicit Check(const Target& target) : target_(target), kind_(*target.places.kind) {}
+  explicit Check(const datadir::Target& target) : target_(target), kind_(*target.places.kind) {}
 
-  Result<report::Readiness> Run(const BackupOptions& backup,
-                                const std::optional<DiskRequest>& disk) {
+  Result<Readiness> Run(const session::BackupOptions& backup,
+                        const std::optional<session::DiskRequest>& disk) {
     RETURN_IF_ERROR(Inspect());
     const auto identity = etcd::Identify(findings_, "");
     if (identity) {
@@ -113,7 +111,7 @@ class Check {
   }
 
   void LookAtCertificates() {
-    const auto faults = FindCertificateFaults(target_);
+    const auto faults = live::FindCertificateFaults(target_);
     ready_.certificates_until = faults.until;
     std::string fault = faults.refused.empty() ? "" : faults.refused.front();
     if (fault.empty() && faults.until == 0) return;
@@ -127,7 +125,7 @@ class Check {
 
   void LookAtQuota() {
     if (!findings_.backend) return;
-    const pid_t running = HolderOf(target_).number;
+    const pid_t running = live::HolderOf(target_).number;
     const node::Manifest* const manifest = target_.manifest();
     const std::string said = running != 0          ? node::ArgumentsOf(running).quota_backend_bytes
                              : manifest != nullptr ? manifest->quota_backend_bytes
@@ -160,7 +158,7 @@ class Check {
           fmt::format("du -xhd1 {} | sort -h", ShellWord(target_.name)));
   }
 
-  void LookAtSecret(const DiskRequest& request) {
+  void LookAtSecret(const session::DiskRequest& request) {
     // Only the rescue image gets a sealed one out.
     if (const auto blob_file = secret::BlobFileIn(request.secret_from)) {
       const Status kept = secret::CheckSealedSecret(*blob_file, request.sources);
@@ -171,14 +169,15 @@ class Check {
       ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(request.name));
       ASSIGN_OR_RETURN(const auto header, disk::ReadHeader(disk));
       RETURN_IF_ERROR(disk::CheckHeader(header, disk.size, request.policy));
-      RETURN_IF_ERROR(Unlock(request, disk, header));
+      RETURN_IF_ERROR(session::Unlock(request, disk, header));
       return {};
     };
     if (const Status opens = open(); !opens) return Worry(Topic::kSecret, opens.error());
     Praise("the secret opens " + request.name);
   }
 
-  Result<bool> IsOfThisPast(const OpenBackups& backups, const BackupListing& listing) const {
+  Result<bool> IsOfThisPast(const session::OpenBackups& backups,
+                            const report::BackupListing& listing) const {
     const std::string path = listing.survey ? listing.survey->chain->full.path : backups.path();
     ASSIGN_OR_RETURN(const auto full, backup::OpenFull(backups.files(), path));
     ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*full));
@@ -188,14 +187,14 @@ class Check {
     return kinship == backup::Kinship::kSamePast;
   }
 
-  Status LookInto(OpenBackups& backups) {
+  Status LookInto(session::OpenBackups& backups) {
     // Of a container's files, etcd's own directory is the only one that stays.
     const node::Manifest* const manifest = target_.manifest();
     const std::string path =
         manifest != nullptr && !manifest->data_dir.empty() ? manifest->data_dir : target_.name;
     const std::string save = "save one, and take it away from this disk: " +
                              Etcdctl("snapshot save " + ShellWord(path + "/snapshot.db"));
-    ASSIGN_OR_RETURN(const auto listing, ListBackups(backups, /*read=*/true));
+    ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
     if (listing.newest.revision == 0) {
       Worry(Topic::kBackup,
             listing.obstacle ? listing.obstacle->message : "nothing in it can be restored", save);
@@ -224,30 +223,31 @@ class Check {
     return {};
   }
 
-  void LookAtBackup(const BackupOptions& options) {
+  void LookAtBackup(const session::BackupOptions& options) {
     const auto look = [&]() -> Status {
-      ASSIGN_OR_RETURN(auto backups, OpenBackups::Open(options));
+      ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options));
       RETURN_IF_ERROR(LookInto(backups));
       return backups.Close();
     };
     if (const Status looked = look(); !looked) Worry(Topic::kBackup, looked.error());
   }
 
-  const Target& target_;
+  const datadir::Target& target_;
   const node::NodeKind& kind_;
   const std::int64_t now_ = std::time(nullptr);
   etcd::Findings findings_;
   bool is_log_damaged_ = false;
   std::size_t others_ = 0;
   std::string client_url_;
-  report::Readiness ready_;
+  Readiness ready_;
 };
 
 }  // namespace
 
-Result<report::Readiness> CheckReadiness(const Target& target, const BackupOptions& backup,
-                                         const std::optional<DiskRequest>& disk) {
+Result<Readiness> CheckReadiness(const datadir::Target& target,
+                                 const session::BackupOptions& backup,
+                                 const std::optional<session::DiskRequest>& disk) {
   return Check(target).Run(backup, disk);
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::diagnose

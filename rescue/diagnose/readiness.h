@@ -5,12 +5,13 @@
 #include "rescue/diagnose/readiness_report.h"
 #include "rescue/session/pipeline.h"
 
-namespace rescue::session {
+namespace rescue::diagnose {
 
 // `backup` names none: none is looked at. `disk`: its secret has to open it; it stays closed.
 // Of one that is sealed to this machine's TPM, the TPM has to have the key.
 // Reads only. Errors: those of etcd::Inspect; what is wrong with backup or disk is a concern.
-Result<report::Readiness> CheckReadiness(const Target& target, const BackupOptions& backup,
-                                         const std::optional<DiskRequest>& disk);
+Result<Readiness> CheckReadiness(const datadir::Target& target,
+                                 const session::BackupOptions& backup,
+                                 const std::optional<session::DiskRequest>& disk);
 
-}  // namespace rescue::session
+}  // namespace rescue::diagnose

@@ -1,6 +1,6 @@
 #include "rescue/diagnose/readiness_report.h"
 
-namespace rescue::report {
+namespace rescue::diagnose {
 namespace {
 
 constexpr Topic kLastOfLoss = Topic::kSecret;
@@ -18,10 +18,10 @@ std::string_view Name(Topic topic) {
       topic, {"data", "log", "secret", "version", "manifest", "certs", "quota", "room", "backup"});
 }
 
-std::vector<AnswerLine> Answer(const Readiness& readiness) {
+std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
   const auto concerns = WorstFirst(readiness);
   const bool would_lose = !concerns.empty() && concerns.front().topic <= kLastOfLoss;
-  std::vector<AnswerLine> lines = {
+  std::vector<report::AnswerLine> lines = {
       {"", fmt::format("{} could {}be rescued today{}", readiness.member, would_lose ? "not " : "",
                        concerns.empty() ? "."
                        : would_lose     ? " without a loss:"
@@ -71,4 +71,4 @@ std::string ToMetrics(const Readiness& readiness, std::int64_t now) {
   return text;
 }
 
-}  // namespace rescue::report
+}  // namespace rescue::diagnose

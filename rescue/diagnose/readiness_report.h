@@ -5,7 +5,7 @@
 
 #include "rescue/report/answer.h"
 
-namespace rescue::report {
+namespace rescue::diagnose {
 
 // What is looked at, worst first: with one of the first three, something would be lost for good.
 enum class Topic { kData, kLog, kSecret, kVersion, kManifest, kCerts, kQuota, kRoom, kBackup };
@@ -30,9 +30,9 @@ struct Readiness {
   double quota_used = 0;                // 1: all of it
 };
 
-std::vector<AnswerLine> Answer(const Readiness& readiness);
+std::vector<report::AnswerLine> Answer(const Readiness& readiness);
 nlohmann::json ToJson(const Readiness& readiness);
 // The text format of Prometheus, for node_exporter's textfile collector.
 std::string ToMetrics(const Readiness& readiness, std::int64_t now);
 
-}  // namespace rescue::report
+}  // namespace rescue::diagnose

@@ -2,11 +2,11 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-namespace rescue::report {
+namespace rescue::diagnose {
 namespace {
 
 std::string Said(const Readiness& readiness) {
-  return fmt::format("{}", fmt::join(ToText(report::Answer(readiness)), "\n"));
+  return fmt::format("{}", fmt::join(ToText(Answer(readiness)), "\n"));
 }
 
 TEST_CASE("WhatIsWrongComesWorstFirstWithWhatMendsIt") {
@@ -43,4 +43,4 @@ TEST_CASE("MetricsNameOnlyWhatIsKnown") {
 }
 
 }  // namespace
-}  // namespace rescue::report
+}  // namespace rescue::diagnose

@@ -55,16 +55,16 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
     state.way = "swapoff " + ShellWord(path);
     return;
   }
-  for (const auto& entry : EntriesOf(fs::path(system.class_block) / name / "holders")) {
+  for (const auto& entry : host::EntriesOf(fs::path(system.class_block) / name / "holders")) {
     const std::string holder = entry.path().filename();
     const fs::path shown = fs::path(system.class_block) / holder / "dm";
-    const std::string mapping = FirstLine(shown / "name");
+    const std::string mapping = host::FirstLine(shown / "name");
     state.in_use = mapping.empty() ? "held by " + holder
                                    : fmt::format("held by {} ({})", holder, Printable(mapping));
     const pid_t owner = OwnerOf(mapping);
-    const bool is_crypt = FirstLine(shown / "uuid").starts_with("CRYPT-");
+    const bool is_crypt = host::FirstLine(shown / "uuid").starts_with("CRYPT-");
     if (owner != 0) {
-      state.way = fmt::format("wait for the end of {}", ProcessName(owner));
+      state.way = fmt::format("wait for the end of {}", host::ProcessName(owner));
     } else if (!mapping.empty()) {
       state.way = fmt::format("{} {}", is_crypt ? "cryptsetup close" : "dmsetup remove",
                               ShellWord(mapping));
@@ -85,7 +85,7 @@ Status LookAtBlockDevice(int fd, const std::string& path, const SystemPaths& sys
   if (::ioctl(fd, BLKROGET, &read_only) != 0) return FailErrno("look at", path, errno);
   state.read_only = read_only != 0;
   // /dev/disk/by-id/... and /dev/mapper/... lead to the name that the kernel uses.
-  FindUser(SysFolderOf(state.device).filename(), path, system, state);
+  FindUser(host::SysFolderOf(state.device).filename(), path, system, state);
   return {};
 }
 
@@ -99,7 +99,7 @@ bool Lock(int fd, bool writable) {
 
 // The loop device whose backing file this is ("/dev/loop3"), or "".
 std::string LoopDeviceOver(dev_t file_system, ino_t inode) {
-  for (const auto& entry : EntriesOf("/sys/block")) {
+  for (const auto& entry : host::EntriesOf("/sys/block")) {
     const std::string name = entry.path().filename();
     if (!name.starts_with("loop") || !fs::exists(entry.path() / "loop")) continue;
     std::string path = "/dev/" + name;
@@ -167,7 +167,7 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
                 "attach the disk writable (and check blockdev --getro); inspect and plan also work "
                 "read-only");
   }
-  const std::string writer = WriterOf(state.device, state.inode);
+  const std::string writer = host::WriterOf(state.device, state.inode);
   if (!writer.empty()) {
     return InUse(path, writer + " has it open for writing",
                  "end that, or the virtual machine that runs in it");

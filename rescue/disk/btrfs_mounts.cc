@@ -12,9 +12,9 @@ namespace fs = std::filesystem;
 // lists them in /sys/fs/btrfs/UUID/devices.
 std::set<std::string> DevicesInSameFileSystem(const std::string& name, const SystemPaths& system) {
   const fs::path sys = fs::path(system.class_block).parent_path().parent_path();
-  for (const auto& file_system : EntriesOf(sys / "fs/btrfs")) {
+  for (const auto& file_system : host::EntriesOf(sys / "fs/btrfs")) {
     std::set<std::string> names;
-    for (const auto& device : EntriesOf(file_system.path() / "devices")) {
+    for (const auto& device : host::EntriesOf(file_system.path() / "devices")) {
       names.insert(device.path().filename());
     }
     if (names.contains(name)) return names;
@@ -29,7 +29,8 @@ bool IsOneOf(const fs::path& source, const std::set<std::string>& names,
   if (names.contains(fs::weakly_canonical(source, error).filename())) return true;
   // Without udev, the entries of /dev/mapper are device nodes instead of links.
   return std::ranges::any_of(names, [&](const std::string& name) {
-    return source == "/dev/mapper/" + FirstLine(fs::path(system.class_block) / name / "dm/name");
+    return source ==
+           "/dev/mapper/" + host::FirstLine(fs::path(system.class_block) / name / "dm/name");
   });
 }
 

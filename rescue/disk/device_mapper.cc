@@ -195,9 +195,9 @@ Result<LoopDevice> MakeStore(std::uint64_t origin_size) {
 Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint64_t size,
                                dev_t store) {
   // The kernel opens the origin read-only; N: the store is not kept over a removal.
-  return CreateMapping(
-      name, {{0, size / kSector, "snapshot",
-              fmt::format("{} {} N {}", DeviceWord(origin), DeviceWord(store), kChunkSectors)}});
+  return CreateMapping(name, {{0, size / kSector, "snapshot",
+                               fmt::format("{} {} N {}", host::DeviceWord(origin),
+                                           host::DeviceWord(store), kChunkSectors)}});
 }
 
 Result<std::uint64_t> UsageOf(const std::string& view) {

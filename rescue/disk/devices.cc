@@ -25,11 +25,11 @@ std::string DriveText(std::string_view text) {
   return Trimmed(text) == "(null)" ? "" : Printable(Trimmed(text), 64);
 }
 
-std::string Attribute(const fs::path& path) { return DriveText(FirstLine(path)); }
+std::string Attribute(const fs::path& path) { return DriveText(host::FirstLine(path)); }
 
 std::vector<std::string> NamesIn(const fs::path& folder) {
   std::vector<std::string> names;
-  for (const auto& entry : EntriesOf(folder)) names.push_back(entry.path().filename());
+  for (const auto& entry : host::EntriesOf(folder)) names.push_back(entry.path().filename());
   return names;
 }
 
@@ -46,14 +46,14 @@ bool IsNoPlace(const fs::path& device) {
 Device Read(const fs::path& entry, const SystemPaths& system) {
   Device device;
   device.name = entry.filename();
-  const std::string mapping = FirstLine(entry / "dm/name");
+  const std::string mapping = host::FirstLine(entry / "dm/name");
   // sysfs writes ! for the / of a node in a folder (cciss!c0d0).
   std::string node = mapping.empty() ? device.name : "mapper/" + mapping;
   std::ranges::replace(node, '!', '/');
   device.path = system.dev + "/" + node;
-  device.mapping = FirstLine(entry / "dm/uuid");
-  device.file = FirstLine(entry / "loop/backing_file");
-  device.is_part_of_file = FirstLine(entry / "loop/offset").find_first_not_of('0') == 0;
+  device.mapping = host::FirstLine(entry / "dm/uuid");
+  device.file = host::FirstLine(entry / "loop/backing_file");
+  device.is_part_of_file = host::FirstLine(entry / "loop/offset").find_first_not_of('0') == 0;
   device.below = NamesIn(entry / "slaves");
   device.is_empty = Attribute(entry / "size") == "0";
   for (const std::string& name : NamesIn(entry)) {
@@ -81,7 +81,7 @@ std::string SerialPage(const fs::path& path) {
 }  // namespace
 
 Devices::Devices(const SystemPaths& system) {
-  for (const auto& entry : EntriesOf(system.class_block)) {
+  for (const auto& entry : host::EntriesOf(system.class_block)) {
     if (!IsNoPlace(entry.path())) all_.push_back(Read(entry.path(), system));
   }
   std::ranges::sort(all_, {}, &Device::name);
@@ -124,7 +124,7 @@ const Device* Devices::At(const std::string& path) const {
   // /dev/disk/by-id/... and /dev/VG/LV lead to it.
   struct stat st{};
   if (::stat(path.c_str(), &st) != 0 || !S_ISBLK(st.st_mode)) return nullptr;
-  return Named(SysFolderOf(st.st_rdev).filename());
+  return Named(host::SysFolderOf(st.st_rdev).filename());
 }
 
 const Device* Devices::Showing(const std::string& image) const {

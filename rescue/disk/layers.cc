@@ -118,7 +118,7 @@ Result<std::string> Layers::Map(const FoundDisk& disk, const std::vector<std::st
   std::vector<std::string> numbers;
   for (const std::string& device : devices) {
     ASSIGN_OR_RETURN(const dev_t number, DeviceNumber(device));
-    numbers.push_back(DeviceWord(number));
+    numbers.push_back(host::DeviceWord(number));
   }
   std::vector<MappingLine> table;
   for (const Stretch& stretch : disk.stretches) {
@@ -218,8 +218,9 @@ std::string Layers::UsedBy() const {
     const auto unused = OpenUnused(disk.path, writable_);
     if (unused || unused.error().code != "disk-in-use") continue;
     const auto device = DeviceNumber(disk.path);
-    const std::string holders =
-        device && !disk.is_image_file ? ": " + HoldersText(HoldersOfDevice(*device)) : "";
+    const std::string holders = device && !disk.is_image_file
+                                    ? ": " + host::HoldersText(host::HoldersOfDevice(*device))
+                                    : "";
     return unused.error().message + holders;
   }
   return {};

@@ -44,7 +44,7 @@ pid_t OwnerOf(std::string_view name) {
 
 void CloseLeftovers() {
   if (kIsOneFile) return;
-  for (const auto& entry : EntriesOf(kMountPoints)) {
+  for (const auto& entry : host::EntriesOf(kMountPoints)) {
     if (IsLeft(entry.path().filename().string())) (void)Unmount(entry.path());
   }
   // From the top down: a mapping that another one lies on cannot be removed.

@@ -161,7 +161,7 @@ Status Unmount(const std::string& mount_point) {
     const std::string reason = std::strerror(unmounted.error());
     return Fail(ErrorKind::kOther, "not-sealed",
                 fmt::format("unmount {}: {}: {}", mount_point, reason,
-                            HoldersText(HoldersOfMount(mount_point))),
+                            host::HoldersText(host::HoldersOfMount(mount_point))),
                 fmt::format("end what holds it, then umount {} and remove its mappings (dmsetup "
                             "remove {}...) before the disk is detached",
                             mount_point, LastName(mount_point)));

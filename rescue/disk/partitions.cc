@@ -243,9 +243,9 @@ Result<std::vector<Partition>> ReadPartitions(const ReadAt& read, std::uint64_t 
 std::optional<Partition> EntryOf(int partition) {
   struct stat st{};
   if (::fstat(partition, &st) != 0 || !S_ISBLK(st.st_mode)) return std::nullopt;
-  const std::filesystem::path shown = SysFolderOf(st.st_rdev);
+  const std::filesystem::path shown = host::SysFolderOf(st.st_rdev);
   const auto bytes = [](const std::filesystem::path& path) {
-    return std::strtoull(FirstLine(path).c_str(), nullptr, 10) * kSector;
+    return std::strtoull(host::FirstLine(path).c_str(), nullptr, 10) * kSector;
   };
   const std::uint64_t start = bytes(shown / "start");
   const std::uint64_t size = bytes(shown.parent_path() / "size");

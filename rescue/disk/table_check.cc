@@ -66,7 +66,7 @@ Status CheckTables(const Header& header, const ExpectedMapping& expected, const 
   }
   std::string cipher = segment.cipher;
   std::string place =
-      fmt::format("{} {}", DeviceWord(expected.data_device), segment.offset / kSector);
+      fmt::format("{} {}", host::DeviceWord(expected.data_device), segment.offset / kSector);
   std::set<std::string> options;
   // The header's persistent flags (lib/libdevmapper.c, get_dm_crypt_params); CheckHeader let no
   // others through.
@@ -86,7 +86,7 @@ Status CheckTables(const Header& header, const ExpectedMapping& expected, const 
     const std::string meaning = MeaningOf(*integrity, 4);
     if (meaning != wanted) return Mismatch("integrity", meaning, wanted);
     cipher = "capi:authenc(hmac(sha256),xts(aes))-plain64";
-    place = fmt::format("{} 0", DeviceWord(integrity->device));
+    place = fmt::format("{} 0", host::DeviceWord(integrity->device));
     options.erase("allow_discards");
     options.insert("integrity:32:aead");
   }

@@ -10,7 +10,7 @@
 #include "rescue/base/mount_table.h"
 #include "rescue/base/text_encoding.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 namespace fs = std::filesystem;
 namespace {
 
@@ -246,4 +246,4 @@ std::set<std::string> SocketsOf(pid_t process) {
   return sockets;
 }
 
-}  // namespace rescue::disk
+}  // namespace rescue::host

@@ -8,7 +8,7 @@
 
 #include "rescue/base/base.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 
 // One line each: "process 812 (sleep) has /run/.../db open", "loop3 lies over /run/.../file".
 // Best effort: empty when nobody was found (another kernel user, or gone meanwhile).
@@ -46,4 +46,4 @@ std::filesystem::path SysFolderOf(dev_t device);
 // Of a file below /sys or /proc; empty when it cannot be read.
 std::string FirstLine(const std::filesystem::path& path);
 
-}  // namespace rescue::disk
+}  // namespace rescue::host

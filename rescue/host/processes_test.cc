@@ -12,7 +12,7 @@
 #include "rescue/base/unique_fd.h"
 #include "tests/support/fixtures.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 namespace {
 
 using Catch::Matchers::ContainsSubstring;
@@ -92,4 +92,4 @@ TEST_CASE("ADeviceThatNobodyUsesHasNoHolders") {
 }
 
 }  // namespace
-}  // namespace rescue::disk
+}  // namespace rescue::host

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 
-namespace rescue::session {
+namespace rescue::host {
 namespace {
 
 bool Says(const std::string& os_release, std::string_view wanted) {
@@ -49,4 +49,4 @@ std::string AskedAtBoot(const std::string& name) {
   return value;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::host

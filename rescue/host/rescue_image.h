@@ -3,7 +3,7 @@
 
 #include "rescue/base/base.h"
 
-namespace rescue::session {
+namespace rescue::host {
 
 // What os-release(5) says about the image that the program runs in.
 bool IsAppliance(const std::string& os_release = "/etc/os-release");
@@ -22,4 +22,4 @@ std::string_view Name(AtEnd at_end);
 // Asks PID 1 for it, as systemctl would. kWait: nothing.
 Status CarryOut(AtEnd at_end);
 
-}  // namespace rescue::session
+}  // namespace rescue::host

@@ -5,7 +5,7 @@
 
 #include "tests/support/fixtures.h"
 
-namespace rescue::session {
+namespace rescue::host {
 namespace {
 
 TEST_CASE("OnlyTheDebugVariantOfTheApplianceIsMarked") {
@@ -21,4 +21,4 @@ TEST_CASE("OnlyTheDebugVariantOfTheApplianceIsMarked") {
 }
 
 }  // namespace
-}  // namespace rescue::session
+}  // namespace rescue::host

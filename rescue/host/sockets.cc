@@ -9,7 +9,7 @@
 #include "rescue/base/text_encoding.h"
 #include "rescue/host/processes.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 namespace {
 
 constexpr std::size_t kIpv4At = 12;  // in an address of 16 bytes
@@ -98,4 +98,4 @@ bool IsOfThisMachine(const IpAddress& address) {
   return false;
 }
 
-}  // namespace rescue::disk
+}  // namespace rescue::host

@@ -6,7 +6,7 @@
 
 #include "rescue/base/base.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 
 // IPv4 as IPv6 has it (::ffff:a.b.c.d), in the order of the network.
 using IpAddress = std::array<std::byte, 16>;
@@ -25,4 +25,4 @@ bool IsListenedTo(unsigned port);
 // On one of its network cards, or in the range of its loopback.
 bool IsOfThisMachine(const IpAddress& address);
 
-}  // namespace rescue::disk
+}  // namespace rescue::host

@@ -12,7 +12,7 @@
 
 #include "rescue/base/unique_fd.h"
 
-namespace rescue::disk {
+namespace rescue::host {
 namespace {
 
 TEST_CASE("AConnectionIsSeenWithItsOtherEnd") {
@@ -78,4 +78,4 @@ TEST_CASE("AnIpv4AddressIsTheSameWithinIpv6") {
 }
 
 }  // namespace
-}  // namespace rescue::disk
+}  // namespace rescue::host

@@ -9,8 +9,6 @@ namespace rescue::kubernetes {
 namespace {
 
 using nlohmann::json;
-using raftlog::Field;
-using raftlog::ProtoReader;
 
 constexpr std::string_view kTypes =
 #include "rescue/kubernetes/types.inc"
@@ -70,7 +68,7 @@ class Decoder {
   Result<json> Decode(std::string_view type, ByteView message) {
     json object;
     if (Read(type, message, object)) return object;
-    if (unknown_.empty()) return Fail(raftlog::MalformedMessage(kMessage));
+    if (unknown_.empty()) return Fail(MalformedMessage(kMessage));
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
                 fmt::format("{}, which this program does not know", unknown_),
                 "a newer Kubernetes has stored it: get a newer release of etcd-rescue");
@@ -84,7 +82,7 @@ class Decoder {
     // A message that is only a list has one field, without a name.
     into = fields->starts_with(" 1[") ? json::array() : json::object();
     ++depth_;
-    const Status read = raftlog::ReadFields(message, kMessage, [&](ProtoReader& field) {
+    const Status read = ReadFields(message, kMessage, [&](ProtoReader& field) {
       const auto found = FindField(*fields, field.tag());
       if (!found) unknown_ = fmt::format("a {} has field {}", type, field.tag());
       return found && ReadField(*found, field, into);
@@ -102,9 +100,9 @@ class Decoder {
       ByteView entry;
       std::string name;
       json value = type.type.size() > 1 ? json::object() : type.type == "i" ? json(0) : json("");
-      if (!raftlog::TakeValue(field, entry)) return false;
-      const Status read = raftlog::ReadFields(entry, kMessage, [&](ProtoReader& part) {
-        return part.tag() == 1 ? raftlog::TakeValue(part, name) : ReadValue(type.type, part, value);
+      if (!TakeValue(field, entry)) return false;
+      const Status read = ReadFields(entry, kMessage, [&](ProtoReader& part) {
+        return part.tag() == 1 ? TakeValue(part, name) : ReadValue(type.type, part, value);
       });
       object[std::string(type.name)][name] = std::move(value);
       return read.has_value();
@@ -125,12 +123,12 @@ class Decoder {
   bool ReadValue(std::string_view type, ProtoReader& field, json& value) {
     if (type == "i" || type == "o") {
       std::int64_t number = 0;
-      if (!raftlog::TakeValue(field, number)) return false;
+      if (!TakeValue(field, number)) return false;
       value = type == "i" ? json(number) : json(number != 0);
       return true;
     }
     ByteView bytes;
-    if (!raftlog::TakeValue(field, bytes)) return false;
+    if (!TakeValue(field, bytes)) return false;
     if (type == "s") {
       value = std::string(AsText(bytes));
     } else if (type == "b") {

@@ -12,12 +12,12 @@ namespace {
 using Text = std::string;
 Text Part(std::uint32_t number, const Text& text) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_bytes(number, text);
+  ProtoWriter(encoded).add_bytes(number, text);
   return encoded;
 }
 Text Part(std::uint32_t number, std::int64_t value) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_int64(number, value);
+  ProtoWriter(encoded).add_int64(number, value);
   return encoded;
 }
 Text Stored(const Text& version, const Text& kind, const Text& object) {

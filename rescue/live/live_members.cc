@@ -6,7 +6,7 @@
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
 using raftlog::Member;
@@ -40,7 +40,7 @@ etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
 }
 
 // Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
-etcd::Identity StoredMembers(const Target& target, const etcd::Findings& findings,
+etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
                              const etcd::PlanOptions& options) {
   const node::Manifest* const etcd = target.manifest();
   const bool uses_node_name = options.name.empty() && etcd != nullptr;
@@ -65,7 +65,7 @@ bool HasWal(const etcd::Findings* findings) {
   return findings != nullptr && findings->log && findings->LastIndex() > 0;
 }
 
-Status Refuse(const Target& target, const std::vector<Peer>& peers,
+Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
               const etcd::Findings* findings) {
   const bool has_wal = HasWal(findings);
   // An override could only start an empty second cluster, so none is offered.
@@ -132,7 +132,7 @@ std::string DescribeUnchecked(const std::vector<Peer>& peers) {
 
 }  // namespace
 
-LiveMembers FindLiveMembers(const Target& target, const etcd::Findings* findings,
+LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings* findings,
                             const etcd::PlanOptions& options) {
   const etcd::Identity stored =
       findings != nullptr ? StoredMembers(target, *findings, options) : etcd::Identity();
@@ -196,9 +196,9 @@ Status RefuseLiveMembersWithoutData(const std::string& data_directory,
                     : node::LayoutOnMachine(
                           *files, std::filesystem::absolute(data_directory, error).string());
   if (!layout) return {};
-  Target target;
+  datadir::Target target;
   target.node.emplace().layout = *std::move(layout);
   return FindLiveMembers(target, nullptr, options).refusal;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::live

@@ -4,7 +4,7 @@
 
 #include "rescue/datadir/data_dir.h"
 
-namespace rescue::session {
+namespace rescue::live {
 
 struct LiveMembers {
   // Error kRefused "members-answer" if a member responded. A rescue would remove that member or
@@ -22,7 +22,7 @@ std::string DescribeMembersOfBackup(const std::vector<raftlog::Member>& members)
 
 // `findings` is null if the data directory has no member/. With --accept members-answer, nothing
 // is probed.
-LiveMembers FindLiveMembers(const Target& target, const etcd::Findings* findings,
+LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings* findings,
                             const etcd::PlanOptions& options);
 
 // Returns the refusal for a data directory that does not exist on this machine. An empty path
@@ -30,4 +30,4 @@ LiveMembers FindLiveMembers(const Target& target, const etcd::Findings* findings
 Status RefuseLiveMembersWithoutData(const std::string& data_directory,
                                     const etcd::PlanOptions& options);
 
-}  // namespace rescue::session
+}  // namespace rescue::live

@@ -17,7 +17,7 @@
 #include "rescue/node/machine.h"
 #include "rescue/store/connection.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
 using raftlog::Member;
@@ -48,11 +48,11 @@ std::optional<Url> ParseUrl(std::string_view text) {
 }
 
 // Of another node, as far as that can be seen.
-bool IsCopy(const Target& target) {
+bool IsCopy(const datadir::Target& target) {
   return target.volume != nullptr || (target.node && target.node->layout.is_mounted);
 }
 
-std::unique_ptr<FileView> NodeFilesOf(const Target& target) {
+std::unique_ptr<FileView> NodeFilesOf(const datadir::Target& target) {
   return target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles();
 }
 
@@ -65,7 +65,7 @@ using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
 Addresses Resolve(const Url& url) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
-  if (disk::ParseIpAddress(url.host)) {
+  if (host::ParseIpAddress(url.host)) {
     wanted.ai_flags = AI_NUMERICHOST;
   } else {
     // The static binary must not load NSS modules of another C library.
@@ -86,8 +86,8 @@ bool IsLocal(const addrinfo& address) {
                     NI_NUMERICHOST) != 0) {
     return false;
   }
-  const auto parsed = disk::ParseIpAddress(text.data());
-  return parsed && disk::IsOfThisMachine(*parsed);
+  const auto parsed = host::ParseIpAddress(text.data());
+  return parsed && host::IsOfThisMachine(*parsed);
 }
 
 // A host name belongs to this machine if the local etcd advertises it, or if it resolves to a local
@@ -95,7 +95,7 @@ bool IsLocal(const addrinfo& address) {
 bool IsOwn(std::string_view text, const node::Manifest* etcd) {
   const auto url = ParseUrl(text);
   if (!url) return false;
-  if (const auto address = disk::ParseIpAddress(url->host)) return disk::IsOfThisMachine(*address);
+  if (const auto address = host::ParseIpAddress(url->host)) return host::IsOfThisMachine(*address);
   const auto has_host = [&](const std::string& own) {
     const auto parsed = ParseUrl(own);
     return parsed && parsed->host == url->host;
@@ -111,7 +111,7 @@ bool IsOwn(std::string_view text, const node::Manifest* etcd) {
 }
 
 // The etcd here is asked where it listens: others may reach it by way of another address.
-std::vector<std::string> ListensAt(const Target& target, const Member& self) {
+std::vector<std::string> ListensAt(const datadir::Target& target, const Member& self) {
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr || etcd->listen_peer_urls.empty()) return self.peer_urls;
   std::vector<std::string> urls = etcd->listen_peer_urls;
@@ -125,7 +125,7 @@ std::vector<std::string> ListensAt(const Target& target, const Member& self) {
 }
 
 // What etcd itself would use: its peer certificate, and the CA that the others' come from.
-store::Trust MakeContext(const Target& target) {
+store::Trust MakeContext(const datadir::Target& target) {
   const auto file = [&](const char* flag) {
     const auto found =
         target.node ? target.node->layout.tls.find(flag) : node::Variables::iterator();
@@ -185,7 +185,7 @@ UniqueFd ConnectTo(const Url& url, std::string& unchecked) {
   UniqueFd socket;
   for (const addrinfo* one = addresses.get(); one != nullptr && !socket; one = one->ai_next) {
     // For a local address, the kernel's socket table has the answer without a connection.
-    if (!IsLocal(*one) || disk::IsListenedTo(port)) socket = ConnectTo(*one, unchecked);
+    if (!IsLocal(*one) || host::IsListenedTo(port)) socket = ConnectTo(*one, unchecked);
   }
   return socket;
 }
@@ -219,7 +219,7 @@ Reply Get(const Url& url, SSL_CTX* context, std::string_view path) {
     SSL* ssl = nullptr;
     ::BIO_get_ssl(secure.get(), &ssl);
     // A proxy in front of etcd may route by server name.
-    if (!disk::ParseIpAddress(url.host)) (void)::SSL_set_tlsext_host_name(ssl, url.host.c_str());
+    if (!host::ParseIpAddress(url.host)) (void)::SSL_set_tlsext_host_name(ssl, url.host.c_str());
     (void)::BIO_push(secure.get(), stream.release());
     stream = std::move(secure);
     if (::BIO_do_handshake(stream.get()) != 1) {
@@ -282,15 +282,15 @@ Peer Ask(const Member& member, const Member& self, std::uint64_t cluster_id, SSL
 
 }  // namespace
 
-std::string WhyNotProbed(const Target& target, const std::vector<std::string>& own_urls) {
+std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls) {
   if (IsCopy(target)) return "the data is on another node's disk";
   const auto is_own = [&](const std::string& url) { return IsOwn(url, target.manifest()); };
   if (std::ranges::any_of(own_urls, is_own)) return {};
   return "this machine does not have the member's peer address";
 }
 
-std::vector<Peer> AskPeers(const Target& target, const Member& self, std::uint64_t cluster_id,
-                           std::vector<Member> members) {
+std::vector<Peer> AskPeers(const datadir::Target& target, const Member& self,
+                           std::uint64_t cluster_id, std::vector<Member> members) {
   const bool is_here = WhyNotProbed(target, self.peer_urls).empty();
   std::erase_if(members, [&](Member& member) {
     if (member.id != self.id) return !is_here;
@@ -300,8 +300,8 @@ std::vector<Peer> AskPeers(const Target& target, const Member& self, std::uint64
   return ProbePeers(target, self, cluster_id, members);
 }
 
-std::vector<Peer> ProbePeers(const Target& target, const Member& self, std::uint64_t cluster_id,
-                             const std::vector<Member>& members) {
+std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
+                             std::uint64_t cluster_id, const std::vector<Member>& members) {
   if (members.empty()) return {};
   const store::Trust context = MakeContext(target);
   std::vector<Peer> peers(members.size());
@@ -323,18 +323,18 @@ std::vector<Peer> ProbePeers(const Target& target, const Member& self, std::uint
   return peers;
 }
 
-node::CertificateFaults FindCertificateFaults(const Target& target) {
+node::CertificateFaults FindCertificateFaults(const datadir::Target& target) {
   if (!target.node) return {};
   return node::CheckCertificates(*NodeFilesOf(target), target.node->layout, std::time(nullptr));
 }
 
-std::vector<std::string> CertificateAddressWarnings(const Target& target,
+std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
                                                     const std::vector<std::string>& peer_urls) {
   if (!target.node) return {};
   return node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls);
 }
 
-Status RefuseEndedCertificates(const Target& target, const etcd::PlanOptions& options) {
+Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options) {
   if (IsCopy(target) || options.accepted.contains("certificates-ended")) return {};
   const auto faults = FindCertificateFaults(target);
   if (faults.refused.empty()) return {};
@@ -351,7 +351,7 @@ Status RefuseEndedCertificates(const Target& target, const etcd::PlanOptions& op
                   renew));
 }
 
-std::vector<std::string> CertificateWarnings(const Target& target) {
+std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
   auto faults = FindCertificateFaults(target);
   for (std::string& text : faults.refused) text += ": others that are alive may only seem lost";
   // What a copy or a disk lacks may be on another one. One is enough: they lie in one folder.
@@ -361,4 +361,4 @@ std::vector<std::string> CertificateWarnings(const Target& target) {
   return std::move(faults.refused);
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::live

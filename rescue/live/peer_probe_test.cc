@@ -9,7 +9,7 @@
 
 #include "rescue/live/live_members.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
 constexpr std::uint64_t kCluster = 0xc1;
@@ -78,7 +78,7 @@ raftlog::Member MemberAt(std::uint64_t id, const std::string& url) {
 
 Peer Only(const std::string& url) {
   const auto peers =
-      AskPeers(Target(), MemberAt(7, "http://127.0.0.1:1"), kCluster, {MemberAt(8, url)});
+      AskPeers(datadir::Target(), MemberAt(7, "http://127.0.0.1:1"), kCluster, {MemberAt(8, url)});
   REQUIRE(peers.size() == 1);
   return peers.front();
 }
@@ -112,7 +112,7 @@ TEST_CASE("MoreThanHalfOfThemLeadWhereTheyCannotSaySo") {
   const Server old({{"/members", Members("c1", R"([{"id":7,)")}});
   const auto self = MemberAt(7, "http://127.0.0.1:1");
   const auto ask = [&](const std::string& third) {
-    return AskPeers(Target(), self, kCluster, {MemberAt(8, old.url()), MemberAt(9, third)})
+    return AskPeers(datadir::Target(), self, kCluster, {MemberAt(8, old.url()), MemberAt(9, third)})
         .front()
         .presence;
   };
@@ -122,18 +122,18 @@ TEST_CASE("MoreThanHalfOfThemLeadWhereTheyCannotSaySo") {
 
 TEST_CASE("OnlyTheSurvivorsOwnMachineAsks") {
   const Server serves({{"/members", Members("c1", "")}});
-  const auto ask = [&](const Target& target, const std::string& own) {
+  const auto ask = [&](const datadir::Target& target, const std::string& own) {
     return !AskPeers(target, MemberAt(7, own), kCluster, {MemberAt(8, serves.url())}).empty();
   };
-  CHECK(!ask(Target(), "https://192.0.2.7:2380"));
-  CHECK(ask(Target(), "https://localhost:2380"));
-  Target node;
+  CHECK(!ask(datadir::Target(), "https://192.0.2.7:2380"));
+  CHECK(ask(datadir::Target(), "https://localhost:2380"));
+  datadir::Target node;
   node.node.emplace().layout.etcd.emplace().initial_advertise_peer_urls = {
       "https://cp-0.example:2380"};
   CHECK(ask(node, "https://cp-0.example:2380"));
   node.node->layout.is_mounted = true;  // another node's
   CHECK(!ask(node, "http://127.0.0.1:2380"));
-  Target disk;
+  datadir::Target disk;
   const auto volume = RealFileSystem::OpenRoot("/").value();
   disk.volume = volume.get();
   CHECK(!ask(disk, "http://127.0.0.1:2380"));
@@ -141,7 +141,7 @@ TEST_CASE("OnlyTheSurvivorsOwnMachineAsks") {
 
 TEST_CASE("MembersInTheConfigurationAreProbedOrReportedAsNotChecked") {
   const Server serves({{"/members", Members("c1", "")}, {"/downgrade/enabled", kLeads}});
-  Target target;
+  datadir::Target target;
   node::Manifest& etcd = target.node.emplace().layout.etcd.emplace();
   etcd.name = "a";
   const auto find = [&](const std::string& own, const std::string& other) {
@@ -166,12 +166,12 @@ TEST_CASE("ATimeoutIsNotTakenForALostMember") {
   const Server hangs({});
   Peer peer;
   for (int i = 0; i < 32 && peer.unchecked.empty(); ++i) {
-    const auto asked =
-        ProbePeers(Target(), MemberAt(7, ""), kCluster, std::vector(16, MemberAt(8, hangs.url())));
+    const auto asked = ProbePeers(datadir::Target(), MemberAt(7, ""), kCluster,
+                                  std::vector(16, MemberAt(8, hangs.url())));
     peer = *std::ranges::max_element(asked, {}, &Peer::unchecked);
   }
   CHECK(peer.unchecked == "timeout");
 }
 
 }  // namespace
-}  // namespace rescue::session
+}  // namespace rescue::live

@@ -11,14 +11,15 @@
 #include "rescue/node/certificates.h"
 #include "rescue/node/machine.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
 using raftlog::Member;
 using report::MemberNow;
 
 // The etcd here is asked, too: whether writes get through is what it knows best.
-void SeeWhoIsThere(const Target& target, const etcd::Findings& findings, report::WayBack& way) {
+void SeeWhoIsThere(const datadir::Target& target, const etcd::Findings& findings,
+                   report::WayBack& way) {
   const auto identity = etcd::Identify(findings, "");
   if (!identity) return;
   std::vector<Member> members;
@@ -148,7 +149,7 @@ bool HasSpaceAlarm(const etcd::Findings& findings) {
 
 }  // namespace
 
-std::optional<std::vector<Member>> MissingBefore(const JournalPlace& journal,
+std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& journal,
                                                  std::string_view before) {
   const auto report = report::ReadKeptReport(*journal.files, journal.directory, before);
   if (report && !*report) return std::vector<Member>();
@@ -160,7 +161,7 @@ std::optional<std::vector<Member>> MissingBefore(const JournalPlace& journal,
       MissingBefore(journal, (*report)->journal).value_or(std::vector<Member>()));
 }
 
-Result<report::WayBack> FindWayBack(const Target& target) {
+Result<report::WayBack> FindWayBack(const datadir::Target& target) {
   report::WayBack way;
   way.kind = target.places.kind;
   way.plan = "etcd-rescue plan " + target.words;
@@ -173,7 +174,7 @@ Result<report::WayBack> FindWayBack(const Target& target) {
   const bool is_elsewhere =
       target.volume != nullptr || (target.node && target.node->layout.is_mounted);
   way.start = is_elsewhere ? report::StartNodeStep(*way.kind)
-                           : report::StartStep(*way.kind, StartsPod(target));
+                           : report::StartStep(*way.kind, datadir::StartsPod(target));
   const StuckEtcd etcd = HolderOf(target);
   way.runs = etcd.number != 0;
   Result<etcd::Findings> findings;
@@ -218,4 +219,4 @@ Result<report::WayBack> FindWayBack(const Target& target) {
   return way;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::live

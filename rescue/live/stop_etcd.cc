@@ -17,7 +17,7 @@
 #include "rescue/node/machine.h"
 #include "rescue/raftlog/log.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
 using std::chrono::milliseconds;
@@ -52,10 +52,10 @@ bool WorksOn(pid_t process, const RealFileSystem::Identity& directory) {
 }
 
 // Returns the etcds that were started on this data directory, whether they have opened it or not.
-std::vector<pid_t> FindAllStarted(const DataPlaces& places) {
+std::vector<pid_t> FindAllStarted(const datadir::DataPlaces& places) {
   const auto directory = places.directory->IdentityOf("");
   const std::string_view program = places.kind->program;
-  std::vector<pid_t> started = disk::ProcessesNamed(program);
+  std::vector<pid_t> started = host::ProcessesNamed(program);
   // Others have etcd inside, and say nothing of its data.
   std::erase_if(started, [&](pid_t process) {
     return program == "etcd" && (!directory || !WorksOn(process, *directory));
@@ -63,21 +63,21 @@ std::vector<pid_t> FindAllStarted(const DataPlaces& places) {
   return started;
 }
 
-pid_t FindStarted(const Target& target) {
+pid_t FindStarted(const datadir::Target& target) {
   const auto started = FindAllStarted(target.places);
   return started.empty() ? 0 : started.front();
 }
 
-pid_t LockerOfBackend(const DataPlaces& places) {
+pid_t LockerOfBackend(const datadir::DataPlaces& places) {
   const auto backend = places.directory->IdentityOf(etcd::kBackendPath);
-  return backend ? disk::LockerOf(backend->device, backend->inode) : 0;
+  return backend ? host::LockerOf(backend->device, backend->inode) : 0;
 }
 
 // Returns how long the process has been running, or nullopt if it is gone. The start time is field
 // 22 of proc_pid_stat(5), in clock ticks since boot.
 std::optional<milliseconds> AgeOf(pid_t process) {
   constexpr std::size_t kStartAfterName = 19;
-  const std::string line = disk::FirstLine(fmt::format("/proc/{}/stat", process));
+  const std::string line = host::FirstLine(fmt::format("/proc/{}/stat", process));
   const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
   timespec now{};
   if (fields.size() <= kStartAfterName || ::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return {};
@@ -95,7 +95,7 @@ StuckEtcd EtcdOf(pid_t process) {
   StuckEtcd etcd;
   etcd.number = process;
   if (process == 0) return etcd;
-  etcd.name = disk::ProcessName(process);
+  etcd.name = host::ProcessName(process);
   etcd.process = UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
   return etcd;
 }
@@ -124,9 +124,9 @@ struct PeerSockets {
 
 PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
   PeerSockets found;
-  for (const disk::Socket& socket : disk::TcpSocketsOf(process)) {
+  for (const host::Socket& socket : host::TcpSocketsOf(process)) {
     const bool to_own = ports.own.contains(socket.own_port);
-    if (socket.state == disk::Socket::State::kListens) {
+    if (socket.state == host::Socket::State::kListens) {
       found.listens = found.listens || to_own;
     } else if (to_own || ports.others.contains(socket.peer_port)) {
       found.connected = fmt::format("port {} to port {}", socket.own_port, socket.peer_port);
@@ -135,7 +135,7 @@ PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
   return found;
 }
 
-std::unexpected<Error> Busy(const Target& target, std::string_view reason) {
+std::unexpected<Error> Busy(const datadir::Target& target, std::string_view reason) {
   const node::NodeKind& kind = *target.places.kind;
   return Fail(ErrorKind::kRefused, "in-use", fmt::format("lock the data directory: {}", reason),
               fmt::format("`etcd-rescue next` says how its cluster is; when that is lost for "
@@ -143,7 +143,8 @@ std::unexpected<Error> Busy(const Target& target, std::string_view reason) {
                           kind.stop.empty() ? "" : ": ", kind.stop));
 }
 
-Status RefuseConnected(const Target& target, const StuckEtcd& etcd, bool only_looks = false) {
+Status RefuseConnected(const datadir::Target& target, const StuckEtcd& etcd,
+                       bool only_looks = false) {
   const PeerSockets peers = FindPeerSockets(etcd.number, etcd.ports);
   if (!peers.listens) {
     return Fail(
@@ -179,18 +180,18 @@ std::optional<std::string> FilesOf(const FileView& data) {
 
 }  // namespace
 
-StuckEtcd HolderOf(const Target& target) { return EtcdOf(LockerOfBackend(target.places)); }
+StuckEtcd HolderOf(const datadir::Target& target) { return EtcdOf(LockerOfBackend(target.places)); }
 
-StuckEtcd FindEtcd(const Target& target) {
+StuckEtcd FindEtcd(const datadir::Target& target) {
   StuckEtcd etcd = HolderOf(target);
   return etcd.number != 0 ? std::move(etcd) : EtcdOf(FindStarted(target));
 }
 
-bool IsEtcd(const Target& target, const StuckEtcd& process) {
+bool IsEtcd(const datadir::Target& target, const StuckEtcd& process) {
   return process.name.ends_with(fmt::format("({})", target.places.kind->program));
 }
 
-bool WaitForCrash(const Target& target, const StuckEtcd& etcd) {
+bool WaitForCrash(const datadir::Target& target, const StuckEtcd& etcd) {
   const auto age = AgeOf(etcd.number);
   if (!age || !etcd.process) return !age;
   if (!IsEtcd(target, etcd)) return false;
@@ -201,7 +202,7 @@ bool WaitForCrash(const Target& target, const StuckEtcd& etcd) {
   return false;
 }
 
-void KillWaitingEtcd(const DataPlaces& places) {
+void KillWaitingEtcd(const datadir::DataPlaces& places) {
   for (const pid_t process : FindAllStarted(places)) {
     const StuckEtcd etcd = EtcdOf(process);
     if (!etcd.process || process == LockerOfBackend(places)) continue;
@@ -209,13 +210,13 @@ void KillWaitingEtcd(const DataPlaces& places) {
   }
 }
 
-Status RefuseStarted(const Target& target) {
+Status RefuseStarted(const datadir::Target& target) {
   const pid_t started = FindStarted(target);
   if (started == 0) return {};
-  return Busy(target, disk::ProcessName(started) + " is just starting, or ending, on it");
+  return Busy(target, host::ProcessName(started) + " is just starting, or ending, on it");
 }
 
-Result<std::optional<StuckEtcd>> FindStuckEtcd(const Target& target, bool only_looks) {
+Result<std::optional<StuckEtcd>> FindStuckEtcd(const datadir::Target& target, bool only_looks) {
   StuckEtcd etcd = FindEtcd(target);
   if (!etcd.process) return std::nullopt;
   // One that starts opens its backend, then its log, and finds the others last.
@@ -242,7 +243,8 @@ Result<std::optional<StuckEtcd>> FindStuckEtcd(const Target& target, bool only_l
   return etcd;
 }
 
-bool LookBeside(const Target& target, const StuckEtcd& etcd, const std::function<bool()>& look) {
+bool LookBeside(const datadir::Target& target, const StuckEtcd& etcd,
+                const std::function<bool()>& look) {
   std::optional<steady_clock::time_point> deadline;  // from the end of the first, which may be long
   while (true) {
     const auto before = FilesOf(*target.data);
@@ -253,7 +255,7 @@ bool LookBeside(const Target& target, const StuckEtcd& etcd, const std::function
   }
 }
 
-std::unexpected<Error> WritesTooMuch(const Target& target, const StuckEtcd& etcd) {
+std::unexpected<Error> WritesTooMuch(const datadir::Target& target, const StuckEtcd& etcd) {
   const std::string_view stop = target.places.kind->stop;
   return Fail(ErrorKind::kRefused, "etcd-writes",
               fmt::format("read the data directory: {} writes to it all the time, so what is read "
@@ -262,7 +264,7 @@ std::unexpected<Error> WritesTooMuch(const Target& target, const StuckEtcd& etcd
               fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
-Result<DataLock> TakeOver(const Target& target, const StuckEtcd& etcd) {
+Result<datadir::DataLock> TakeOver(const datadir::Target& target, const StuckEtcd& etcd) {
   // The check fails for an etcd that is exiting, because it no longer listens.
   Status isolated = RefuseConnected(target, etcd);
   if (!isolated && !WaitFor(etcd.process.get(), kBetweenLooks)) return Fail(isolated.error());
@@ -270,16 +272,16 @@ Result<DataLock> TakeOver(const Target& target, const StuckEtcd& etcd) {
   if (!WaitFor(etcd.process.get(), kToEnd)) {
     return Busy(target, etcd.name + " does not end when it is killed");
   }
-  return DataLock::Take(target.places, DataLock::Kind::kExclusive);
+  return datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kExclusive);
 }
 
-std::uint64_t NewestTerm(const Target& target) {
+std::uint64_t NewestTerm(const datadir::Target& target) {
   const auto log = raftlog::ReadLog(*target.data, etcd::kLogDirectory);
   if (!log) return std::numeric_limits<std::uint64_t>::max();
   return std::max(log->last_term(), log->hard_state ? log->hard_state->term : 0);
 }
 
-bool WaitUntilItLeads(const Target& target, std::uint64_t term) {
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term) {
   const auto directory = target.places.log != nullptr
                              ? target.places.log->OpenDescriptor("", O_PATH)
                              : target.places.directory->OpenDescriptor(etcd::kLogDirectory, O_PATH);
@@ -305,4 +307,4 @@ bool WaitUntilItLeads(const Target& target, std::uint64_t term) {
   return false;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::live

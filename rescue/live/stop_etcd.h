@@ -6,7 +6,7 @@
 
 #include "rescue/datadir/data_dir.h"
 
-namespace rescue::session {
+namespace rescue::live {
 
 // The ports at which members talk to each other.
 struct PeerPorts {
@@ -25,48 +25,50 @@ struct StuckEtcd {
 };
 
 // The one that has the data open; without one a number of 0.
-StuckEtcd HolderOf(const Target& target);
+StuckEtcd HolderOf(const datadir::Target& target);
 
 // An etcd that was started on the data directory, and has no lock yet, counts as running: error
 // kRefused "in-use". For those who have the lock.
-Status RefuseStarted(const Target& target);
+Status RefuseStarted(const datadir::Target& target);
 
 // Returns whether the process is this node's etcd program, and not another holder of the lock.
-bool IsEtcd(const Target& target, const StuckEtcd& process);
+bool IsEtcd(const datadir::Target& target, const StuckEtcd& process);
 
 // Waits for the etcd to exit, as one in a crash loop does soon after each start. Returns false once
 // it has been running for ten seconds, and at once for any other program.
-bool WaitForCrash(const Target& target, const StuckEtcd& etcd);
+bool WaitForCrash(const datadir::Target& target, const StuckEtcd& etcd);
 
 // Returns the etcd that has the lock, or else one that was started on the data directory. Its
 // number is 0 if there is none.
-StuckEtcd FindEtcd(const Target& target);
+StuckEtcd FindEtcd(const datadir::Target& target);
 
 // Kills every etcd that was started on the data directory and has not locked the database yet. It
 // has written nothing, but may have opened files that were replaced since.
-void KillWaitingEtcd(const DataPlaces& places);
+void KillWaitingEtcd(const datadir::DataPlaces& places);
 
 // Who keeps the data directory busy; nothing when it has ended meanwhile. After two seconds, in
 // which it would have found the others, it must not be connected to any: with one of them it may
 // have a leader. Whoever only looks need not know that. Errors: kRefused "in-use"; those of reading.
-Result<std::optional<StuckEtcd>> FindStuckEtcd(const Target& target, bool only_looks = false);
+Result<std::optional<StuckEtcd>> FindStuckEtcd(const datadir::Target& target,
+                                               bool only_looks = false);
 
 // What an etcd writes while it is read resembles damage. Calls `look` until it finds nothing of
 // that kind (and gives true), or nothing was written meanwhile. False: the etcd writes too much for
 // that.
-bool LookBeside(const Target& target, const StuckEtcd& etcd, const std::function<bool()>& look);
+bool LookBeside(const datadir::Target& target, const StuckEtcd& etcd,
+                const std::function<bool()>& look);
 // The error for that.
-std::unexpected<Error> WritesTooMuch(const Target& target, const StuckEtcd& etcd);
+std::unexpected<Error> WritesTooMuch(const datadir::Target& target, const StuckEtcd& etcd);
 
 // Ends it, as a power cut would, and takes all locks before its successor does. Errors: kRefused
 // "in-use", also when it has found another member meanwhile.
-Result<DataLock> TakeOver(const Target& target, const StuckEtcd& etcd);
+Result<datadir::DataLock> TakeOver(const datadir::Target& target, const StuckEtcd& etcd);
 
 // The newest term in the log; the largest number when it cannot be read.
-std::uint64_t NewestTerm(const Target& target);
+std::uint64_t NewestTerm(const datadir::Target& target);
 // Waits until an etcd has been started on this data and leads: its log has an entry of a later term
 // than `term`, which only a leader writes. (That the entry is committed may stay in etcd's memory
 // until somebody writes again.) False when that takes longer than a minute, or a signal came.
-bool WaitUntilItLeads(const Target& target, std::uint64_t term);
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term);
 
-}  // namespace rescue::session
+}  // namespace rescue::live

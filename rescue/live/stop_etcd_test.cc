@@ -12,10 +12,10 @@
 #include "rescue/session/pipeline.h"
 #include "tests/support/fixtures.h"
 
-namespace rescue::session {
+namespace rescue::live {
 namespace {
 
-using enum Command;
+using enum report::Command;
 using Catch::Matchers::ContainsSubstring;
 using rescue::testing::Unpacked;
 
@@ -52,13 +52,13 @@ class Sleeper {
 };
 
 Status ApplyTo(const Unpacked& unpacked) {
-  Request request;
+  session::Request request;
   request.command = kApply;
   request.data_directory = unpacked.data();
   request.change.leave_running = true;
-  Observer silent;
-  Outcome outcome;
-  return Run(request, silent, outcome);
+  session::Observer silent;
+  report::Outcome outcome;
+  return session::Run(request, silent, outcome);
 }
 
 TEST_CASE("AnEtcdThatWasStartedAndHasNoLockYetCountsAsRunning") {
@@ -107,7 +107,7 @@ TEST_CASE("WhoHoldsTheLockIsNamedAlsoWhenItIsNoEtcd") {
 
 TEST_CASE("ALookBesideAWriterCountsWhenItIsWholeOrNothingWasWritten") {
   const Unpacked unpacked("3530-learner");
-  const Target target = OpenDirectory(unpacked.data(), "").value();
+  const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
   const StuckEtcd etcd;
   const std::string log = unpacked.data() + "/member/wal/0.tmp";
   int looks = 0;
@@ -125,4 +125,4 @@ TEST_CASE("ALookBesideAWriterCountsWhenItIsWholeOrNothingWasWritten") {
 }
 
 }  // namespace
-}  // namespace rescue::session
+}  // namespace rescue::live

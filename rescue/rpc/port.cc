@@ -37,7 +37,7 @@ PortFacts LookForPorts() {
     std::string path = fmt::format("/dev/ttyS{}", i);
     if (HasHardware(path)) facts.serial_lines.push_back(std::move(path));
   }
-  facts.asked = session::AskedAtBoot(kConsoleWord);
+  facts.asked = host::AskedAtBoot(kConsoleWord);
   return facts;
 }
 

@@ -59,7 +59,7 @@ class Server {
     while (!IsOver()) Turn();
     service_.End();
     SayLastWords();
-    (void)session::CarryOut(service_.wanted_end());
+    (void)host::CarryOut(service_.wanted_end());
     return service_.exit_code();
   }
 

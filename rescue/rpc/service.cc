@@ -279,7 +279,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
   request.begin_writing = [this] { return Enter(Phase::kWriting); };
   request.command = method->command;
-  request.look = [](const session::Target&) -> Result<std::string> {
+  request.look = [](const datadir::Target&) -> Result<std::string> {
     return "opened and closed; its key is kept for this job";
   };
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");

@@ -6,7 +6,7 @@
 
 namespace rescue::session {
 
-etcd::BumpBasis FindBumpBasis(const Target& target) {
+etcd::BumpBasis FindBumpBasis(const datadir::Target& target) {
   etcd::BumpBasis basis;
   basis.clock_unit = etcd::ClockUnitAt(std::time(nullptr));
   // The report of the last rescue survives the loss of the data directory.

@@ -6,7 +6,7 @@
 
 namespace rescue::session {
 
-etcd::BumpBasis FindBumpBasis(const Target& target);
+etcd::BumpBasis FindBumpBasis(const datadir::Target& target);
 
 // A plan may be applied long after it was approved, and then has to bump the revision as announced.
 // This sets `basis` back hour by hour, up to a week, until `is_approved` returns true. If it never

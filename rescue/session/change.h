@@ -14,27 +14,27 @@ class Change {
   Change(const Change&) = delete;
   Change& operator=(const Change&) = delete;
 
-  virtual Result<std::string> Inspect(const Context& context, const Target& target) = 0;
-  virtual Result<std::string> Plan(const Context& context, const Target& target) = 0;
+  virtual Result<std::string> Inspect(const Context& context, const datadir::Target& target) = 0;
+  virtual Result<std::string> Plan(const Context& context, const datadir::Target& target) = 0;
   // False: it is proven while it is carried out, before anything old goes.
   virtual bool IsRehearsed(const Request& /*request*/) const { return true; }
-  virtual Result<std::string> Rehearse(const Context& context, const Target& target) = 0;
+  virtual Result<std::string> Rehearse(const Context& context, const datadir::Target& target) = 0;
   // On data that were opened anew. Error: kRefused "plan-stale" when it is another plan now.
-  virtual Status PlanAgain(const Context& context, const Target& target) = 0;
+  virtual Status PlanAgain(const Context& context, const datadir::Target& target) = 0;
   // Carries the plan out behind a journal that stays.
-  virtual Result<std::string> Apply(const Context& context, const Target& target) = 0;
+  virtual Result<std::string> Apply(const Context& context, const datadir::Target& target) = 0;
 };
 
 std::unique_ptr<Change> FromSurvivor();
 std::unique_ptr<Change> FromBackup();
 
 // Looks at the member that is there.
-Result<std::string> InspectMember(const Context& context, const Target& target);
+Result<std::string> InspectMember(const Context& context, const datadir::Target& target);
 // Name and peer URLs, where nobody has said them: what the node starts its etcd with.
-void TakeFromNode(const Target& target, etcd::PlanOptions& options);
+void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options);
 // What this kind of node reads beside the member when it starts: the member's name belongs there, and
 // nothing that makes it throw the data directory away.
-Status PrepareForNode(const Target& target, etcd::Plan& plan);
+Status PrepareForNode(const datadir::Target& target, etcd::Plan& plan);
 // Between the fingerprints of plans for several etcds on one disk.
 inline constexpr char kBetweenPlans = '+';
 // Whether this is what the operator has confirmed: the plan itself, or one of the same `meaning`.

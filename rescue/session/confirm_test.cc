@@ -32,8 +32,8 @@ TEST_CASE("WhoIsAskedIsAskedOnceAndKeepsNoEtcdWaiting") {
   Asking asking;
   const testing::Tree before = asking.Files();
   const auto as_etcd = [&]() -> Status {
-    const Target target = OpenDirectory(asking.survivor.data(), "").value();
-    RETURN_IF_ERROR(DataLock::Take(target.places, DataLock::Kind::kExclusive));
+    const datadir::Target target = datadir::OpenDirectory(asking.survivor.data(), "").value();
+    RETURN_IF_ERROR(datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kExclusive));
     return {};
   };
   REQUIRE(asking.Do(Command::kApply, as_etcd));

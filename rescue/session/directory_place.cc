@@ -33,7 +33,7 @@ bool MayTakeOver(const Request& request) {
          request.change.options.strategy == etcd::Strategy::kForceNewCluster;
 }
 
-std::unexpected<Error> MustBeStopped(const Target& target, const StuckEtcd& etcd,
+std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::StuckEtcd& etcd,
                                      std::string_view reason) {
   const std::string_view stop = target.places.kind->stop;
   return Fail(ErrorKind::kRefused, "etcd-runs",
@@ -105,31 +105,32 @@ class Directory final : public Place {
  private:
   // Takes the locks, or finds the etcd that has them and may be ended.
   Status Lock();
-  Status RefuseToEnd(const StuckEtcd& etcd) const;
+  Status RefuseToEnd(const live::StuckEtcd& etcd) const;
   Status RefuseTooLate() const;
 
   bool is_open_ = false;
   bool has_crashed_ = false;  // an etcd exited while this run was waiting for it
   MadeDirectory made_;
-  std::optional<StuckEtcd> etcd_;
-  DataLock lock_;
+  std::optional<live::StuckEtcd> etcd_;
+  datadir::DataLock lock_;
 };
 
 Status Directory::OpenToLook() {
   const Request& request = context_.request;
   if (RestoresBackup(request)) RETURN_IF_ERROR(made_.Make(request.data_directory));
-  auto opened =
-      OpenDirectory(request.data_directory, request.journal_directory, request.log_directory);
+  auto opened = datadir::OpenDirectory(request.data_directory, request.journal_directory,
+                                       request.log_directory);
   std::error_code error;
   if (!opened && NeedsPlan(request.command) &&
       !std::filesystem::exists(request.data_directory, error)) {
-    RETURN_IF_ERROR(RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
+    RETURN_IF_ERROR(
+        live::RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
   }
   ASSIGN_OR_RETURN(target_, std::move(opened));
-  if (!request.change.leave_running) target_.places.kill_waiting_etcd = KillWaitingEtcd;
+  if (!request.change.leave_running) target_.places.kill_waiting_etcd = live::KillWaitingEtcd;
   // Before an etcd that runs is looked at: without certificates it waits, too.
   if (NeedsPlan(request.command)) {
-    RETURN_IF_ERROR(RefuseEndedCertificates(target_, request.change.options));
+    RETURN_IF_ERROR(live::RefuseEndedCertificates(target_, request.change.options));
   }
   is_open_ = true;
   return Lock();
@@ -137,17 +138,17 @@ Status Directory::OpenToLook() {
 
 Status Directory::Lock() {
   const Request& request = context_.request;
-  const auto kind =
-      WritesData(request.command) ? DataLock::Kind::kExclusive : DataLock::Kind::kObserve;
+  const auto kind = WritesData(request.command) ? datadir::DataLock::Kind::kExclusive
+                                                : datadir::DataLock::Kind::kObserve;
   const auto began = steady_clock::now();
   while (true) {
     etcd_.reset();
     context_.outcome.running.clear();
     Status done;
     {
-      auto lock = DataLock::Take(target_.places, kind);
+      auto lock = datadir::DataLock::Take(target_.places, kind);
       // In a crash loop, the next etcd may be starting already. It waits for the lock.
-      done = !lock ? Fail(lock.error()) : has_crashed_ ? Status() : RefuseStarted(target_);
+      done = !lock ? Fail(lock.error()) : has_crashed_ ? Status() : live::RefuseStarted(target_);
       if (done) {
         lock_ = *std::move(lock);
         return {};
@@ -159,22 +160,22 @@ Status Directory::Lock() {
       return done;
     }
     RETURN_IF_ERROR(CheckNotCancelled(context_));
-    const StuckEtcd holder = FindEtcd(target_);
+    const live::StuckEtcd holder = live::FindEtcd(target_);
     if (holder.number == 0) {
       if (waited > kToFindHolder && !has_crashed_) return done;
       std::this_thread::sleep_for(kBetweenTries);
       continue;
     }
     if (MayTakeOver(request)) {
-      ASSIGN_OR_RETURN(etcd_, FindStuckEtcd(target_, request.command == Command::kInspect));
-    } else if (!WaitForCrash(target_, holder)) {
+      ASSIGN_OR_RETURN(etcd_, live::FindStuckEtcd(target_, request.command == Command::kInspect));
+    } else if (!live::WaitForCrash(target_, holder)) {
       return done;
     }
     if (etcd_) {
       context_.outcome.running = etcd_->name;
       return {};
     }
-    has_crashed_ = has_crashed_ || IsEtcd(target_, holder);
+    has_crashed_ = has_crashed_ || live::IsEtcd(target_, holder);
   }
 }
 
@@ -184,13 +185,13 @@ Status Directory::Read(const std::function<Status(const Context& context)>& read
   Unsaid unsaid(context_.observer);
   Outcome outcome;
   Status done;
-  const bool counts = LookBeside(target_, *etcd_, [&] {
+  const bool counts = live::LookBeside(target_, *etcd_, [&] {
     outcome = context_.outcome;
     done = read({request, unsaid, outcome});
     request.quick = true;  // takes longer than the pause between two writes
     return done && SeemsWhole(outcome);
   });
-  if (!counts) return WritesTooMuch(target_, *etcd_);
+  if (!counts) return live::WritesTooMuch(target_, *etcd_);
   for (std::size_t i = context_.outcome.stages.size(); i < outcome.stages.size(); ++i) {
     context_.observer.Ended(outcome.stages[i]);
   }
@@ -204,7 +205,7 @@ Status Directory::RefuseTooLate() const {
   const Request& request = context_.request;
   const Command command = request.before_undo ? Command::kUndo : request.command;
   const bool looks_back = command == Command::kVerify || command == Command::kUndo;
-  if (!looks_back || HolderOf(target_).number == 0) return {};
+  if (!looks_back || live::HolderOf(target_).number == 0) return {};
   ASSIGN_OR_RETURN(const auto journals, edit::ListJournals(*target_.data, *target_.journal.files,
                                                            target_.journal.directory));
   const bool was_rescued = !journals.empty() && !journals.back().can_undo &&
@@ -215,7 +216,7 @@ Status Directory::RefuseTooLate() const {
               "the rescue stands: `etcd-rescue next` says what is left to do");
 }
 
-Status Directory::RefuseToEnd(const StuckEtcd& etcd) const {
+Status Directory::RefuseToEnd(const live::StuckEtcd& etcd) const {
   const auto& plan = context_.outcome.plan;
   if (plan && !report::CanTakeOver(*plan))
     return MustBeStopped(target_, etcd, "it would not notice the new log");
@@ -228,7 +229,7 @@ Result<bool> Directory::OpenToWrite() {
   if (!was_open) RETURN_IF_ERROR(OpenToLook());
   // The last moment to see an etcd that was started meanwhile.
   const bool locked = !etcd_;
-  const bool same = locked && (has_crashed_ || RefuseStarted(target_));
+  const bool same = locked && (has_crashed_ || live::RefuseStarted(target_));
   if (locked && !same) {
     lock_ = {};
     RETURN_IF_ERROR(Lock());
@@ -237,12 +238,12 @@ Result<bool> Directory::OpenToWrite() {
   const auto deadline = steady_clock::now() + kToFindGap;
   while (etcd_) {
     if (Status may_end = RefuseToEnd(*etcd_); !may_end) {
-      if (!WaitForCrash(target_, *etcd_)) return Fail(std::move(may_end).error());
+      if (!live::WaitForCrash(target_, *etcd_)) return Fail(std::move(may_end).error());
       has_crashed_ = true;
       RETURN_IF_ERROR(Lock());
       continue;
     }
-    auto lock = TakeOver(target_, *etcd_);
+    auto lock = live::TakeOver(target_, *etcd_);
     if (lock) {
       lock_ = *std::move(lock);
       context_.outcome.ended_at = std::time(nullptr);
@@ -263,13 +264,13 @@ Status Directory::Close(Status done) {
   // The next etcd of a crash loop is waiting for the lock, and has seen files that were replaced.
   const bool is_in_place = outcome.plan && report::CanTakeOver(*outcome.plan);
   if (has_crashed_ && WritesData(context_.request.command) && !is_in_place) {
-    KillWaitingEtcd(target_.places);
+    live::KillWaitingEtcd(target_.places);
   }
   if (!applied || outcome.ended_at == 0) return done;
-  const std::uint64_t term = NewestTerm(target_);
+  const std::uint64_t term = live::NewestTerm(target_);
   lock_ = {};
   return context_.Do(Stage::kStart, [&]() -> Result<std::string> {
-    outcome.leads = WaitUntilItLeads(target_, term);
+    outcome.leads = live::WaitUntilItLeads(target_, term);
     outcome.started_at = std::time(nullptr);
     return std::string(*outcome.leads ? "etcd was started again, and leads"
                                       : "etcd was not started again yet");

@@ -57,10 +57,10 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
 
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
   const Unpacked unpacked("3614-leader");
-  const Target target = OpenDirectory(unpacked.data(), "").value();
-  CHECK(FindWayBack(target).value().free_space.empty());
+  const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
+  CHECK(live::FindWayBack(target).value().free_space.empty());
   testing::damage::NoSpaceInLog(*unpacked.Files());
-  CHECK(FindWayBack(target).value().free_space.contains("alarm disarm"));
+  CHECK(live::FindWayBack(target).value().free_space.contains("alarm disarm"));
 }
 
 // Whoever joins later gets the same keys from the log, and needs no snapshot.
@@ -211,7 +211,7 @@ TEST_CASE("DyingAnywhereInAnApplyCanBeUndone") {
   int crashes = 0;
   for (std::uint64_t point = 0;; ++point) {
     INFO("operation " << point);
-    const Target target = OpenDirectory(unpacked.data(), "").value();
+    const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
     rescue::testing::FaultScript script;
     script.fail_at = point;
     script.after = rescue::testing::FaultScript::After::kDead;

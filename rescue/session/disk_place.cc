@@ -88,7 +88,7 @@ class Disk final : public Place {
   std::vector<Encrypted> encrypted_;
   disk::Access access_ = disk::Access::kView;
   std::unique_ptr<disk::Volume> volume_;  // null: closed
-  DataLock lock_;
+  datadir::DataLock lock_;
   std::optional<node::Layout> beside_;  // what the node's root says of this etcd
 };
 
@@ -303,13 +303,14 @@ Status Disk::Open(disk::Access access) {
 Status Disk::SwitchTo(const Context& context) {
   const Request& request = context.request;
   lock_ = {};
-  ASSIGN_OR_RETURN(target_,
-                   OpenVolumeData(volume_->files(), volume_->mount_point(), request.data_directory,
-                                  request.journal_directory, request.log_directory, beside_));
+  ASSIGN_OR_RETURN(target_, datadir::OpenVolumeData(
+                                volume_->files(), volume_->mount_point(), request.data_directory,
+                                request.journal_directory, request.log_directory, beside_));
   target_.name = found_.path;
   context.outcome.disk = facts();
   if (access_ != disk::Access::kReadWrite) return {};
-  ASSIGN_OR_RETURN(lock_, DataLock::Take(target_.places, DataLock::Kind::kExclusive));
+  ASSIGN_OR_RETURN(lock_,
+                   datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive));
   return {};
 }
 
@@ -345,7 +346,7 @@ BootQuestion Disk::AskBoot(BootSafety::Basis basis) const {
 }
 
 std::string Disk::Unfinished() const {
-  return RefuseUnfinished(target_) ? std::string() : target_.journal.display_path;
+  return datadir::RefuseUnfinished(target_) ? std::string() : target_.journal.display_path;
 }
 
 // With the node's own conditions, as far as the open volume shows them.

@@ -48,7 +48,7 @@ class LockedBuild final : public edit::Builder {
 
   Status Build(FileSystem& data, const edit::BuildDirectory& edit) override {
     RETURN_IF_ERROR(builder_.Build(data, edit));
-    ASSIGN_OR_RETURN(lock_, LockBackend(files_, JoinPath(edit.path, "snap/db"), LOCK_EX));
+    ASSIGN_OR_RETURN(lock_, datadir::LockBackend(files_, JoinPath(edit.path, "snap/db"), LOCK_EX));
     return {};
   }
 
@@ -71,13 +71,13 @@ Status CheckMemory(const backup::Source& source) {
 
 class FromElsewhere final : public Change {
  public:
-  Result<std::string> Inspect(const Context& context, const Target& target) override;
-  Result<std::string> Plan(const Context& context, const Target& target) override;
+  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
   bool IsRehearsed(const Request& request) const override {
     return request.command != Command::kApply || request.confirm;
   }
-  Result<std::string> Rehearse(const Context& context, const Target& target) override;
-  Status PlanAgain(const Context& context, const Target& target) override {
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override;
+  Status PlanAgain(const Context& context, const datadir::Target& target) override {
     const std::string expected = context.outcome.plan->fingerprint;
     // To a disk nobody has written meanwhile.
     if (target.volume == nullptr) {
@@ -87,11 +87,11 @@ class FromElsewhere final : public Change {
     RETURN_IF_ERROR(Plan(context, target));
     return context.outcome.plan->fingerprint == expected ? Status() : IsStale("rehearsed");
   }
-  Result<std::string> Apply(const Context& context, const Target& target) override;
+  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
 
  private:
-  Status OpenSource(const BackupOptions& options, const Target& target);
-  Status CheckRoom(const Target& target) const;
+  Status OpenSource(const BackupOptions& options, const datadir::Target& target);
+  Status CheckRoom(const datadir::Target& target) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
   void TakeRestored(const Context& context, const etcd::Findings& restored,
@@ -104,7 +104,7 @@ class FromElsewhere final : public Change {
 };
 
 // The member that is to be replaced need not be readable, nor be there at all.
-Result<std::string> FromElsewhere::Inspect(const Context& context, const Target& target) {
+Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir::Target& target) {
   ASSIGN_OR_RETURN(const bool present, Exists(*target.data, "member"));
   if (!present) {
     RETURN_IF_ERROR(NoteJournals(context, target));
@@ -122,7 +122,7 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Target&
   return Fail(std::move(error));
 }
 
-Status FromElsewhere::OpenSource(const BackupOptions& options, const Target& target) {
+Status FromElsewhere::OpenSource(const BackupOptions& options, const datadir::Target& target) {
   const BackupPlace place = ParseBackupPlace(options.from);
   const FileView* files = target.volume;
   const RealFileSystem* local = target.volume;
@@ -146,14 +146,14 @@ Status FromElsewhere::OpenSource(const BackupOptions& options, const Target& tar
     local = elsewhere_->local();
     path = elsewhere_->path();
   }
-  if (local != nullptr) RETURN_IF_ERROR(RefuseInside(target.places, *local, path, label));
+  if (local != nullptr) RETURN_IF_ERROR(datadir::RefuseInside(target.places, *local, path, label));
   ASSIGN_OR_RETURN(source_, backup::OpenSource(*files, path, std::move(label), options.content));
   if (elsewhere_) std::ranges::copy(elsewhere_->notes(), std::back_inserter(source_.notes));
   return {};
 }
 
 // The new member is built beside the old one, which goes only when the new one is proven.
-Status FromElsewhere::CheckRoom(const Target& target) const {
+Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
   const std::uint64_t needed = restore_.bytes + kSmallestPage * 16;
   ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt("member"));
   if (needed <= free) return {};
@@ -179,9 +179,9 @@ std::string FromElsewhere::PlanText() const {
       FormatSize(restore_.bytes), keeps_old ? "kept beside" : "not there");
 }
 
-Result<std::string> FromElsewhere::Plan(const Context& context, const Target& target) {
+Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::Target& target) {
   std::optional<etcd::Plan> finish;
-  RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   if (target.places.log != nullptr) {
     // Two directories cannot change places in one step.
     const std::string inside = ShellWord(fmt::format(
@@ -277,7 +277,7 @@ void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& r
 }
 
 // Reads all of the source and proves it.
-Result<std::string> FromElsewhere::Rehearse(const Context& context, const Target& target) {
+Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadir::Target& target) {
   ASSIGN_OR_RETURN(const auto verified,
                    backup::Verify(source_, TellOf(Stage::kRehearse, context.observer)));
   RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
@@ -292,12 +292,12 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Target
 }
 
 // The locks that are held on the old files move with them.
-Result<std::string> FromElsewhere::Apply(const Context& context, const Target& target) {
+Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::Target& target) {
   backup::RestoreBuilder builder(source_, restore_, TellOf(Stage::kApply, context.observer));
   LockedBuild locked(builder, *target.places.directory);
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
-                             NobodyWaits(target.places));
+                             datadir::NobodyWaits(target.places));
   context.outcome.built = builder.built();
   if (!applied) return Fail(std::move(applied).error());
   const backup::Built& built = builder.built();

@@ -29,7 +29,7 @@ std::string PlanText(const etcd::Plan& plan) {
 }
 
 // The options, completed by what the node's own files say.
-etcd::PlanOptions CompleteOptions(const Context& context, const Target& target,
+etcd::PlanOptions CompleteOptions(const Context& context, const datadir::Target& target,
                                   const etcd::Findings& findings) {
   etcd::PlanOptions options = context.request.change.options;
   options.bump_basis = FindBumpBasis(target);
@@ -41,7 +41,7 @@ etcd::PlanOptions CompleteOptions(const Context& context, const Target& target,
 
 // Others would call the address that the member has, when they come back. Gives a line for the
 // plan.
-Result<std::string> FollowAddress(const Target& target, const etcd::Findings& findings,
+Result<std::string> FollowAddress(const datadir::Target& target, const etcd::Findings& findings,
                                   etcd::PlanOptions& options) {
   // Without a backend, nobody can say which address the member had.
   if (!findings.backend || !options.peer_urls.empty()) return std::string();
@@ -75,14 +75,14 @@ Result<std::string> FollowAddress(const Target& target, const etcd::Findings& fi
 
 // A new log beside the old one needs room, and so may a raised revision: a .snap, pages at the
 // backend's end.
-Result<bool> HasRoomFor(const Target& target, const etcd::Plan& plan) {
+Result<bool> HasRoomFor(const datadir::Target& target, const etcd::Plan& plan) {
   ASSIGN_OR_RETURN(const auto need, edit::ComputeSpaceNeed(*target.data, plan.edits));
   return edit::HasRoomFor(*target.data, need);
 }
 
 // Where there is no room, the old log has to go first, or the revision stays as it is. `options` say
 // then what was planned.
-Result<etcd::Plan> MakePlanThatFits(const Target& target, const etcd::Findings& findings,
+Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::Findings& findings,
                                     etcd::PlanOptions& options) {
   ASSIGN_OR_RETURN(auto plan, etcd::MakePlan(*target.data, findings, options));
   const bool restores = options.strategy == etcd::Strategy::kRestore;
@@ -126,18 +126,18 @@ std::string MeaningOf(const etcd::Plan& plan) {
 
 class FromItself final : public Change {
  public:
-  Result<std::string> Inspect(const Context& context, const Target& target) override {
+  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override {
     return InspectMember(context, target);
   }
-  Result<std::string> Plan(const Context& context, const Target& target) override;
-  Result<std::string> Rehearse(const Context& context, const Target& target) override {
+  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override {
     return Rehearse(context, target, *context.outcome.findings, *context.outcome.plan);
   }
-  Status PlanAgain(const Context& context, const Target& target) override;
-  Result<std::string> Apply(const Context& context, const Target& target) override;
+  Status PlanAgain(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
 
  private:
-  Result<std::string> Rehearse(const Context& context, const Target& target,
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target,
                                const etcd::Findings& findings, etcd::Plan plan);
 
   etcd::PlanOptions options_;
@@ -145,10 +145,10 @@ class FromItself final : public Change {
   std::optional<etcd::RehearsedPlan> rehearsed_;
 };
 
-Result<std::string> FromItself::Plan(const Context& context, const Target& target) {
+Result<std::string> FromItself::Plan(const Context& context, const datadir::Target& target) {
   const etcd::Findings& findings = *context.outcome.findings;
   std::optional<etcd::Plan> finish;
-  RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   options_ = CompleteOptions(context, target, findings);
   ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
   auto& advice = context.outcome.advice;
@@ -183,7 +183,7 @@ Result<std::string> FromItself::Plan(const Context& context, const Target& targe
   }
   if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
-  RETURN_IF_ERROR(RefuseLinked(target, plan.edits));
+  RETURN_IF_ERROR(datadir::RefuseLinked(target, plan.edits));
   // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
   const std::string meaning = MeaningOf(plan);
   const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
@@ -193,7 +193,7 @@ Result<std::string> FromItself::Plan(const Context& context, const Target& targe
   return PlanText(plan);
 }
 
-Result<std::string> FromItself::Rehearse(const Context& context, const Target& target,
+Result<std::string> FromItself::Rehearse(const Context& context, const datadir::Target& target,
                                          const etcd::Findings& findings, etcd::Plan plan) {
   ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
   context.outcome.plan = rehearsed_->plan();
@@ -202,7 +202,7 @@ Result<std::string> FromItself::Rehearse(const Context& context, const Target& t
                      Hex16(verdict.self));
 }
 
-Status FromItself::PlanAgain(const Context& context, const Target& target) {
+Status FromItself::PlanAgain(const Context& context, const datadir::Target& target) {
   const etcd::Plan expected = *context.outcome.plan;
   // The pages are the same as they were. Where some are damaged, what can be had of them again is
   // part of the plan.
@@ -212,7 +212,7 @@ Status FromItself::PlanAgain(const Context& context, const Target& target) {
   ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
                                                     Stage::kApply, is_known ? &*check : nullptr));
   std::optional<etcd::Plan> finish;
-  RETURN_IF_ERROR(RefuseUnfinished(target, &finish));
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
                                      : etcd::MakePlan(*target.data, findings, options_));
   if (!moved_.empty()) plan.warnings.push_back(moved_);
@@ -225,12 +225,12 @@ Status FromItself::PlanAgain(const Context& context, const Target& target) {
   return {};
 }
 
-Result<std::string> FromItself::Apply(const Context& context, const Target& target) {
+Result<std::string> FromItself::Apply(const Context& context, const datadir::Target& target) {
   const etcd::Plan& plan = rehearsed_->plan();
   ASSIGN_OR_RETURN(context.outcome.applied,
                    edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                                plan.edits, std::string(etcd::Name(plan.strategy)),
-                               plan.builder.get(), NobodyWaits(target.places)));
+                               plan.builder.get(), datadir::NobodyWaits(target.places)));
   return ApplyText(*context.outcome.applied, target);
 }
 
@@ -238,7 +238,7 @@ Result<std::string> FromItself::Apply(const Context& context, const Target& targ
 
 std::unique_ptr<Change> FromSurvivor() { return std::make_unique<FromItself>(); }
 
-Result<std::string> InspectMember(const Context& context, const Target& target) {
+Result<std::string> InspectMember(const Context& context, const datadir::Target& target) {
   RETURN_IF_ERROR(NoteJournals(context, target));
   const bool all = !context.request.quick;
   ASSIGN_OR_RETURN(context.outcome.findings, InspectData(context, target, all, Stage::kInspect));
@@ -255,7 +255,7 @@ Result<std::string> InspectMember(const Context& context, const Target& target) 
   return InspectText(findings);
 }
 
-void TakeFromNode(const Target& target, etcd::PlanOptions& options) {
+void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options) {
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return;
   if (options.name.empty()) options.name = etcd->name;
@@ -264,7 +264,7 @@ void TakeFromNode(const Target& target, etcd::PlanOptions& options) {
 
 namespace {
 
-Status RemoveTombstone(const Target& target, etcd::Plan& plan) {
+Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
   const std::string name(target.places.kind->tombstone);
   if (name.empty()) return {};
   ASSIGN_OR_RETURN(const bool there, Exists(*target.data, name));
@@ -277,7 +277,7 @@ Status RemoveTombstone(const Target& target, etcd::Plan& plan) {
   return {};
 }
 
-Status WriteName(const Target& target, etcd::Plan& plan) {
+Status WriteName(const datadir::Target& target, etcd::Plan& plan) {
   constexpr std::size_t kLongest = 4 * kKiB;
   const std::string path(target.places.kind->name_file);
   const std::string& name = plan.survivor.name;
@@ -293,7 +293,7 @@ Status WriteName(const Target& target, etcd::Plan& plan) {
 
 }  // namespace
 
-Status PrepareForNode(const Target& target, etcd::Plan& plan) {
+Status PrepareForNode(const datadir::Target& target, etcd::Plan& plan) {
   const std::size_t edits = plan.edits.size();
   RETURN_IF_ERROR(RemoveTombstone(target, plan));
   RETURN_IF_ERROR(WriteName(target, plan));

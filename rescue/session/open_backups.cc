@@ -109,7 +109,7 @@ std::string OfferBackup() {
       PlanBackup(place && files->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
 }
 
-std::string UnfinishedMove(const Target& target, const report::Outcome& outcome) {
+std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome) {
   if (!target.node || target.node->layout.sqlite.empty() || !outcome.findings) return {};
   // On a server that joined others, a former one may lie there.
   const auto& backend = outcome.findings->backend;
@@ -237,11 +237,12 @@ Status OpenBackups::Close() {
   return closed;
 }
 
-Result<backup::SavedSnapshot> SaveSnapshot(const Target& target, const backup::SaveRequest& request,
+Result<backup::SavedSnapshot> SaveSnapshot(const datadir::Target& target,
+                                           const backup::SaveRequest& request,
                                            const BackupProgress& progress) {
   const std::string folder = fs::absolute(request.out).parent_path().string();
   if (const auto files = RealFileSystem::OpenRoot(folder)) {
-    RETURN_IF_ERROR(RefuseInside(target.places, **files, "", request.out));
+    RETURN_IF_ERROR(datadir::RefuseInside(target.places, **files, "", request.out));
   }
   return backup::SaveSnapshot(*target.data, request, progress);
 }

@@ -86,7 +86,7 @@ std::string PlanBackup(const std::string& from);
 std::string OfferBackup();
 // Where data of an etcd are beside those of its predecessor, which that was to take over: a warning, or
 // "".
-std::string UnfinishedMove(const Target& target, const report::Outcome& outcome);
+std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome);
 
 using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
@@ -96,7 +96,8 @@ Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
                                   const BackupProgress& progress = {});
 
 // As backup::SaveSnapshot; error kRefused "inside-member" for a file in the member itself.
-Result<backup::SavedSnapshot> SaveSnapshot(const Target& target, const backup::SaveRequest& request,
+Result<backup::SavedSnapshot> SaveSnapshot(const datadir::Target& target,
+                                           const backup::SaveRequest& request,
                                            const BackupProgress& progress);
 
 }  // namespace rescue::session

@@ -26,7 +26,7 @@ namespace {
 
 // ---- stages that are the same for every change ----
 
-Result<etcd::BootVerdict> VerifyData(const Context& context, const Target& target,
+Result<etcd::BootVerdict> VerifyData(const Context& context, const datadir::Target& target,
                                      bool check_backend) {
   auto findings = InspectData(context, target, check_backend, Stage::kVerify);
   if (!findings) {
@@ -37,13 +37,13 @@ Result<etcd::BootVerdict> VerifyData(const Context& context, const Target& targe
   return etcd::Verify(*findings);
 }
 
-Status Verify(const Context& context, const Target& target, bool check_backend) {
+Status Verify(const Context& context, const datadir::Target& target, bool check_backend) {
   return context.Do(Stage::kVerify, [&]() -> Result<std::string> {
     Result<etcd::BootVerdict> verified;
     // An etcd that restarts in a loop may already be running on files that were replaced.
-    (void)LookBeside(target, {}, [&] {
+    (void)live::LookBeside(target, {}, [&] {
       verified = VerifyData(context, target, check_backend);
-      return verified || target.volume != nullptr || RefuseStarted(target);
+      return verified || target.volume != nullptr || live::RefuseStarted(target);
     });
     ASSIGN_OR_RETURN(context.outcome.verdict, std::move(verified));
     RETURN_IF_ERROR(NoteJournals(context, target));
@@ -66,10 +66,10 @@ Status RemoveRehearsal(FileSystem& files, const std::string& directory) {
 
 // Applies, verifies and takes back where all of it is forgotten, so that a disk only ever sees what
 // has worked.
-Status TryOut(const Context& context, const Target& target, const edit::EditList& edits) {
+Status TryOut(const Context& context, const datadir::Target& target, const edit::EditList& edits) {
   // A journal that is kept elsewhere is not part of the view: the rehearsal's lies beside it, and
   // is gone afterwards. On the view there may be no room for it.
-  const JournalPlace& real = target.journal;
+  const datadir::JournalPlace& real = target.journal;
   const std::string scratch = context.request.journal_directory.empty()
                                   ? "etcd-rescue.rehearsal"
                                   : real.directory + ".rehearsal";
@@ -86,7 +86,7 @@ Status TryOut(const Context& context, const Target& target, const edit::EditList
 }
 
 // A journal does not say where on the machine the log was; without it, everything in it is missing.
-Result<edit::UndoOutcome> UndoWhereTheLogIs(const Target& target) {
+Result<edit::UndoOutcome> UndoWhereTheLogIs(const datadir::Target& target) {
   auto undone = edit::Undo(*target.data, *target.journal.files, target.journal.directory);
   if (undone || undone.error().code != "changed-since") return undone;
   ASSIGN_OR_RETURN(const bool has_log, Exists(*target.data, etcd::kLogDirectory));
@@ -97,8 +97,8 @@ Result<edit::UndoOutcome> UndoWhereTheLogIs(const Target& target) {
   return Fail(std::move(error));
 }
 
-Result<std::string> Undo(const Context& context, const Target& target) {
-  ASSIGN_OR_RETURN(auto names_only, ForgetStarts(target));
+Result<std::string> Undo(const Context& context, const datadir::Target& target) {
+  ASSIGN_OR_RETURN(auto names_only, datadir::ForgetStarts(target));
   ASSIGN_OR_RETURN(auto undone, names_only ? *std::move(names_only) : UndoWhereTheLogIs(target));
   report::RemoveReport(*target.journal.files, target.journal.directory, undone);
   context.outcome.undone = std::move(undone);
@@ -120,7 +120,7 @@ bool MeansOne(const Request& request) {
 
 // Those of the node beside the one that is open. One that nothing names any more is left alone
 // where others are named.
-std::vector<std::string> OthersMeant(const Request& request, const Target& target) {
+std::vector<std::string> OthersMeant(const Request& request, const datadir::Target& target) {
   if (MeansOne(request)) return {};
   if (!request.disk->other_directories.empty()) return request.disk->other_directories;
   if (!request.data_directory.empty()) return {};
@@ -141,14 +141,15 @@ std::uint64_t ClusterOf(const Outcome& outcome) {
 
 // Of what stands around the data, and so is in no plan that is made of them. `alive` is what came
 // of asking the other members.
-void AddWarnings(const Context& context, const Target& target,
-                 const std::optional<LiveMembers>& alive) {
+void AddWarnings(const Context& context, const datadir::Target& target,
+                 const std::optional<live::LiveMembers>& alive) {
   Outcome& outcome = context.outcome;
   std::vector<std::string>& warnings = outcome.plan->warnings;
   if (auto move = UnfinishedMove(target, outcome); !move.empty()) {
     warnings.insert(warnings.begin(), std::move(move));
   }
-  outcome.lasting_warnings = CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
+  outcome.lasting_warnings =
+      live::CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
   std::ranges::copy(outcome.lasting_warnings, std::back_inserter(warnings));
   outcome.members_warning.clear();
   if (alive && !alive->refusal) {
@@ -161,15 +162,16 @@ void AddWarnings(const Context& context, const Target& target,
   if (!target.node) return;
   // It might have said something else.
   std::ranges::copy(target.node->layout.unread, std::back_inserter(warnings));
-  std::ranges::copy(CertificateWarnings(target), std::back_inserter(warnings));
+  std::ranges::copy(live::CertificateWarnings(target), std::back_inserter(warnings));
 }
 
 // Probes the other members, unless `alive` has the result already.
-Status AskMembers(const Context& context, const Target& target, std::optional<LiveMembers>& alive) {
+Status AskMembers(const Context& context, const datadir::Target& target,
+                  std::optional<live::LiveMembers>& alive) {
   const Outcome& outcome = context.outcome;
   if (!alive) {
-    alive = FindLiveMembers(target, outcome.findings ? &*outcome.findings : nullptr,
-                            context.request.change.options);
+    alive = live::FindLiveMembers(target, outcome.findings ? &*outcome.findings : nullptr,
+                                  context.request.change.options);
   }
   // A backup makes another cluster, which the others do not hear of.
   if (RestoresBackup(context.request)) return {};
@@ -179,9 +181,9 @@ Status AskMembers(const Context& context, const Target& target, std::optional<Li
 
 // Inspect, plan, rehearse: all that can fail fails here, before anything is written.
 Status Prepare(const Context& context, const Place& place, Change& change,
-               std::optional<LiveMembers>& alive) {
+               std::optional<live::LiveMembers>& alive) {
   const Command command = context.request.command;
-  const Target& target = place.target();
+  const datadir::Target& target = place.target();
   Status inspected = context.Do(Stage::kInspect, [&] { return change.Inspect(context, target); });
   if (command == Command::kInspect) return inspected;
   // The usual advice for an emptied directory, a restore, is wrong while the cluster is alive.
@@ -190,10 +192,10 @@ Status Prepare(const Context& context, const Place& place, Change& change,
   }
   RETURN_IF_ERROR(inspected);
   RETURN_IF_ERROR(CheckNotCancelled(context));
-  RETURN_IF_ERROR(RefuseUnused(target, context.request.change.options));
+  RETURN_IF_ERROR(datadir::RefuseUnused(target, context.request.change.options));
   RETURN_IF_ERROR(AskMembers(context, target, alive));
   if (context.outcome.findings) {
-    RETURN_IF_ERROR(RefuseRenamedSegments(target, *context.outcome.findings));
+    RETURN_IF_ERROR(datadir::RefuseRenamedSegments(target, *context.outcome.findings));
   }
   RETURN_IF_ERROR(context.Do(Stage::kPlan, [&] { return change.Plan(context, target); }));
   // For a single member, the result depends on whether the plan writes.
@@ -205,7 +207,7 @@ Status Prepare(const Context& context, const Place& place, Change& change,
     etcd::Plan& plan = *context.outcome.plan;
     // The members of a backup are known only now that it has been read.
     if (RestoresBackup(context.request) && !alive->knows_members && !plan.removed.empty()) {
-      context.outcome.members_warning = DescribeMembersOfBackup(plan.removed);
+      context.outcome.members_warning = live::DescribeMembersOfBackup(plan.removed);
       plan.warnings.insert(plan.warnings.begin(), context.outcome.members_warning);
     }
     const edit::EditList& edits = plan.edits;
@@ -253,7 +255,7 @@ class Others {
 
   Status Prepare() {
     return ForEach([&](const Context& other, Change& change) -> Status {
-      std::optional<LiveMembers> alive;
+      std::optional<live::LiveMembers> alive;
       RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, alive));
       if (ClusterOf(other.outcome) != ClusterOf(context_.outcome)) return {};
       return Fail(ErrorKind::kRefused, "one-cluster",
@@ -272,7 +274,7 @@ class Others {
 };
 
 Status Apply(const Context& context, Place& place, Change& change, bool anew,
-             const std::optional<LiveMembers>& alive = {}) {
+             const std::optional<live::LiveMembers>& alive = {}) {
   if (context.outcome.plan->nothing_to_do()) return {};
   RETURN_IF_ERROR(context.Do(Stage::kApply, [&]() -> Result<std::string> {
     if (anew) {
@@ -291,7 +293,7 @@ Status Apply(const Context& context, Place& place, Change& change, bool anew,
   RETURN_IF_ERROR(Verify(context, place.target(), check_backend));
   place.Describe(context);
   if (!context.request.change.keep_report) return {};
-  const JournalPlace& journal = place.target().journal;
+  const datadir::JournalPlace& journal = place.target().journal;
   const Status kept = report::KeepReport(*journal.files, journal.directory, *place.target().data,
                                          context.request.command, context.outcome);
   // No reason to call the rescue a failure: it is done.
@@ -329,7 +331,7 @@ Status TakeBack(const Context& context, Place& place) {
 
 // The disk's first etcd last, so that its report has all of them.
 Status PlanAndApply(const Context& context, Place& place, Change& change) {
-  std::optional<LiveMembers> alive;
+  std::optional<live::LiveMembers> alive;
   RETURN_IF_ERROR(
       place.Read([&](const Context& reading) { return Prepare(reading, place, change, alive); }));
   Others others(context, place);
@@ -337,7 +339,7 @@ Status PlanAndApply(const Context& context, Place& place, Change& change) {
   Outcome& outcome = context.outcome;
   if (!outcome.plan) return {};
   if (outcome.plan->nothing_to_do()) {
-    const JournalPlace& journal = place.target().journal;
+    const datadir::JournalPlace& journal = place.target().journal;
     auto former = report::ReadKeptReport(*journal.files, journal.directory);
     if (former) outcome.former = *std::move(former);
   }
@@ -368,7 +370,7 @@ Status Rescue(const Context& context, Place& place, Change& change) {
   place.Describe(context);
   RETURN_IF_ERROR(CheckNotCancelled(context));
   const auto verify = [&](const Context& one) -> Status {
-    RETURN_IF_ERROR(RefuseUnfinished(place.target()));
+    RETURN_IF_ERROR(datadir::RefuseUnfinished(place.target()));
     return Verify(one, place.target(), !request.quick);
   };
   switch (request.command) {

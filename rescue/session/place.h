@@ -35,11 +35,11 @@ class Place {
   virtual Status Close(Status done) = 0;
 
   // Of what is open; how it is called is part of it.
-  const Target& target() const { return target_; }
+  const datadir::Target& target() const { return target_; }
 
  protected:
   const Context context_;
-  Target target_;
+  datadir::Target target_;
 };
 
 // As the request says.

@@ -12,11 +12,13 @@
 #include "rescue/secret/supply.h"
 #include "rescue/store/access.h"
 
+namespace rescue::datadir {
+struct Target;
+}
+
 namespace rescue::session {
 
 using report::Command;
-struct Target;
-
 // Strategy restore from a backup instead of the survivor's own backend.
 struct BackupOptions {
   // A snapshot file, a copy of a backend, or a folder with backups: a path on this machine, for a
@@ -95,7 +97,7 @@ struct Request {
   ChangeRequest change;
   // Of kReadOnlyTask: what is to be done while the data directory is open, on the view of a disk;
   // it must not write. Gives one line for the stage.
-  std::function<Result<std::string>(const Target&)> look;
+  std::function<Result<std::string>(const datadir::Target&)> look;
 
   // Of kApply and kUndo: shows somebody what would be done, and waits for their word; an error ends
   // the run. Meanwhile a disk stays open on its view, and a data directory is left to its etcd. Not

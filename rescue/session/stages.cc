@@ -60,7 +60,7 @@ bool RestoresBackup(const Request& request) {
   return !request.change.backup.from.empty() && NeedsPlan(request.command);
 }
 
-etcd::NodeEtcd EtcdOfNode(const Target& target) {
+etcd::NodeEtcd EtcdOfNode(const datadir::Target& target) {
   const node::Manifest* const manifest = target.manifest();
   if (manifest == nullptr) return {};
   return {etcd::MinorOf(manifest->version),
@@ -69,8 +69,9 @@ etcd::NodeEtcd EtcdOfNode(const Target& target) {
           })};
 }
 
-Result<etcd::Findings> InspectData(const Context& context, const Target& target, bool check_backend,
-                                   Stage stage, const bolt::CheckReport* checked) {
+Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
+                                   bool check_backend, Stage stage,
+                                   const bolt::CheckReport* checked) {
   etcd::InspectOptions options;
   options.checked = checked;
   options.partial = context.request.command == Command::kInspect;
@@ -83,13 +84,13 @@ Result<etcd::Findings> InspectData(const Context& context, const Target& target,
   return etcd::Inspect(*target.data, options);
 }
 
-Status NoteJournals(const Context& context, const Target& target) {
+Status NoteJournals(const Context& context, const datadir::Target& target) {
   ASSIGN_OR_RETURN(context.outcome.journals, edit::ListJournals(*target.data, *target.journal.files,
                                                                 target.journal.directory));
   return {};
 }
 
-std::string ApplyText(const edit::ApplyOutcome& applied, const Target& target) {
+std::string ApplyText(const edit::ApplyOutcome& applied, const datadir::Target& target) {
   return fmt::format("{} written, undo journal {} ({}) in {}", FormatSize(applied.data_bytes),
                      applied.journal_name, FormatSize(applied.journal_bytes),
                      target.journal.display_path);

@@ -23,12 +23,13 @@ Status CheckNotCancelled(const Context& context);
 // The last question of this kind: what follows cannot be left half-way.
 Status BeginWriting(const Context& context);
 
-etcd::NodeEtcd EtcdOfNode(const Target& target);
-Result<etcd::Findings> InspectData(const Context& context, const Target& target, bool check_backend,
-                                   Stage stage, const bolt::CheckReport* checked = nullptr);
+etcd::NodeEtcd EtcdOfNode(const datadir::Target& target);
+Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
+                                   bool check_backend, Stage stage,
+                                   const bolt::CheckReport* checked = nullptr);
 // The journals that are there now.
-Status NoteJournals(const Context& context, const Target& target);
+Status NoteJournals(const Context& context, const datadir::Target& target);
 
-std::string ApplyText(const edit::ApplyOutcome& applied, const Target& target);
+std::string ApplyText(const edit::ApplyOutcome& applied, const datadir::Target& target);
 
 }  // namespace rescue::session

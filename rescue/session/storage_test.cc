@@ -229,13 +229,13 @@ struct Node {
     fs::create_directories(Path("kubernetes/manifests"));
     rescue::testing::WriteFileBytes(Path("kubernetes/manifests/etcd.yaml"), AsBytes(text));
   }
-  Result<Target> Open(const std::string& log_directory = {}) const {
-    return OpenVolumeData(*volume, directory.path().string(), "", "", log_directory);
+  Result<datadir::Target> Open(const std::string& log_directory = {}) const {
+    return datadir::OpenVolumeData(*volume, directory.path().string(), "", "", log_directory);
   }
 };
 
 // Applies, verifies and undoes on the target as the disk pipeline does.
-void RescueAndUndo(const Node& node, const Target& target) {
+void RescueAndUndo(const Node& node, const datadir::Target& target) {
   const Tree before = TreeOf(*node.volume);
   const auto findings = etcd::Inspect(*target.data).value();
   REQUIRE(findings.log);
@@ -257,7 +257,8 @@ TEST_CASE("ADataDirectoryOnTheVolumeCanBeNamed") {
   const Node node;
   fs::rename(node.Path("var/lib/etcd"), node.Path("srv"));
   CHECK_FALSE(node.Open());
-  const auto target = OpenVolumeData(*node.volume, node.directory.path().string(), "/srv/", "");
+  const auto target =
+      datadir::OpenVolumeData(*node.volume, node.directory.path().string(), "/srv/", "");
   REQUIRE(target);
   CHECK(target->journal.directory == "srv.etcd-rescue");
 }

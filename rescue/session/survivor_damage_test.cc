@@ -283,24 +283,24 @@ void RefusedPuts(FileSystem& data) {
   // InternalRaftRequest{put = 4: {key = 1, lease = 3}}
   std::string leased;
   {
-    raftlog::ProtoWriter request(leased);
-    raftlog::ProtoWriter put(request, 4);
+    ProtoWriter request(leased);
+    ProtoWriter put(request, 4);
     put.add_bytes(1, key);
     put.add_int64(3, 77);
   }
   // {txn = 6: {compare = 1: {target = 2: MOD, key = 3, mod_revision = 6}, success = 2: {put = 2}}}
   std::string outdated;
   {
-    raftlog::ProtoWriter request(outdated);
-    raftlog::ProtoWriter transaction(request, 6);
+    ProtoWriter request(outdated);
+    ProtoWriter transaction(request, 6);
     {
-      raftlog::ProtoWriter compare(transaction, 1);
+      ProtoWriter compare(transaction, 1);
       compare.add_enum(2, 2);
       compare.add_bytes(3, key);
       compare.add_int64(6, static_cast<std::int64_t>(created));
     }
-    raftlog::ProtoWriter operation(transaction, 2);
-    raftlog::ProtoWriter put(operation, 2);
+    ProtoWriter operation(transaction, 2);
+    ProtoWriter put(operation, 2);
     put.add_bytes(1, key);
   }
   std::vector<raftlog::Entry> entries(2);

@@ -8,7 +8,7 @@ namespace rescue::session {
 namespace {
 
 struct OpenSurvivor {
-  const Target* target = nullptr;
+  const datadir::Target* target = nullptr;
   std::string backend_path;
   edit::EditList amends;
   etcd::SurvivorSummary summary;
@@ -46,7 +46,7 @@ class Opener {
   std::optional<etcd::Comparison> comparison;
 
  private:
-  Result<std::string> Look(std::size_t number, const Target& target);
+  Result<std::string> Look(std::size_t number, const datadir::Target& target);
 
   const std::vector<Request>& requests_;
   Observer& observer_;
@@ -61,11 +61,11 @@ Status Opener::Open(std::size_t next) {
   }
   Request request = requests_[next];
   request.command = Command::kReadOnlyTask;
-  request.look = [this, next](const Target& target) { return Look(next, target); };
+  request.look = [this, next](const datadir::Target& target) { return Look(next, target); };
   return Run(request, observer_, outcomes_[next]);
 }
 
-Result<std::string> Opener::Look(std::size_t number, const Target& target) {
+Result<std::string> Opener::Look(std::size_t number, const datadir::Target& target) {
   OpenSurvivor survivor;
   survivor.target = &target;
   etcd::InspectOptions options;
@@ -87,13 +87,13 @@ Result<std::string> Opener::Look(std::size_t number, const Target& target) {
 
 }  // namespace
 
-etcd::SurvivorSummary SummaryOf(const Target& target, const etcd::Findings& findings) {
+etcd::SurvivorSummary SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
   auto summary = etcd::Summarize(findings, target.name);
   if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
   return summary;
 }
 
-Result<etcd::KeySpaceHash> HashAt(const Target& target, const std::string& backend_path,
+Result<etcd::KeySpaceHash> HashAt(const datadir::Target& target, const std::string& backend_path,
                                   const edit::EditList& amends,
                                   const etcd::CommonRevision& common) {
   etcd::HashOptions options;

@@ -128,7 +128,7 @@ Result<DirectoryVerdict> Validate(const Request& request, const InitializeReques
     Request look = request;
     look.command = Command::kReadOnlyTask;
     look.change.backup = {};
-    look.look = [&](const session::Target& target) -> Result<std::string> {
+    look.look = [&](const datadir::Target& target) -> Result<std::string> {
       // Half of it may be the one that was restored.
       RETURN_IF_ERROR(RefuseUnfinished(target));
       ASSIGN_OR_RETURN(verdict,

@@ -31,7 +31,7 @@ struct SealJob {
 };
 std::string_view Name(SealJob::To to);  // "console", "nv", "esp"
 
-using session::AtEnd;
+using host::AtEnd;
 
 // Where the report goes, besides the volume.
 struct ReportOptions {

@@ -59,7 +59,7 @@ TEST_CASE("AReadErrorDuringAnApplyLeavesTheFormerStateOrThePlannedOne") {
   const auto options = GENERATE(etcd::PlanOptions{}, RestoreOptions());
   const Unpacked unpacked(name);
   const auto before = TreeOf(*unpacked.Files());
-  const session::Target target = session::OpenDirectory(unpacked.data(), "").value();
+  const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
   const auto plan = Plan(*target.data, options).value().plan();
   const auto apply = [&](FaultScript& script) {
     FaultFileSystem data(*target.data, script);

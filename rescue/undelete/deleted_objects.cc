@@ -7,22 +7,21 @@
 #include "rescue/undelete/deleted_values.h"
 #include "rescue/undelete/encryption_config.h"
 
-namespace rescue::session {
+namespace rescue::undelete {
 namespace {
 
 using kubernetes::TextAt;
 using nlohmann::json;
-using report::ObjectState;
 
 constexpr std::string_view kDefinitions = "customresourcedefinitions.apiextensions.k8s.io";
 
 // One that is gone, or was.
 struct Lost {
-  const etcd::DeletedKey* key = nullptr;
+  const DeletedKey* key = nullptr;
   kubernetes::ObjectKey name;
   bool is_back = false;
-  std::optional<etcd::PastValue> value;  // the best one that the log has
-  std::uint32_t ending = 0;              // the entry from which on it was being deleted
+  std::optional<PastValue> value;  // the best one that the log has
+  std::uint32_t ending = 0;        // the entry from which on it was being deleted
   bool is_understood = false;
   // Of the value, once it is found.
   std::vector<kubernetes::OwnerReference> owners;
@@ -31,7 +30,7 @@ struct Lost {
   bool is_volume_gone = false;
   std::string_view stays_lost;
   bool is_made_again = false;
-  report::MissingObject said;
+  MissingObject said;
 
   bool CanComeBack(bool older) const {
     return !is_back && !is_made_again &&
@@ -41,13 +40,13 @@ struct Lost {
 
 class MissingFinder {
  public:
-  MissingFinder(const Target& target, const MissingRequest& request)
+  MissingFinder(const datadir::Target& target, const MissingRequest& request)
       : target_(target), request_(request) {}
 
   Result<FoundMissing> Run(bool documents);
 
  private:
-  Lost& Add(const etcd::DeletedKey& key);
+  Lost& Add(const DeletedKey& key);
   Result<json> Load(const Lost& lost);
   void ChooseValue(Lost& lost);
   void Understand(Lost& lost, const Result<json>& object);
@@ -62,12 +61,12 @@ class MissingFinder {
   Status AddDocuments(std::span<Lost* const> chosen, FoundMissing& found);
   void AddClaims(std::span<Lost* const> chosen, FoundMissing& found);
 
-  const Target& target_;
+  const datadir::Target& target_;
   const MissingRequest& request_;
   kubernetes::StorageKeys keys_;
   std::unique_ptr<LostValues> values_;
-  etcd::KeyCopies copies_;
-  std::vector<etcd::DeletedKey> older_keys_;  // that the log no longer has
+  KeyCopies copies_;
+  std::vector<DeletedKey> older_keys_;  // that the log no longer has
   std::vector<Lost> lost_;
   std::map<std::string, std::size_t, std::less<>> places_;  // in lost_, by kind and place
 };
@@ -81,7 +80,7 @@ std::string PlaceOf(std::string_view kind, std::string_view space, std::string_v
   return fmt::format("{} {}/{}", kind, space, name);
 }
 
-Lost& MissingFinder::Add(const etcd::DeletedKey& key) {
+Lost& MissingFinder::Add(const DeletedKey& key) {
   Lost& lost = lost_.emplace_back();
   lost.key = &key;
   lost.name = *kubernetes::ParseKey(key.key);
@@ -106,8 +105,8 @@ Result<json> MissingFinder::Load(const Lost& lost) {
 void MissingFinder::ChooseValue(Lost& lost) {
   lost.ending = lost.key->deleted;
   for (std::size_t i = lost.key->values.size(); i-- > 0;) {
-    const etcd::PastValue& value = lost.key->values[i];
-    if (value.entry == etcd::PastValue::kElsewhere) {
+    const PastValue& value = lost.key->values[i];
+    if (value.entry == PastValue::kElsewhere) {
       if (!lost.is_back) copies_[lost.key->key].wanted = value.revision;
       return;
     }
@@ -122,7 +121,7 @@ void MissingFinder::ChooseValue(Lost& lost) {
 
 // Takes what the others need to know of it.
 void MissingFinder::Understand(Lost& lost, const Result<json>& object) {
-  report::MissingObject& said = lost.said;
+  MissingObject& said = lost.said;
   lost.is_understood = true;
   if (!object) {
     said.state = ObjectState::kClosed;
@@ -142,7 +141,7 @@ void MissingFinder::Understand(Lost& lost, const Result<json>& object) {
   if (!lost.is_back) lost.uid = TextAt(*object, "metadata.uid");
   said.state = ObjectState::kLast;
   if (lost.value) return;
-  const etcd::KeyCopy& copy = copies_[lost.key->key];
+  const KeyCopy& copy = copies_[lost.key->key];
   if (copy.is_last) return;
   said.state = ObjectState::kOlder;
   said.written_at = kubernetes::LastWrite(*object);
@@ -159,7 +158,7 @@ void MissingFinder::Judge(Lost& lost) {
   } else if (!lost.is_understood || lost.is_back) {
     Understand(lost, Load(lost));
   }
-  report::MissingObject& said = lost.said;
+  MissingObject& said = lost.said;
   said.kind = ShortKind(lost.name.kind);
   said.place = lost.name.Place();
   said.key = lost.key->key;
@@ -173,7 +172,7 @@ Status MissingFinder::SearchElsewhere() {
     if (values_->DeletionOf(key) != nullptr) continue;
     older_keys_.push_back({.key = key, .values = {{copy.found}}, .now = {}});
   }
-  for (const etcd::DeletedKey& key : older_keys_) Add(key);
+  for (const DeletedKey& key : older_keys_) Add(key);
   return {};
 }
 
@@ -310,7 +309,7 @@ void MissingFinder::FindMadeAgain() {
 Result<FoundMissing> MissingFinder::Run(bool documents) {
   ASSIGN_OR_RETURN(keys_, ReadStorageKeys(target_, request_.encryption));
   ASSIGN_OR_RETURN(values_, LostValues::Find(target_, kubernetes::IsObjectKey));
-  for (const etcd::DeletedKey& key : values_->keys()) {
+  for (const DeletedKey& key : values_->keys()) {
     ChooseValue(Add(key));
   }
   RETURN_IF_ERROR(SearchElsewhere());
@@ -346,8 +345,7 @@ Result<FoundMissing> MissingFinder::Run(bool documents) {
                     Printable(fmt::format("{}", fmt::join(request_.names, " ")))),
         "etcd-rescue deleted lists what was; --from looks into a snapshot, too");
   }
-  std::ranges::stable_sort(found.missing.objects, std::greater(),
-                           &report::MissingObject::deleted_at);
+  std::ranges::stable_sort(found.missing.objects, std::greater(), &MissingObject::deleted_at);
   AddClaims(chosen, found);
   if (documents) RETURN_IF_ERROR(AddDocuments(chosen, found));
   return found;
@@ -355,20 +353,20 @@ Result<FoundMissing> MissingFinder::Run(bool documents) {
 
 }  // namespace
 
-Result<FoundMissing> FindMissing(const Target& target, const MissingRequest& request,
+Result<FoundMissing> FindMissing(const datadir::Target& target, const MissingRequest& request,
                                  bool documents) {
   return MissingFinder(target, request).Run(documents);
 }
 
-Result<report::Missing> FindMissingKeys(
-    const Target& target, const std::string& prefix, const BackupOptions& backup,
-    const std::function<Status(const report::MissingObject& key, ByteView value)>& take) {
+Result<Missing> FindMissingKeys(
+    const datadir::Target& target, const std::string& prefix, const session::BackupOptions& backup,
+    const std::function<Status(const MissingObject& key, ByteView value)>& take) {
   ASSIGN_OR_RETURN(const auto values, LostValues::Find(target, [&](std::string_view key) {
                      return key.starts_with(prefix);
                    }));
-  report::Missing missing;
-  const auto add = [&](const etcd::DeletedKey& key, ObjectState state, ByteView value) -> Status {
-    report::MissingObject& one = missing.objects.emplace_back();
+  Missing missing;
+  const auto add = [&](const DeletedKey& key, ObjectState state, ByteView value) -> Status {
+    MissingObject& one = missing.objects.emplace_back();
     one.kind = "key";
     one.place = one.key = key.key;
     one.deleted_at = key.deleted_at;
@@ -376,11 +374,10 @@ Result<report::Missing> FindMissingKeys(
     if (!key.values.empty()) one.revision = key.values.back().revision;
     return state == ObjectState::kAbsent ? Status() : take(one, value);
   };
-  etcd::KeyCopies copies;
-  for (const etcd::DeletedKey& key : values->keys()) {
+  KeyCopies copies;
+  for (const DeletedKey& key : values->keys()) {
     if (key.now) continue;
-    const bool is_there =
-        !key.values.empty() && key.values.back().entry != etcd::PastValue::kElsewhere;
+    const bool is_there = !key.values.empty() && key.values.back().entry != PastValue::kElsewhere;
     if (is_there) {
       ASSIGN_OR_RETURN(const Bytes value, values->Read(key.values.back()));
       RETURN_IF_ERROR(add(key, ObjectState::kLast, value));
@@ -390,17 +387,16 @@ Result<report::Missing> FindMissingKeys(
   }
   RETURN_IF_ERROR(values->Search(backup, copies));
   for (const auto& [name, copy] : copies) {
-    const etcd::DeletedKey* const known = values->DeletionOf(name);
+    const DeletedKey* const known = values->DeletionOf(name);
     const ObjectState state = copy.is_last      ? ObjectState::kLast
                               : copy.found != 0 ? ObjectState::kOlder
                                                 : ObjectState::kAbsent;
-    RETURN_IF_ERROR(add(known != nullptr
-                            ? *known
-                            : etcd::DeletedKey{.key = name, .values = {{copy.found}}, .now = {}},
-                        state, copy.value));
+    RETURN_IF_ERROR(add(
+        known != nullptr ? *known : DeletedKey{.key = name, .values = {{copy.found}}, .now = {}},
+        state, copy.value));
   }
-  std::ranges::stable_sort(missing.objects, std::greater(), &report::MissingObject::deleted_at);
+  std::ranges::stable_sort(missing.objects, std::greater(), &MissingObject::deleted_at);
   return missing;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::undelete

@@ -7,36 +7,36 @@
 #include "rescue/undelete/old_values.h"
 #include "rescue/undelete/wal_deletions.h"
 
-namespace rescue::session {
+namespace rescue::undelete {
 
 class LostValues {
  public:
   // Reads the log; the target must outlive it.
-  static Result<std::unique_ptr<LostValues>> Find(const Target& target, etcd::WantsKey wants);
+  static Result<std::unique_ptr<LostValues>> Find(const datadir::Target& target, WantsKey wants);
 
   // In the order in which they were deleted.
-  const std::vector<etcd::DeletedKey>& keys() const { return keys_; }
+  const std::vector<DeletedKey>& keys() const { return keys_; }
   // Null for one whose deletion the log does not have.
-  const etcd::DeletedKey* DeletionOf(std::string_view key) const {
+  const DeletedKey* DeletionOf(std::string_view key) const {
     const auto found = by_name_.find(key);
     return found == by_name_.end() ? nullptr : found->second;
   }
   // Of a value that the log has.
-  Result<Bytes> Read(const etcd::PastValue& value) const { return reader_.Read(value); }
+  Result<Bytes> Read(const PastValue& value) const { return reader_.Read(value); }
   // Everywhere else. Adds keys whose deletion the log no longer has.
-  Status Search(const BackupOptions& backup, etcd::KeyCopies& copies) const;
+  Status Search(const session::BackupOptions& backup, KeyCopies& copies) const;
 
  private:
-  LostValues(const Target& target, raftlog::Log log, etcd::WantsKey wants)
+  LostValues(const datadir::Target& target, raftlog::Log log, WantsKey wants)
       : target_(target), log_(std::move(log)), wants_(std::move(wants)) {}
 
-  const Target& target_;
+  const datadir::Target& target_;
   const raftlog::Log log_;
-  etcd::PastValueReader reader_;
-  etcd::WantsKey wants_;
-  etcd::LogReach reach_;
-  std::vector<etcd::DeletedKey> keys_;
-  std::map<std::string_view, const etcd::DeletedKey*> by_name_;
+  PastValueReader reader_;
+  WantsKey wants_;
+  LogReach reach_;
+  std::vector<DeletedKey> keys_;
+  std::map<std::string_view, const DeletedKey*> by_name_;
 };
 
-}  // namespace rescue::session
+}  // namespace rescue::undelete

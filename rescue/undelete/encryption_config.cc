@@ -3,7 +3,7 @@
 #include "rescue/host/processes.h"
 #include "rescue/node/machine.h"
 
-namespace rescue::session {
+namespace rescue::undelete {
 namespace {
 
 constexpr const char* kFlag = "encryption-provider-config";
@@ -31,7 +31,8 @@ Result<Bytes> ReadHere(const std::string& path) {
 
 }  // namespace
 
-Result<kubernetes::StorageKeys> ReadStorageKeys(const Target& target, const std::string& path) {
+Result<kubernetes::StorageKeys> ReadStorageKeys(const datadir::Target& target,
+                                                const std::string& path) {
   kubernetes::StorageKeys keys;
   if (!path.empty()) {
     ASSIGN_OR_RETURN(const Bytes text, ReadHere(path));
@@ -43,7 +44,7 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const Target& target, const std:
     if (text) (void)keys.Add(*text);
   };
   if (target.volume == nullptr) {
-    for (const pid_t process : disk::ProcessesNamed("kube-apiserver")) {
+    for (const pid_t process : host::ProcessesNamed("kube-apiserver")) {
       const auto named = NamedBy(node::ArgumentsOf(process));
       if (named) add(ReadHere(node::SeenBy(process, *named)));
     }
@@ -60,4 +61,4 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const Target& target, const std:
   return keys;
 }
 
-}  // namespace rescue::session
+}  // namespace rescue::undelete

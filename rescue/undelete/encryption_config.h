@@ -4,11 +4,12 @@
 #include "rescue/datadir/data_dir.h"
 #include "rescue/kubernetes/encryption.h"
 
-namespace rescue::session {
+namespace rescue::undelete {
 
 // Of an EncryptionConfiguration, by its path on this machine. "": of those that API servers of the
 // target's node are started with; none is no error. Errors: kUsage "not-found",
 // "bad-encryption-configuration".
-Result<kubernetes::StorageKeys> ReadStorageKeys(const Target& target, const std::string& path);
+Result<kubernetes::StorageKeys> ReadStorageKeys(const datadir::Target& target,
+                                                const std::string& path);
 
-}  // namespace rescue::session
+}  // namespace rescue::undelete

@@ -8,7 +8,7 @@
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/stable_read.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 namespace {
 
 constexpr std::hash<std::string_view> kHash;
@@ -19,7 +19,7 @@ constexpr std::size_t kMostAdded = 200'000;
 // read then is read again: with 20,000 that was a third of all on a busy machine.
 constexpr std::size_t kMostAtOnce = 4000;
 
-using VisitRecord = std::function<void(const KeyRecord& record)>;
+using VisitRecord = std::function<void(const etcd::KeyRecord& record)>;
 
 class PageReader {
  public:
@@ -52,8 +52,10 @@ class PageReader {
     if (!info.is_leaf() || info.element_table_end() > page.size()) return false;
     for (std::uint32_t i = 0; i < info.count; ++i) {
       const auto element = bolt::DecodeElement(page.subspan(sizeof(bolt::PageHeader)), i, true);
-      if (element.key_size != kTombstoneSize && element.key_size != kRevisionSize) return false;
-      if (MayBeWanted(page.subspan(std::min(element.value_at(), page.size())), wants)) return true;
+      if (element.key_size != etcd::kTombstoneSize && element.key_size != etcd::kRevisionSize)
+        return false;
+      if (etcd::MayBeWanted(page.subspan(std::min(element.value_at(), page.size())), wants))
+        return true;
     }
     return false;
   }
@@ -69,12 +71,12 @@ class PageReader {
     Bytes other;
     for (std::uint32_t i = 0; i < loaded->count(); ++i) {
       const bolt::Element place = loaded->At(i);
-      if (place.key_size != kRevisionSize && place.key_size != kTombstoneSize) return;
+      if (place.key_size != etcd::kRevisionSize && place.key_size != etcd::kTombstoneSize) return;
       const auto key = loaded->Key(i, other);
       if (!key) return;
       const auto value = loaded->Value(i, scratch);
       if (!value) return;
-      const auto record = DecodeKeyRecord(*key, *value);
+      const auto record = etcd::DecodeKeyRecord(*key, *value);
       const bool is_sound =
           record && (record->tombstone || record->mod_revision == record->revision.main);
       if (!is_sound || !wants(AsText(record->key))) continue;
@@ -138,27 +140,27 @@ template <typename Make, typename Take>
 Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uint64_t first,
                            std::uint64_t last, const auto& matters, const Make& make,
                            const Take& take) {
-  const auto start = EncodeRevision({first, 0});
-  Bytes from(start.begin(), start.begin() + kRevisionSize);
+  const auto start = etcd::EncodeRevision({first, 0});
+  Bytes from(start.begin(), start.begin() + etcd::kRevisionSize);
   std::size_t most = kMostAtOnce;
   ReadBuffer room(64 * kKiB);
   for (bool is_through = false; !is_through;) {
-    std::vector<typename std::invoke_result_t<Make, const KeyRecord&>::value_type> piece;
+    std::vector<typename std::invoke_result_t<Make, const etcd::KeyRecord&>::value_type> piece;
     std::size_t count = 0;
     Bytes next;
     const auto read = [&](const ReadableFile& file, const bolt::Database&) {
       const ReadsAhead ahead(file, room.bytes());
       const auto database = bolt::Database::Open(ahead);
       if (!database) return true;
-      const auto bucket = database->FindBucket(AsBytes(kKeyBucket));
+      const auto bucket = database->FindBucket(AsBytes(etcd::kKeyBucket));
       if (!bucket || !*bucket) return true;
       is_through = true;
       const Status walked = (*bucket)->ForEach(
           [&](ByteView key, ByteView value, bool) {
-            const auto revision = DecodeRevision(key);
+            const auto revision = etcd::DecodeRevision(key);
             if (revision && revision->main > last) return false;
             if (matters(key, value)) {
-              const auto record = DecodeKeyRecord(key, value);
+              const auto record = etcd::DecodeKeyRecord(key, value);
               auto kept = record ? make(*record) : std::nullopt;
               if (kept) piece.push_back(*std::move(kept));
             }
@@ -169,7 +171,7 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
           from);
       return !walked.has_value();
     };
-    ASSIGN_OR_RETURN(const auto damaged, LookAtOnce(data, path, read));
+    ASSIGN_OR_RETURN(const auto damaged, etcd::LookAtOnce(data, path, read));
     if (!damaged) {
       is_through = false;
       most = most / 2 + 1;
@@ -194,7 +196,7 @@ using DeletedAt = std::map<std::string, std::uint64_t, std::less<>>;  // keys an
 // deletions of other keys on the way that `wants` chooses.
 Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
                               const LogReach& revisions,
-                              const std::function<bool(const KeyRecord&)>& wants,
+                              const std::function<bool(const etcd::KeyRecord&)>& wants,
                               DeletedAt& deleted, KeyCopies& copies) {
   struct Change {
     std::string key;
@@ -203,14 +205,14 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
     Bytes value;
   };
   DeletedAt found;
-  const auto may_be_deleted = SieveOf(deleted);
+  const auto may_be_deleted = etcd::SieveOf(deleted);
   RETURN_IF_ERROR(ForEachRecordBeside(
       data, path, revisions.first, revisions.last,
       [&](ByteView key, ByteView record) {
-        return key.size() == kTombstoneSize ||
-               (!deleted.empty() && MayBeWanted(record, may_be_deleted));
+        return key.size() == etcd::kTombstoneSize ||
+               (!deleted.empty() && etcd::MayBeWanted(record, may_be_deleted));
       },
-      [&](const KeyRecord& record) -> std::optional<Change> {
+      [&](const etcd::KeyRecord& record) -> std::optional<Change> {
         const std::string_view key = AsText(record.key);
         const bool is_known = deleted.contains(key);
         if (record.tombstone ? is_known || !wants(record) : !is_known) return std::nullopt;
@@ -242,12 +244,12 @@ void KeyCopy::Offer(std::uint64_t revision, ByteView newer) {
   value = ToBytes(newer);
 }
 
-Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path) {
-  Result<RevisionBounds> bounds;
+Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path) {
+  Result<etcd::RevisionBounds> bounds;
   std::optional<bool> damaged;
   while (!damaged) {
-    ASSIGN_OR_RETURN(damaged, LookAtOnce(data, path, [&](const auto&, const auto& database) {
-                       bounds = ReadRevisionBounds(database);
+    ASSIGN_OR_RETURN(damaged, etcd::LookAtOnce(data, path, [&](const auto&, const auto& database) {
+                       bounds = etcd::ReadRevisionBounds(database);
                        return !bounds;
                      }));
   }
@@ -256,26 +258,26 @@ Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view p
 
 Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
-  const auto offer = [&](const KeyRecord& record) {
+  const auto offer = [&](const etcd::KeyRecord& record) {
     const auto copy = copies.find(AsText(record.key));
     if (copy == copies.end() || record.tombstone) return true;
     copy->second.Offer(record.revision.main, record.value);
     return true;
   };
   // A few small records have no page of their own. What is damaged is said elsewhere.
-  const auto bucket = opened.FindBucket(AsBytes(kKeyBucket));
-  if (bucket && *bucket && (*bucket)->is_inline()) (void)ForEachKeyRecord(opened, offer);
-  return PageReader(database, opened.meta()).ForEach(SieveOf(copies), offer);
+  const auto bucket = opened.FindBucket(AsBytes(etcd::kKeyBucket));
+  if (bucket && *bucket && (*bucket)->is_inline()) (void)etcd::ForEachKeyRecord(opened, offer);
+  return PageReader(database, opened.meta()).ForEach(etcd::SieveOf(copies), offer);
 }
 
 Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
                      const WantsKey& wants, KeyCopies& copies) {
-  ASSIGN_OR_RETURN(const RevisionBounds bounds, ReadBoundsBeside(data, path));
+  ASSIGN_OR_RETURN(const etcd::RevisionBounds bounds, ReadBoundsBeside(data, path));
   DeletedAt deleted;
   for (const auto& [key, copy] : copies) {
     if (copy.wanted == 0) deleted[key] = log.last;
   }
-  const auto is_older = [&](const KeyRecord& record) {
+  const auto is_older = [&](const etcd::KeyRecord& record) {
     return bounds.compacted <= record.revision.main && record.revision.main <= log.first &&
            wants(AsText(record.key));
   };
@@ -294,10 +296,11 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
   // A value may be in the same stretch as its deletion, and a key may have been made again since.
   if (again) {
     RETURN_IF_ERROR(WalkHistory(
-        data, path, {*again, log.last}, [](const KeyRecord&) { return false; }, deleted, copies));
+        data, path, {*again, log.last}, [](const etcd::KeyRecord&) { return false; }, deleted,
+        copies));
   }
   // A compaction in between may have taken the last one away before it was read.
-  ASSIGN_OR_RETURN(const RevisionBounds now, ReadBoundsBeside(data, path));
+  ASSIGN_OR_RETURN(const etcd::RevisionBounds now, ReadBoundsBeside(data, path));
   for (const auto& [key, revision] : deleted) {
     const auto copy = copies.find(key);
     if (copy != copies.end() && copy->second.found != 0) {
@@ -313,7 +316,7 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
   using Change = std::pair<std::uint64_t, bool>;
   RETURN_IF_ERROR(ForEachRecordBeside(
       data, path, 0, ~std::uint64_t{0}, [](ByteView, ByteView) { return true; },
-      [](const KeyRecord& record) {
+      [](const etcd::KeyRecord& record) {
         return std::optional(Change(kHash(AsText(record.key)), !record.tombstone));
       },
       [&](const Change& it) {
@@ -325,7 +328,7 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
       }));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(snapshot));
   KeyCopies vanished;
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
+  RETURN_IF_ERROR(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
     const std::string key(AsText(record.key));
     if (living.contains(kHash(AsText(record.key))) || !wants(key)) return true;
     if (record.tombstone) {
@@ -339,4 +342,4 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
   return {};
 }
 
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

@@ -5,7 +5,7 @@
 #include "rescue/base/file.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 
 struct KeyCopy {
   std::uint64_t wanted = 0;  // the revision of the value that was deleted; 0: not known
@@ -38,6 +38,6 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
                     const WantsKey& wants, KeyCopies& copies);
 
 // Which revisions a backend has.
-Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path);
+Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path);
 
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

@@ -7,14 +7,14 @@
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/memory_file_system.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 namespace {
 
-using testing::Compaction;
-using testing::History;
-using testing::KeyValue;
-using testing::MakeBackend;
-using testing::RevisionKey;
+using etcd::testing::Compaction;
+using etcd::testing::History;
+using etcd::testing::KeyValue;
+using etcd::testing::MakeBackend;
+using etcd::testing::RevisionKey;
 
 struct MadeBackend {
   explicit MadeBackend(const bolt::testing::TestFile& made) { files.AddFile("db", made.bytes()); }
@@ -162,4 +162,4 @@ TEST_CASE("WhatOnlyASnapshotHasIsGone") {
 }
 
 }  // namespace
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

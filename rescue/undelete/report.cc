@@ -2,7 +2,7 @@
 
 #include <ctime>
 
-namespace rescue::report {
+namespace rescue::undelete {
 namespace {
 
 constexpr std::size_t kMostRows = 8;
@@ -97,7 +97,7 @@ std::string_view Name(ObjectState state) {
   return WordFor(state, {"last", "older", "absent", "closed"});
 }
 
-TextLines ToText(const Missing& missing, bool all) {
+report::TextLines ToText(const Missing& missing, bool all) {
   const std::int64_t now = std::time(nullptr);
   const std::vector<Group> groups = GroupsOf(missing);
   std::size_t width = 0;
@@ -106,7 +106,7 @@ TextLines ToText(const Missing& missing, bool all) {
     width = std::max(width, std::min<std::size_t>(group.Title().size(), 44));
     time_width = std::max(time_width, TimeOf(group.deleted_at, now).size());
   }
-  TextLines lines;
+  report::TextLines lines;
   for (const Group& group : groups) {
     if (!all && lines.size() == kMostRows) {
       lines.push_back(fmt::format("and {} more: -v lists them", groups.size() - kMostRows));
@@ -124,7 +124,7 @@ TextLines ToText(const Missing& missing, bool all) {
     lines.push_back(fmt::format("left out: {} that controllers make again", missing.made_again));
   }
   for (const std::string& note : missing.notes) lines.push_back("note: " + note);
-  List(lines, "then", missing.then);
+  report::List(lines, "then", missing.then);
   return lines;
 }
 
@@ -157,4 +157,4 @@ nlohmann::json ToJson(const Missing& missing) {
           {"then", missing.then}};
 }
 
-}  // namespace rescue::report
+}  // namespace rescue::undelete

@@ -5,7 +5,7 @@
 
 #include "rescue/report/lines.h"
 
-namespace rescue::report {
+namespace rescue::undelete {
 
 // What its last value is worth that was found.
 enum class ObjectState {
@@ -38,9 +38,9 @@ struct Missing {
 
 // One line for each thing that was deleted: an object, or what went with a namespace or definition.
 // `all`: every object, too.
-TextLines ToText(const Missing& missing, bool all);
+report::TextLines ToText(const Missing& missing, bool all);
 // The names that bring back what is there as it last was, as they are typed; "" for nothing.
 std::string NamesToType(const Missing& missing);
 nlohmann::json ToJson(const Missing& missing);
 
-}  // namespace rescue::report
+}  // namespace rescue::undelete

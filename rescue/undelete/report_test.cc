@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-namespace rescue::report {
+namespace rescue::undelete {
 namespace {
 
 TEST_CASE("WhatCannotBeReadIsNotCalledEncrypted") {
@@ -15,9 +15,10 @@ TEST_CASE("WhatCannotBeReadIsNotCalledEncrypted") {
   Missing missing;
   missing.objects = {object, object};
   CHECK(ToText(missing, /*all=*/false) ==
-        TextLines{"-  namespace shop  2 objects, 0 as they last were; 2 unreadable (-v says why)"});
+        report::TextLines{
+            "-  namespace shop  2 objects, 0 as they last were; 2 unreadable (-v says why)"});
   CHECK(ToText(missing, /*all=*/true).at(1).ends_with(object.problem));
 }
 
 }  // namespace
-}  // namespace rescue::report
+}  // namespace rescue::undelete

@@ -8,16 +8,16 @@
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/replay.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 namespace {
 
 using Wants = std::function<bool(std::string_view key)>;
 
 // The highest revision that a request compares with; 0: none.
-std::uint64_t RevisionNamedBy(const KeyRequest& request) {
+std::uint64_t RevisionNamedBy(const etcd::KeyRequest& request) {
   std::uint64_t named = 0;
-  for (const Condition& it : request.operation.comparisons) {
-    if (it.target == Condition::Target::kModification) named = std::max(named, it.number);
+  for (const etcd::Condition& it : request.operation.comparisons) {
+    if (it.target == etcd::Condition::Target::kModification) named = std::max(named, it.number);
   }
   return named;
 }
@@ -40,12 +40,12 @@ class DeletionFinder {
 
   Result<Deletions> Run() {
     RETURN_IF_ERROR(LookThrough());
-    const auto may_be_deleted = SieveOfHashes(deleted_);
+    const auto may_be_deleted = etcd::SieveOfHashes(deleted_);
     const auto is_deleted = [&](std::uint32_t key) {
       return may_be_deleted(key) && deleted_.contains(key);
     };
-    const PutMatters is_followed = [&](std::string_view key) {
-      return (!ranges_.empty() || may_be_deleted(QuickHash(key))) && IsFollowed(key);
+    const etcd::PutMatters is_followed = [&](std::string_view key) {
+      return (!ranges_.empty() || may_be_deleted(etcd::QuickHash(key))) && IsFollowed(key);
     };
     auto keys = mentioned_.begin();
     for (const Mention& mention : mentions_) {
@@ -54,7 +54,7 @@ class DeletionFinder {
                            std::any_of(first, keys, is_deleted);
       if (!matters) continue;
       ASSIGN_OR_RETURN(const auto request,
-                       ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
+                       etcd::ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
       if (request) Follow(mention, *request);
     }
     Deletions found;
@@ -82,14 +82,14 @@ class DeletionFinder {
   Status LookThrough() {
     mentions_.reserve(log_.entries.size());
     // Of one among many: asking whether it is wanted would cost more than it saves.
-    const PutMatters mark_at_once = [this](std::string_view key) {
-      mentioned_.push_back(QuickHash(key));
+    const etcd::PutMatters mark_at_once = [this](std::string_view key) {
+      mentioned_.push_back(etcd::QuickHash(key));
       return false;
     };
     for (std::uint32_t entry = 0; entry < log_.entries.size(); ++entry) {
       const std::size_t before = mentioned_.size();
       ASSIGN_OR_RETURN(const auto request,
-                       ReadKeyRequest(reader_, log_.entries[entry], mark_at_once));
+                       etcd::ReadKeyRequest(reader_, log_.entries[entry], mark_at_once));
       if (request) Mark(entry, *request);
       const auto keys = static_cast<std::uint32_t>(mentioned_.size() - before);
       if (keys > 0) mentions_.push_back({named_, keys, entry});
@@ -97,48 +97,50 @@ class DeletionFinder {
     return {};
   }
 
-  void Mark(std::uint32_t entry, const KeyRequest& request) {
+  void Mark(std::uint32_t entry, const etcd::KeyRequest& request) {
     named_ = std::max(named_, RevisionNamedBy(request));
     if (request.MayWrite()) ++writes_;
     if (request.alarm) mentions_.push_back({named_, 0, entry});
-    if (request.kind == RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
+    if (request.kind == etcd::RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
       mentions_.push_back({named_, 0, entry});
       revoked_.insert(request.lease);
     }
-    ForEachWrite(request, [&](const Operation& write) {
-      const std::int64_t time = RenewedAt(write.key, write.value);
+    etcd::ForEachWrite(request, [&](const etcd::Operation& write) {
+      const std::int64_t time = etcd::RenewedAt(write.key, write.value);
       if (time != 0) clock_.emplace_back(entry, time);
       if (!write.range_end.empty()) {
         ranges_.emplace_back(write.key, write.range_end);
       } else if (!wants_(write.key)) {
         return;
       }
-      mentioned_.push_back(QuickHash(write.key));
-      if (write.kind == Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
+      mentioned_.push_back(etcd::QuickHash(write.key));
+      if (write.kind == etcd::Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
       if (write.lease != 0) leases_.insert(write.lease);
     });
   }
 
   bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
-    const auto holds = [&](const auto& range) { return IsInRange(range.first, range.second, key); };
-    return (deleted_.contains(QuickHash(key)) || (lease != 0 && revoked_.contains(lease)) ||
+    const auto holds = [&](const auto& range) {
+      return etcd::IsInRange(range.first, range.second, key);
+    };
+    return (deleted_.contains(etcd::QuickHash(key)) || (lease != 0 && revoked_.contains(lease)) ||
             std::ranges::any_of(ranges_, holds)) &&
            wants_(key);
   }
 
-  void Follow(const Mention& mention, const KeyRequest& request) {
-    for (const Condition& comparison : request.operation.comparisons) {
+  void Follow(const Mention& mention, const etcd::KeyRequest& request) {
+    for (const etcd::Condition& comparison : request.operation.comparisons) {
       if (IsFollowed(comparison.key)) Learn(comparison);
     }
     auto possible = space_.Possible(request, mention.named + 1);
     // Where nothing is known against it, it was carried out: who asked had looked.
-    const auto found = std::ranges::find_if(possible, &Effect::writes);
-    Effect did = found == possible.end() ? Effect() : std::move(*found);
-    std::erase_if(did.records, [this](const WrittenRecord& record) {
+    const auto found = std::ranges::find_if(possible, &etcd::Effect::writes);
+    etcd::Effect did = found == possible.end() ? etcd::Effect() : std::move(*found);
+    std::erase_if(did.records, [this](const etcd::WrittenRecord& record) {
       return !IsFollowed(record.key, record.state.lease);
     });
     space_.Take(request, did);
-    for (const WrittenRecord& record : did.records) {
+    for (const etcd::WrittenRecord& record : did.records) {
       Course& course = courses_[record.key];
       if (record.deletes()) {
         Delete(course, mention, request);
@@ -150,22 +152,22 @@ class DeletionFinder {
   }
 
   // Which keys a range or a lease has deleted is known of those that the log has.
-  void DeleteKnown(const Mention& mention, const KeyRequest& request) {
-    Effect gone;
+  void DeleteKnown(const Mention& mention, const etcd::KeyRequest& request) {
+    etcd::Effect gone;
     const auto remove = [&](const std::string& key, Course& course) {
       if (!course.is_there) return;
       Delete(course, mention, request);
       gone.records.emplace_back().key = key;
     };
-    if (request.kind == RequestKind::kLeaseRevoke) {
+    if (request.kind == etcd::RequestKind::kLeaseRevoke) {
       for (auto& [key, course] : courses_) {
         if (course.lease == request.lease) remove(key, course);
       }
     }
-    ForEachWrite(request, [&](const Operation& write) {
-      if (write.kind != Operation::Kind::kDeletion) return;
+    etcd::ForEachWrite(request, [&](const etcd::Operation& write) {
+      if (write.kind != etcd::Operation::Kind::kDeletion) return;
       for (auto it = courses_.lower_bound(write.key);
-           it != courses_.end() && IsInRange(write.key, write.range_end, it->first); ++it) {
+           it != courses_.end() && etcd::IsInRange(write.key, write.range_end, it->first); ++it) {
         remove(it->first, it->second);
       }
     });
@@ -174,17 +176,17 @@ class DeletionFinder {
 
   // Who names a revision has seen the key with it. Numbers that the log does not tell are taken from
   // there: the log's own writes are known by what they replaced.
-  void Learn(const Condition& comparison) {
-    using Target = Condition::Target;
+  void Learn(const etcd::Condition& comparison) {
+    using Target = etcd::Condition::Target;
     const std::uint64_t seen = comparison.number;
     if (comparison.target == Target::kValue || comparison.target == Target::kLease || seen == 0 ||
-        comparison.relation != Condition::Relation::kEqual || !comparison.range_end.empty()) {
+        comparison.relation != etcd::Condition::Relation::kEqual || !comparison.range_end.empty()) {
       return;
     }
     auto [it, is_new] = courses_.try_emplace(std::string(comparison.key));
     Course& course = it->second;
     const auto known = space_.keys().find(comparison.key);
-    KeyState state = known == space_.keys().end() ? KeyState() : known->second;
+    etcd::KeyState state = known == space_.keys().end() ? etcd::KeyState() : known->second;
     if (comparison.target == Target::kModification) {
       if (!is_new && seen <= course.replaced) return;  // it comes too late
       if (!is_new && seen < course.since) {
@@ -202,17 +204,17 @@ class DeletionFinder {
     if (comparison.target == Target::kModification) course.values.back().revision = seen;
     state.created = comparison.target == Target::kCreation ? seen : std::max(state.created, 1UL);
     state.version = comparison.target == Target::kVersion ? seen : std::max(state.version, 1UL);
-    Effect effect;
+    etcd::Effect effect;
     effect.records.push_back({it->first, state, {}, false});
     space_.Take({}, effect);
   }
 
-  void Put(Course& course, const Mention& mention, const KeyRequest& request,
-           const WrittenRecord& record) {
+  void Put(Course& course, const Mention& mention, const etcd::KeyRequest& request,
+           const etcd::WrittenRecord& record) {
     PastValue value;
     if (record.value) {
       value.entry = mention.entry;
-      value.offset = static_cast<std::uint32_t>(raftlog::OffsetIn(request.encoded, *record.value));
+      value.offset = static_cast<std::uint32_t>(OffsetIn(request.encoded, *record.value));
       value.digest = record.state.value;
     } else if (!course.values.empty()) {  // it only gets another lease
       value = course.values.back();
@@ -226,7 +228,7 @@ class DeletionFinder {
     course.since = mention.named + 1;
   }
 
-  void Delete(Course& course, const Mention& mention, const KeyRequest& request) {
+  void Delete(Course& course, const Mention& mention, const etcd::KeyRequest& request) {
     course.result.deleted = mention.entry;
     course.result.values = std::exchange(course.values, {});
     course.was_deleted = true;
@@ -256,7 +258,7 @@ class DeletionFinder {
   std::unordered_set<std::uint64_t> revoked_;                  // of these
   std::vector<std::pair<std::uint32_t, std::int64_t>> clock_;  // entries and their times
 
-  KeySpace space_{[](std::string_view) { return std::nullopt; }, Users()};
+  etcd::KeySpace space_{[](std::string_view) { return std::nullopt; }, etcd::Users()};
   std::map<std::string, Course, std::less<>> courses_;
 };
 
@@ -279,10 +281,10 @@ Result<Bytes> PastValueReader::Read(const PastValue& value) const {
   if (value.entry < entries_.size()) {
     const raftlog::EntryRef& ref = entries_[value.entry];
     auto bytes = ReadExactly(*segments_[ref.segment], std::uint64_t{ref.data_offset} + value.offset,
-                             LengthIn(value.digest));
-    if (!bytes || DigestOf(*bytes) == value.digest) return bytes;
+                             etcd::LengthIn(value.digest));
+    if (!bytes || etcd::DigestOf(*bytes) == value.digest) return bytes;
   }
   return Fail(ErrorKind::kOther, "log-changed", "read the log: it was changed meanwhile");
 }
 
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

@@ -9,7 +9,7 @@
 #include "rescue/base/file.h"
 #include "rescue/raftlog/log.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 
 struct PastValue {
   static constexpr std::uint32_t kElsewhere = ~std::uint32_t{0};
@@ -54,4 +54,4 @@ class PastValueReader {
   std::vector<std::unique_ptr<ReadableFile>> segments_;
 };
 
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

@@ -10,18 +10,18 @@
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/memory_file_system.h"
 
-namespace rescue::etcd {
+namespace rescue::undelete {
 namespace {
 
 using Text = std::string;
 Text FieldOf(std::uint32_t number, const Text& text) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_bytes(number, text);
+  ProtoWriter(encoded).add_bytes(number, text);
   return encoded;
 }
 Text FieldOf(std::uint32_t number, std::uint64_t value) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_uint64(number, value);
+  ProtoWriter(encoded).add_uint64(number, value);
   return encoded;
 }
 
@@ -59,7 +59,7 @@ struct Logged {
     made.last_state = raftlog::HardState{1, 0, made.entries.size()};
     files.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
                   raftlog::EncodeFreshLog(made).value());
-    log = raftlog::ReadLog(files, kLogDirectory).value();
+    log = raftlog::ReadLog(files, etcd::kLogDirectory).value();
     keys =
         FindDeletions(files, log, [](std::string_view key) { return key != "other"; }).value().keys;
   }
@@ -160,10 +160,11 @@ TEST_CASE("PutsThatDoNotMatterAreLeftOutButForTheFirstOfEachBranch") {
     branches += FieldOf(2, PutInBranch(key, "1")) + FieldOf(3, PutInBranch(key, Text(300, '2')));
   }
   const Text whole = FieldOf(6, branches);
-  const auto keys = [](const Text& request, const PutMatters& matters) {
-    const auto decoded = DecodeKeyRequest(AsBytes(request), matters);
+  const auto keys = [](const Text& request, const etcd::PutMatters& matters) {
+    const auto decoded = etcd::DecodeKeyRequest(AsBytes(request), matters);
     Text found = decoded ? "" : "none";
-    if (decoded) ForEachWrite(*decoded, [&](const Operation& it) { found += Text(it.key) + " "; });
+    if (decoded)
+      etcd::ForEachWrite(*decoded, [&](const etcd::Operation& it) { found += Text(it.key) + " "; });
     return found;
   };
   CHECK(keys(whole, [](std::string_view key) { return key == "wanted"; }) == "a wanted a wanted ");
@@ -197,4 +198,4 @@ TEST_CASE("WhatAFullMemberRefusedWasNeverThere") {
 }
 
 }  // namespace
-}  // namespace rescue::etcd
+}  // namespace rescue::undelete

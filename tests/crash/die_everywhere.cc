@@ -110,7 +110,7 @@ struct Death {
   bool died = false;  // false: the apply was over before
   std::uint64_t operations = 0;
 };
-Result<Death> DieOnce(const session::Target& target, const edit::EditList& edits,
+Result<Death> DieOnce(const datadir::Target& target, const edit::EditList& edits,
                       std::optional<std::uint64_t> at, bool effective) {
   testing::FaultScript script;
   script.fail_at = at;
@@ -130,7 +130,7 @@ Result<Death> DieOnce(const session::Target& target, const edit::EditList& edits
 
 Result<std::string> LeaveAt(const std::string& directory, const etcd::PlanOptions& options,
                             std::uint64_t at, bool& died) {
-  ASSIGN_OR_RETURN(const session::Target target, session::OpenDirectory(directory, ""));
+  ASSIGN_OR_RETURN(const datadir::Target target, datadir::OpenDirectory(directory, ""));
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
   ASSIGN_OR_RETURN(const auto plan, etcd::MakePlan(*target.data, findings, options));
   testing::FaultScript script;
@@ -170,7 +170,7 @@ Status CheckSame(const Tree& before, const Tree& after, std::string_view when) {
 }
 
 Result<std::string> DieEverywhere(const std::string& directory, const etcd::PlanOptions& options) {
-  ASSIGN_OR_RETURN(const session::Target target, session::OpenDirectory(directory, ""));
+  ASSIGN_OR_RETURN(const datadir::Target target, datadir::OpenDirectory(directory, ""));
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
   ASSIGN_OR_RETURN(const auto plan, etcd::MakePlan(*target.data, findings, options));
   if (plan.nothing_to_do()) return Wrong("there is nothing to apply");

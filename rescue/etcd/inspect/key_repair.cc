@@ -34,16 +34,16 @@ constexpr std::uint64_t kMostRefused = 1000;
 
 Bytes EncodeRecord(const WrittenRecord& record) {
   std::string encoded;
-  raftlog::ProtoWriter writer(encoded);
+  ProtoWriter writer(encoded);
   writer.add_bytes(1, record.key.data(), record.key.size());
   if (!record.deletes()) {
     writer.add_uint64(2, record.state.created);
     writer.add_uint64(3, record.state.modified);
     writer.add_uint64(4, record.state.version);
-    if (!record.value->empty()) writer.add_bytes(5, raftlog::ProtoView(*record.value));
+    if (!record.value->empty()) writer.add_bytes(5, ProtoView(*record.value));
     if (record.state.lease != 0) writer.add_uint64(6, record.state.lease);
   }
-  return raftlog::EncodedBytes(encoded);
+  return EncodedBytes(encoded);
 }
 
 Bytes EncodeKey(const Revision& revision, bool deletes) {

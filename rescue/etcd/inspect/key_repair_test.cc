@@ -174,7 +174,7 @@ TEST_CASE("ARecordThatDamageChangedIsNotNothingToDo") {
 std::string RequestFor(char key) {
   const auto field = [](std::uint32_t number, const std::string& value) {
     std::string encoded;
-    raftlog::ProtoWriter(encoded).add_bytes(number, value);
+    ProtoWriter(encoded).add_bytes(number, value);
     return encoded;
   };
   const std::string put = field(1, std::string(1, key)) + field(2, "same");

@@ -23,11 +23,11 @@ std::int64_t RenewedAt(std::string_view key, ByteView value) {
   ByteView part = value.subspan(kStored.size());
   for (const std::uint32_t field : {2U, 2U, 4U}) {
     ByteView inner;
-    if (!raftlog::ReadMessage(part, kName, raftlog::Field{field, inner})) return 0;
+    if (!ReadMessage(part, kName, Field{field, inner})) return 0;
     part = inner;
   }
   std::int64_t seconds = 0;
-  return raftlog::ReadMessage(part, kName, raftlog::Field{1, seconds}) ? seconds : 0;
+  return ReadMessage(part, kName, Field{1, seconds}) ? seconds : 0;
 }
 
 Result<std::int64_t> LastRenewal(const FileView& data, const Findings& findings) {

@@ -64,10 +64,10 @@ Bytes EncodeNumber(std::uint64_t number) { return ToBytes(BytesOf(ub64(number)))
 // leasepb.Lease{ID = 1, TTL = 2}.
 Bytes EncodeLease(std::uint64_t id, std::uint64_t seconds) {
   std::string encoded;
-  raftlog::ProtoWriter writer(encoded);
+  ProtoWriter writer(encoded);
   writer.add_uint64(1, id);
   writer.add_uint64(2, seconds);
-  return raftlog::EncodedBytes(encoded);
+  return EncodedBytes(encoded);
 }
 
 class RootRecovery {

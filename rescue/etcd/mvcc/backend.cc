@@ -128,8 +128,7 @@ void ReadCluster(BucketReader& reader, Backend& backend) {
 // The key is an AlarmMember message {memberID = 1, alarm = 2}; the value is empty.
 std::optional<Alarm> DecodeAlarmKey(ByteView key) {
   Alarm alarm;
-  const Status read = raftlog::ReadMessage(key, "alarm", raftlog::Field{1, alarm.member_id},
-                                           raftlog::Field{2, alarm.type});
+  const Status read = ReadMessage(key, "alarm", Field{1, alarm.member_id}, Field{2, alarm.type});
   if (!read) return std::nullopt;
   return alarm;
 }
@@ -147,8 +146,7 @@ Users UsersOf(BucketReader& reader) {
   reader.Visit("authUsers", [&](ByteView key, ByteView value) {
     std::vector<std::string> roles;
     // One that cannot be read is said by the check of all records.
-    if (raftlog::ReadMessage(value, "user", raftlog::Field{3, roles}) &&
-        std::ranges::contains(roles, "root")) {
+    if (ReadMessage(value, "user", Field{3, roles}) && std::ranges::contains(roles, "root")) {
       users.administrators.emplace(AsText(key));
     }
   });

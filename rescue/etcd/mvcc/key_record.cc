@@ -5,8 +5,6 @@
 namespace rescue::etcd {
 namespace {
 
-using raftlog::Field;
-
 std::unexpected<Error> BadRecord(ByteView key, std::string_view reason) {
   return Fail(
       ErrorKind::kDataDamaged, "bad-key-record",
@@ -45,10 +43,10 @@ Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
   record.tombstone = key.size() == kTombstoneSize;
   record.raw_key = key;
   record.raw_value = value;
-  const Status read = raftlog::ReadMessage(value, "KeyValue", Field{1, record.key},
-                                           Field{2, record.create_revision},
-                                           Field{3, record.mod_revision}, Field{4, record.version},
-                                           Field{5, record.value}, Field{6, record.lease});
+  const Status read =
+      ReadMessage(value, "KeyValue", Field{1, record.key}, Field{2, record.create_revision},
+                  Field{3, record.mod_revision}, Field{4, record.version}, Field{5, record.value},
+                  Field{6, record.lease});
   if (!read) return BadRecord(key, "its value is not a key-value message");
   return record;
 }

@@ -6,11 +6,6 @@
 namespace rescue::etcd {
 namespace {
 
-using raftlog::Field;
-using raftlog::ProtoReader;
-using raftlog::ReadFields;
-using raftlog::ReadMessage;
-
 constexpr std::string_view kWriteRequest = "log entry's request";
 constexpr int kDeepestNesting = 16;
 // An empty one takes two bytes there, and 150 here.
@@ -98,7 +93,7 @@ class TransactionReader {
     const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
       const std::uint32_t tag = field.tag();
       ByteView inner;
-      if (!raftlog::TakeValue(field, inner)) return false;
+      if (!TakeValue(field, inner)) return false;
       if (tag > 3) return true;
       if (++taken_ > kMostOperations) return false;
       if (tag == 1) return TakeComparison(inner, transaction.comparisons.emplace_back());
@@ -116,7 +111,7 @@ class TransactionReader {
     const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
       const std::uint32_t tag = field.tag();
       ByteView inner;
-      if (!raftlog::TakeValue(field, inner)) return false;
+      if (!TakeValue(field, inner)) return false;
       if (tag == 1) return TakeRange(inner, operation);
       if (tag == 2) return TakePut(inner, operation);
       if (tag == 3) return TakeDeletion(inner, operation);
@@ -149,7 +144,7 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
       return true;
     }
     ByteView message;
-    if (!raftlog::TakeValue(field, message)) return false;
+    if (!TakeValue(field, message)) return false;
     if (tag == kHeaderField) {
       return ReadMessage(message, kWriteRequest, Field{2, wanted.user},
                          Field{3, wanted.users_revision})

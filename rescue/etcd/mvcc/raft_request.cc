@@ -6,11 +6,6 @@
 namespace rescue::etcd {
 namespace {
 
-using raftlog::Field;
-using raftlog::ProtoReader;
-using raftlog::ProtoWriter;
-using raftlog::ReadMessage;
-
 constexpr std::string_view kMessage = "log entry's request";
 // Authenticate, AuthStatus, AuthUserGet, AuthUserList, AuthRoleList and AuthRoleGet.
 constexpr std::uint32_t kReadOnlyAuthFields[] = {1012, 1013, 1101, 1106, 1107, 1201};
@@ -76,14 +71,14 @@ Status DecodeDowngrade(ByteView message, Request& request) {
 Result<Request> DecodeInternal(ByteView data) {
   Request request;
   Status inner;
-  RETURN_IF_ERROR(raftlog::ReadFields(data, kMessage, [&](ProtoReader& field) {
+  RETURN_IF_ERROR(ReadFields(data, kMessage, [&](ProtoReader& field) {
     const std::uint32_t tag = field.tag();
     if (tag == kIdField || tag == kNoField || tag == kHeaderField) {
       field.skip();
       return true;
     }
     ByteView message;
-    if (!raftlog::TakeValue(field, message)) return false;
+    if (!TakeValue(field, message)) return false;
     request.kind = KindOf(tag);
     if (tag == kV2Field) {
       inner = DecodeV2(message, request);
@@ -175,7 +170,7 @@ class Shifter {
     std::string rewritten;
     ProtoWriter writer(rewritten);
     Status inner;
-    RETURN_IF_ERROR(raftlog::ReadFields(data, kMessage, [&](ProtoReader& field) {
+    RETURN_IF_ERROR(ReadFields(data, kMessage, [&](ProtoReader& field) {
       return CopyField(message, field, depth, writer, inner);
     }));
     RETURN_IF_ERROR(inner);
@@ -225,7 +220,7 @@ class Shifter {
           writer.add_bytes(tag, view);
           return true;
         }
-        auto body = Rewrite(child, raftlog::FromProtoView(view), depth + 1);
+        auto body = Rewrite(child, FromProtoView(view), depth + 1);
         if (!body) {
           inner = Fail(std::move(body.error()));
           return false;
@@ -284,28 +279,28 @@ Result<Request> DecodeRequest(ByteView data) {
 
 Bytes EncodeClusterVersion(const std::string& version, std::size_t spare) {
   std::string set;
-  raftlog::ProtoWriter(set).add_bytes(1, version);
+  ProtoWriter(set).add_bytes(1, version);
   std::string encoded;
-  raftlog::ProtoWriter writer(encoded);
+  ProtoWriter writer(encoded);
   writer.add_uint64(1, 1);  // an ID, as below
   writer.add_message(kClusterVersionField, set);
   writer.add_bytes(kNoField, std::string(spare, '\0'));
-  return raftlog::EncodedBytes(encoded);
+  return EncodedBytes(encoded);
 }
 
 Bytes EndOfDowngrade() {
   std::string encoded;
-  raftlog::ProtoWriter writer(encoded);
+  ProtoWriter writer(encoded);
   writer.add_uint64(1, 1);  // an ID: without any, etcd looks for the header
   writer.add_message(kDowngradeField, std::string());  // not enabled, as nothing says otherwise
-  return raftlog::EncodedBytes(encoded);
+  return EncodedBytes(encoded);
 }
 
 Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& renumbering) {
   Shifter shifter(renumbering);
   ASSIGN_OR_RETURN(const std::string rewritten, shifter.Rewrite(Message::kInternal, data, 0));
   if (!shifter.changed()) return std::optional<Bytes>();
-  return std::optional<Bytes>(raftlog::EncodedBytes(rewritten));
+  return std::optional<Bytes>(EncodedBytes(rewritten));
 }
 
 Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data) {

@@ -127,24 +127,24 @@ TEST_CASE("RevisionsAreReadWithAndWithoutTombstone") {
 TEST_CASE("OnlyRevisionsAboveTheLimitAreShifted") {
   const auto encode = [](std::uint64_t revision) {
     std::string compare;
-    raftlog::ProtoWriter(compare).add_uint64(2, 2);                  // target MOD
-    raftlog::ProtoWriter(compare).add_bytes(3, std::string("key"));  // whose
-    raftlog::ProtoWriter(compare).add_uint64(6, revision);
+    ProtoWriter(compare).add_uint64(2, 2);                  // target MOD
+    ProtoWriter(compare).add_bytes(3, std::string("key"));  // whose
+    ProtoWriter(compare).add_uint64(6, revision);
     std::string put;
-    raftlog::ProtoWriter(put).add_bytes(1, std::string("key"));
-    raftlog::ProtoWriter(put).add_uint64(4, revision);  // no revision: PutRequest.prev_kv
+    ProtoWriter(put).add_bytes(1, std::string("key"));
+    ProtoWriter(put).add_uint64(4, revision);  // no revision: PutRequest.prev_kv
     std::string operation;
-    raftlog::ProtoWriter(operation).add_message(2, put);
+    ProtoWriter(operation).add_message(2, put);
     std::string transaction;
-    raftlog::ProtoWriter(transaction).add_message(1, compare);
-    raftlog::ProtoWriter(transaction).add_message(2, operation);
+    ProtoWriter(transaction).add_message(1, compare);
+    ProtoWriter(transaction).add_message(2, operation);
     std::string inner;
-    raftlog::ProtoWriter(inner).add_message(4, transaction);  // RequestOp.request_txn
+    ProtoWriter(inner).add_message(4, transaction);  // RequestOp.request_txn
     std::string outer;
-    raftlog::ProtoWriter(outer).add_message(3, inner);
+    ProtoWriter(outer).add_message(3, inner);
     std::string request;
-    raftlog::ProtoWriter(request).add_message(100, std::string("header"));
-    raftlog::ProtoWriter(request).add_message(6, outer);
+    ProtoWriter(request).add_message(100, std::string("header"));
+    ProtoWriter(request).add_message(6, outer);
     return request;
   };
   CHECK_FALSE(ShiftRevisions(AsBytes(encode(100)), {100, 50}).value());
@@ -161,9 +161,9 @@ TEST_CASE("OnlyRevisionsAboveTheLimitAreShifted") {
 
 TEST_CASE("CompactionsAndReadsShiftToo") {
   std::string compaction;
-  raftlog::ProtoWriter(compaction).add_uint64(1, 7);
+  ProtoWriter(compaction).add_uint64(1, 7);
   std::string request;
-  raftlog::ProtoWriter(request).add_message(7, compaction);
+  ProtoWriter(request).add_message(7, compaction);
   CHECK(AsText(*ShiftRevisions(AsBytes(request), {6, 1}).value()) ==
         std::string("\x3a\x02\x08\x08"));
   CHECK_FALSE(ShiftRevisions(AsBytes(request), {7, 1}).value());
@@ -172,9 +172,9 @@ TEST_CASE("CompactionsAndReadsShiftToo") {
 
 TEST_CASE("WhatHasItsNewNumberKeepsIt") {
   std::string compaction;
-  raftlog::ProtoWriter(compaction).add_uint64(1, 107);
+  ProtoWriter(compaction).add_uint64(1, 107);
   std::string request;
-  raftlog::ProtoWriter(request).add_message(7, compaction);
+  ProtoWriter(request).add_message(7, compaction);
   CHECK(ShiftRevisions(AsBytes(request), {6, 100}).value());
   CHECK_FALSE(ShiftRevisions(AsBytes(request), {6, 100, 105}).value());
 }
@@ -183,13 +183,13 @@ TEST_CASE("WhatHasItsNewNumberKeepsIt") {
 TEST_CASE("ATransactionMayReadAtARevisionThatWasCompactedSince") {
   const auto reading_at = [](std::uint64_t revision) {
     std::string range;
-    raftlog::ProtoWriter(range).add_uint64(4, revision);
+    ProtoWriter(range).add_uint64(4, revision);
     std::string operation;
-    raftlog::ProtoWriter(operation).add_message(1, range);
+    ProtoWriter(operation).add_message(1, range);
     std::string transaction;
-    raftlog::ProtoWriter(transaction).add_message(2, operation);
+    ProtoWriter(transaction).add_message(2, operation);
     std::string request;
-    raftlog::ProtoWriter(request).add_message(6, transaction);
+    ProtoWriter(request).add_message(6, transaction);
     return request;
   };
   const Renumbering raised{.above = 50, .by = 30, .readable_from = 20};
@@ -206,11 +206,11 @@ TEST_CASE("ATransactionMayReadAtARevisionThatWasCompactedSince") {
 
 TEST_CASE("ShiftingSurvivesTruncationAndMutation") {
   std::string compare;
-  raftlog::ProtoWriter(compare).add_uint64(6, 200);
+  ProtoWriter(compare).add_uint64(6, 200);
   std::string transaction;
-  raftlog::ProtoWriter(transaction).add_message(1, compare);
+  ProtoWriter(transaction).add_message(1, compare);
   std::string request;
-  raftlog::ProtoWriter(request).add_message(6, transaction);
+  ProtoWriter(request).add_message(6, transaction);
   const Bytes sample = ToBytes(AsBytes(request));
   std::size_t accepted = 0;
   rescue::testing::ForEveryTruncation(sample, [&](ByteView part) {

@@ -10,27 +10,26 @@ namespace rescue::etcd {
 namespace {
 
 using protozero::pbf_wire_type;
-using raftlog::ProtoReader;
 
 // Fields that have to be numbers, and fields that have to be texts or messages; any may be repeated
 // and others are skipped.
 bool HasFields(ByteView message, std::initializer_list<std::uint32_t> numbers,
                std::initializer_list<std::uint32_t> texts,
                const std::function<bool(std::uint32_t, ByteView)>& take = {}) {
-  return raftlog::ReadFields(message, "record",
-                             [&](ProtoReader& field) {
-                               const std::uint32_t tag = field.tag();
-                               if (std::ranges::contains(numbers, tag) &&
-                                   !field.has_wire_type(pbf_wire_type::varint)) {
-                                 return false;
-                               }
-                               if (!std::ranges::contains(texts, tag)) {
-                                 field.skip();
-                                 return true;
-                               }
-                               ByteView text;
-                               return raftlog::TakeValue(field, text) && (!take || take(tag, text));
-                             })
+  return ReadFields(message, "record",
+                    [&](ProtoReader& field) {
+                      const std::uint32_t tag = field.tag();
+                      if (std::ranges::contains(numbers, tag) &&
+                          !field.has_wire_type(pbf_wire_type::varint)) {
+                        return false;
+                      }
+                      if (!std::ranges::contains(texts, tag)) {
+                        field.skip();
+                        return true;
+                      }
+                      ByteView text;
+                      return TakeValue(field, text) && (!take || take(tag, text));
+                    })
       .has_value();
 }
 

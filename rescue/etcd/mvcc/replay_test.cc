@@ -18,12 +18,12 @@ using rescue::testing::Unpacked;
 using Text = std::string;
 Text Field(std::uint32_t number, const Text& text) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_bytes(number, text);
+  ProtoWriter(encoded).add_bytes(number, text);
   return encoded;
 }
 Text Field(std::uint32_t number, std::uint64_t value) {
   Text encoded;
-  raftlog::ProtoWriter(encoded).add_uint64(number, value);
+  ProtoWriter(encoded).add_uint64(number, value);
   return encoded;
 }
 Text Put(const Text& key, const Text& value, std::uint64_t lease = 0) {

@@ -31,7 +31,7 @@ std::string DescribeProblem(const bolt::PageProblem& problem) {
 // An AlarmMember message, as the keys of bucket alarm hold it.
 Bytes EncodeAlarmKey(const Alarm& alarm) {
   std::string encoded;
-  raftlog::ProtoWriter writer(encoded);
+  ProtoWriter writer(encoded);
   if (alarm.member_id != 0) writer.add_uint64(1, alarm.member_id);
   if (alarm.type != AlarmType::kNone) writer.add_enum(2, static_cast<std::int32_t>(alarm.type));
   return TextBytes(encoded);
