@@ -91,6 +91,8 @@ struct Request {
   bool quick = false;  // do not look at every page of the backend
 
   bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
+  // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.
+  bool diagnose = false;
   // Of kInspect: hash the key space there, to compare it with that of other machines.
   std::optional<etcd::CommonRevision> hash_at;
   // Of kPlan, kRehearse and kApply.
