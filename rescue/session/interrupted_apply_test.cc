@@ -10,10 +10,10 @@
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 
-namespace rescue::datadir {
+namespace rescue::session {
 namespace {
 
-using enum report::Command;
+using enum Command;
 using rescue::testing::FaultFileSystem;
 using rescue::testing::FaultScript;
 using testing::Tree;
@@ -61,7 +61,7 @@ void StartNewerEtcd(FileSystem& data) {
 
 // Dies before operation `at`; false: it was over before.
 bool Die(const Unpacked& survivor, const edit::EditList& edits, std::uint64_t at) {
-  const Target target = OpenDirectory(survivor.data(), "").value();
+  const Target target = datadir::OpenDirectory(survivor.data(), "").value();
   FaultScript script;
   script.fail_at = at;
   script.after = FaultScript::After::kDead;
@@ -100,7 +100,7 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
   for (std::uint64_t at = 0; Die(*survivor, plan.edits, at); ++at) {
     const auto files = survivor->Files();
     if (!Exists(*files, etcd::kGuardPath).value()) {
-      (void)session::testing::RunOn(*survivor, kUndo, kInPlace);
+      (void)testing::RunOn(*survivor, kUndo, kInPlace);
       continue;
     }
     const std::uint64_t starts = at % 4;
@@ -110,18 +110,18 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
     for (std::uint64_t start = 0; start < starts; ++start) {
       newer ? StartNewerEtcd(*files) : StartEtcd(*files);
     }
-    const auto refused = session::testing::RunOn(*survivor, kVerify, kInPlace);
+    const auto refused = testing::RunOn(*survivor, kVerify, kInPlace);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "unfinished-journal");
-    if (session::testing::RunOn(*survivor, kUndo, kInPlace)) {
+    if (testing::RunOn(*survivor, kUndo, kInPlace)) {
       CHECK(testing::TreeOf(*files) == before);
       ++undone;
       continue;
     }
     CHECK(refused.error().hint.find("etcd-rescue apply") != std::string::npos);
-    session::testing::MustRun(*survivor, kPlan, kInPlace);
-    session::testing::MustRun(*survivor, kApply, kInPlace);
-    session::testing::MustRun(*survivor, kVerify, kInPlace);
+    testing::MustRun(*survivor, kPlan, kInPlace);
+    testing::MustRun(*survivor, kApply, kInPlace);
+    testing::MustRun(*survivor, kVerify, kInPlace);
     CHECK_FALSE(Exists(*files, etcd::kGuardPath).value());
     ++finished;
     survivor = std::make_unique<Unpacked>(variant.survivor);
@@ -130,4 +130,4 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
   CHECK(finished >= 1);
 }
 
-}  // namespace rescue::datadir
+}  // namespace rescue::session
