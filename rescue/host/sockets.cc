@@ -71,6 +71,21 @@ std::vector<Socket> TcpSocketsOf(pid_t process) {
   return ReadSockets(std::to_string(process), &own);
 }
 
+// The columns are "Num RefCount Protocol Flags Type St Inode Path" (proc_pid_net(5)).
+std::vector<UnixSocket> UnixSocketsOf(pid_t process) {
+  constexpr std::string_view kAcceptsConnections = "00010000";
+  const std::set<std::string> own = SocketsOf(process);
+  std::vector<UnixSocket> found;
+  std::ifstream file(fmt::format("/proc/{}/net/unix", process));
+  for (std::string line; std::getline(file, line);) {
+    const auto word = WordsOf(line);
+    if (word.size() < 8 || !own.contains(word[6])) continue;
+    const bool listens = word[3] == kAcceptsConnections;
+    found.push_back({listens ? Socket::State::kListens : Socket::State::kConnected, word[7]});
+  }
+  return found;
+}
+
 bool IsListenedTo(unsigned port) {
   return std::ranges::any_of(ReadSockets("self", nullptr), [&](const Socket& socket) {
     return socket.state == Socket::State::kListens && socket.own_port == port;

@@ -19,6 +19,12 @@ struct Socket {
   unsigned peer_port = 0;
 };
 std::vector<Socket> TcpSocketsOf(pid_t process);
+struct UnixSocket {
+  Socket::State state = Socket::State::kConnected;
+  std::string path;  // as it was bound; an accepted connection has the path of its listener
+};
+// Returns those that have a path.
+std::vector<UnixSocket> UnixSocketsOf(pid_t process);
 // Whether anybody on this machine waits for connections on this port.
 bool IsListenedTo(unsigned port);
 

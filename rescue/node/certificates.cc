@@ -14,6 +14,7 @@ constexpr std::uint64_t kMostBytes = kMiB;
 // Those that other members look at first.
 constexpr std::pair<const char*, std::string_view> kFiles[] = {
     {"peer-cert-file", "peer certificate"},
+    {"peer-client-cert-file", "peer client certificate"},
     {"peer-trusted-ca-file", "CA of the peer certificates"},
     {"cert-file", "server certificate"},
     {"trusted-ca-file", "CA of the clients"}};
@@ -99,10 +100,13 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     const bool has_ended = last.until <= now;
     faults.is_clock = faults.is_clock || !has_ended;
     if (is_ca && has_ended && faults.ca.empty()) faults.ca = shown;
-    faults.refused.push_back(
-        has_ended ? fmt::format("the {} {} ended on {}", what, shown, FormatTime(last.until, "%F"))
-                  : fmt::format("the {} {} begins on {}, and this machine's clock says {}", what,
-                                shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
+    const bool is_for_peers = std::string_view(flag).starts_with("peer-");
+    (is_for_peers ? faults.refused : faults.client_faults)
+        .push_back(
+            has_ended
+                ? fmt::format("the {} {} ended on {}", what, shown, FormatTime(last.until, "%F"))
+                : fmt::format("the {} {} begins on {}, and this machine's clock says {}", what,
+                              shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
   }
   return faults;
 }
@@ -146,6 +150,13 @@ std::vector<std::string> CheckCertificateAddresses(const FileView& view, const L
   return warnings;
 }
 
+std::string RestartCommand(const NodeKind& kind) {
+  if (IsStaticPod(kind)) return "crictl stop $(crictl ps -q --name '^etcd$')";
+  // Other ways to stop and start etcd are advice, or affect all members at once.
+  const bool is_service = !kind.unit.empty() && !kind.stop.empty();
+  return is_service ? fmt::format("{}; {}", kind.stop, kind.start) : "";
+}
+
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
   if (faults.is_clock) return "set this machine's clock: date -s 'YYYY-MM-DD HH:MM'";
   std::string renew = kind.renew.empty() ? "renew them on every member, with what made them"
@@ -159,10 +170,12 @@ std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
   // With the same key, what it has signed goes on to count.
   const std::string path = ShellWord(faults.ca);
   const std::string key = ShellWord(faults.ca.substr(0, faults.ca.rfind('.')) + ".key");
+  const std::string restart = RestartCommand(kind);
   return fmt::format(
       "openssl x509 -in {0} -signkey {1} -days 3650 -out {0}.new && mv {0}.new {0}\n"
-      "copy {0} to every member\n{2}",
-      path, key, renew);
+      "copy {0} to every member\n{2}\n"
+      "then restart etcd on every member, because it reads its CA only at startup{3}{4}",
+      path, key, renew, restart.empty() ? "" : ": ", restart);
 }
 
 }  // namespace rescue::node

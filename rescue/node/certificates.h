@@ -7,9 +7,11 @@
 namespace rescue::node {
 
 struct CertificateFaults {
-  // A sentence each, for those that have ended or not begun: "the peer certificate /etc/... ended on
-  // 2026-06-01".
+  // One sentence for each peer certificate or peer CA that has expired or is not valid yet: "the
+  // peer certificate /etc/... ended on 2026-06-01". These cut the members off from each other.
   std::vector<std::string> refused;
+  // The same for the files that only clients depend on.
+  std::vector<std::string> client_faults;
   bool is_clock = false;              // one has not begun: this machine's clock is wrong
   std::string ca;                     // the path of a CA that has ended
   std::vector<std::string> warnings;  // what could not be read
@@ -28,5 +30,8 @@ std::vector<std::string> CheckCertificateAddresses(const FileView& view, const L
 
 // What to do about them, as this kind of node has it: a line each.
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults);
+
+// Returns how to restart etcd on this kind of node, or an empty string if that is not known.
+std::string RestartCommand(const NodeKind& kind);
 
 }  // namespace rescue::node

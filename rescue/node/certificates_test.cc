@@ -60,10 +60,11 @@ TEST_CASE("CertificatesThatCountAreNoWorthAWord") {
 TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
   const Node node;
   const auto faults = node.At(kMade + kYear);
-  REQUIRE(faults.refused.size() == 2);
+  REQUIRE(faults.refused.size() == 1);
   CHECK(faults.refused[0] ==
         "the peer certificate /etc/kubernetes/pki/etcd/peer.crt ended on 2026-06-01");
-  CHECK(faults.refused[1] ==
+  REQUIRE(faults.client_faults.size() == 1);
+  CHECK(faults.client_faults[0] ==
         "the server certificate /etc/kubernetes/pki/etcd/server.crt ended on 2026-06-01");
   CHECK(RenewStep(KindOf("kubeadm"), faults) ==
         "on each control plane node: kubeadm certs renew all");
@@ -104,7 +105,9 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
         "-days 3650 -out /etc/kubernetes/pki/etcd/ca.crt.new && mv "
         "/etc/kubernetes/pki/etcd/ca.crt.new /etc/kubernetes/pki/etcd/ca.crt\n"
         "copy /etc/kubernetes/pki/etcd/ca.crt to every member\n"
-        "on each control plane node: kubeadm certs renew all");
+        "on each control plane node: kubeadm certs renew all\n"
+        "then restart etcd on every member, because it reads its CA only at startup: "
+        "crictl stop $(crictl ps -q --name '^etcd$')");
   CHECK(RenewStep(KindOf("k3s"), faults).starts_with("the CA comes first"));
   // One that was replaced may stay beside its successor.
   node.Add("etc/kubernetes/pki/etcd/ca.crt",
@@ -115,7 +118,7 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
 TEST_CASE("AClockThatWentBackIsSetAndNothingIsRenewed") {
   const auto faults = Node().At(5);
   CHECK(faults.is_clock);
-  REQUIRE(faults.refused.size() == 3);
+  REQUIRE(faults.refused.size() == 2);
   CHECK(faults.refused[0] ==
         "the peer certificate /etc/kubernetes/pki/etcd/peer.crt begins on 2025-06-01, and this "
         "machine's clock says 1970-01-01");

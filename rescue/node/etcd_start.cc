@@ -171,6 +171,7 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
     return;
   }
   said.path = files.Find(unit->path).value_or("");
+  said.stays_stopped = unit->stays_stopped;
   said.manifest = std::move(manifest);
 }
 
@@ -190,10 +191,14 @@ void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
     const std::string node_path = fmt::format("{}/{}", other, LastName(kind.manifest));
     auto manifest = Read(files, node_path, kind.form);
     if (!manifest) continue;
+    said.stays_stopped = true;
     said.path = files.Find(node_path).value_or("");
     said.manifest = *std::move(manifest);
   }
-  if (said.path.empty()) ReadRenamed(files, kind, said);
+  if (said.path.empty()) {
+    ReadRenamed(files, kind, said);
+    said.stays_stopped = !said.path.empty();
+  }
   if (said.path.empty()) ReadSettings(files, said);
   // A control plane whose etcd is a service beside it.
   if (said.path.empty() && files.Find("/etc/kubernetes/admin.conf")) {

@@ -13,6 +13,7 @@ struct Said {
   std::vector<std::string> candidates;  // the same, where files name different ones
   std::vector<std::string> warnings;
   const NodeKind* kind = nullptr;  // where it is another one than was asked about
+  bool stays_stopped = false;      // as in Layout
   bool is_started_first = false;   // a container's own files that are there only while it runs
 };
 Said ReadEtcd(const NodeFiles& files, const NodeKind& kind);

@@ -9,7 +9,9 @@ namespace rescue::node {
 namespace {
 
 constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
-constexpr std::string_view kPodIsStopped = "crictl ps --name etcd lists no container";
+// After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
+constexpr std::string_view kPodIsStopped =
+    "crictl ps --name etcd lists no container, or after 30 seconds";
 constexpr std::string_view kBringEtcdctl = "bring it, from etcd's release of the same version";
 constexpr std::string_view kRecoverPlaybook =
     "Kubespray's playbook recover-control-plane.yml: it deletes this data directory; do not run it";
@@ -644,6 +646,16 @@ const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
   return WithText(kind, kind.unit, unit,
                   {&NodeKind::unit, &NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start,
                    &NodeKind::first_start, &NodeKind::renew});
+}
+
+const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
+                                 const std::string& start) {
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (stop == kind.stop && start == kind.start) return kind;
+  return Keep(kind, "stop and start", fmt::format("{}\n{}", stop, start), [&](Changed& changed) {
+    changed.kind.stop = changed.texts.emplace_back(stop);
+    changed.kind.start = changed.texts.emplace_back(start);
+  });
 }
 
 }  // namespace rescue::node

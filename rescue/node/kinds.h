@@ -111,4 +111,13 @@ const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
 // The same with all that etcdctl has to be told.
 const NodeKind& WithEtcdctl(const NodeKind& kind, const std::string& command);
 
+// The same with other commands that stop and start etcd.
+const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
+                                 const std::string& start);
+
+// Returns whether kubelet starts this kind's etcd from the file `manifest`.
+inline bool IsStaticPod(const NodeKind& kind) {
+  return kind.form == ManifestForm::kPod && !kind.manifest.empty();
+}
+
 }  // namespace rescue::node

@@ -2,6 +2,7 @@
 
 #include "rescue/node/etcd_start.h"
 #include "rescue/node/etcdctl.h"
+#include "rescue/node/moved_manifest.h"
 #include "rescue/node/node_files.h"
 #include "rescue/node/program_version.h"
 #include "rescue/node/unit.h"
@@ -284,6 +285,7 @@ class Search {
     layout.manifest = found.path;
     layout.etcd = found.manifest;
     layout.unread = found.warnings;
+    layout.stays_stopped = found.stays_stopped;
     const auto sqlite = kind.sqlite.empty() ? std::nullopt : files.Find(kind.sqlite);
     if (sqlite) layout.sqlite = files.Shown(*sqlite);
     if (!found.manifest) return layout;
@@ -589,6 +591,8 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   } else if (!running.empty() && !is_said && !layout.kind->data_directory.empty()) {
     layout.instead = running.front().data_directory;
   }
+  NoticeMovedManifest(root, path.starts_with(fmt::format("{}/", kHost)) ? kHost : "",
+                      runs == running.end() ? 0 : runs->process, layout);
   return layout;
 }
 

@@ -24,6 +24,10 @@ struct Layout {
   std::string log_directory;
   Variables tls;            // where the files of Manifest::tls are, by the same flags
   bool is_mounted = false;  // on another node's volume, which is mounted on this machine
+  // Nothing restarts a killed etcd: its unit lacks Restart=, or its manifest was moved away.
+  bool stays_stopped = false;
+  // Where the static pod's manifest is now, on the node, if it was moved out of kubelet's directory.
+  std::string moved_manifest;
   // The node's etcd uses this data directory, and not the one that was asked for.
   std::string instead;
   std::string covered_by;           // what the node mounts over it: "LABEL=etcd"
@@ -59,6 +63,7 @@ struct Running {
   std::string data_directory;
   std::string log_directory;  // "": in the data directory
   Variables tls;
+  int process = 0;
 };
 
 // The data directories that a machine's etcds use; `root` is its root, or shows it in /host, as a

@@ -231,6 +231,7 @@ std::vector<Running> RunningEtcds() {
     if (!std::getline(file, program) || program != "etcd" || !IsOfThisNode(entry.path())) continue;
     const auto process = static_cast<pid_t>(std::stol(name));
     Running etcd;
+    etcd.process = process;
     etcd.manifest = ArgumentsOf(process);
     const std::string& named = etcd.manifest.data_dir;
     etcd.data_directory = PathHere(process, named.empty() ? UsualDirectory(etcd.manifest) : named);

@@ -262,7 +262,8 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
   manifest.force_new_cluster = IsTrue(value("force-new-cluster"));
   manifest.config_file = value("config-file");
   for (const char* flag : {"cert-file", "key-file", "trusted-ca-file", "peer-cert-file",
-                           "peer-key-file", "peer-trusted-ca-file"}) {
+                           "peer-key-file", "peer-trusted-ca-file", "client-cert-file",
+                           "client-key-file", "peer-client-cert-file", "peer-client-key-file"}) {
     const auto file = settings.find(flag);
     if (file != settings.end() && !file->second.value.contains("$")) {
       manifest.tls[flag] = file->second.value;
@@ -305,7 +306,8 @@ Settings ReadConfigFile(const YAML::Node& config, std::string_view path) {
   for (const auto& [section, prefix] : {std::pair{"client-transport-security", ""},
                                         std::pair{"peer-transport-security", "peer-"}}) {
     const YAML::Node files = Field(config, section);
-    for (const char* flag : {"cert-file", "key-file", "trusted-ca-file"}) {
+    for (const char* flag :
+         {"cert-file", "key-file", "trusted-ca-file", "client-cert-file", "client-key-file"}) {
       const std::string value = Text(Field(files, flag));
       if (!value.empty()) settings[fmt::format("{}{}", prefix, flag)] = {value, std::string(path)};
     }

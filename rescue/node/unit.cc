@@ -19,6 +19,10 @@ constexpr std::string_view kFolders[] = {
 constexpr std::pair<char, std::string_view> kSystemFolders[] = {
     {'S', "/var/lib"}, {'C', "/var/cache"}, {'E', "/etc"}, {'t', "/run"}, {'h', "/root"}};
 
+// The values of Restart= that cover an unclean signal (systemd.service(5)). The default is "no".
+constexpr std::string_view kRestartsAfterKill[] = {"always", "on-failure", "on-abnormal",
+                                                   "on-abort"};
+
 // systemd.unit(5), as far as a service of etcd needs them.
 std::string WithSpecifiers(std::string_view text, std::string_view service,
                            const NodeFiles& files) {
@@ -72,6 +76,7 @@ class Reader {
 
   Unit Finish(std::string path) {
     unit_.path = std::move(path);
+    if (unit_.log_file.empty()) unit_.log_file = output_file_;
     // Files of variables win over Environment=, wherever they stand.
     for (const std::string& file : variable_files_) TakeFiles(file);
     if (!image_.empty()) start_ = fmt::format("podman run{} {} {}", volumes_, image_, start_);
@@ -130,6 +135,14 @@ class Reader {
       volumes_ += " -v " + VolumeOf(value);
     } else if (key == "WorkingDirectory") {
       unit_.directory = value.substr(value.starts_with('-') ? 1 : 0);
+    } else if (key == "User") {
+      unit_.user = value;
+    } else if (key == "StandardOutput" || key == "StandardError") {
+      const std::size_t path = value.find(":/");  // after "append", "file" or "truncate"
+      (key == "StandardError" ? unit_.log_file : output_file_) =
+          path == std::string::npos ? "" : value.substr(path + 1);
+    } else if (key == "Restart") {
+      unit_.stays_stopped = !std::ranges::contains(kRestartsAfterKill, value);
     } else if (key == "StateDirectory") {
       unit_.environment["STATE_DIRECTORY"] =
           "/var/lib/" + value.substr(0, value.find_first_of(" :"));
@@ -152,6 +165,7 @@ class Reader {
   std::string start_;
   std::string image_;
   std::string volumes_;
+  std::string output_file_;
   std::vector<std::string> variable_files_;
 };
 
@@ -197,10 +211,11 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
   // The unit itself may be on another volume, that of /usr.
   if (!is_there && !text && !drop_ins.empty()) {
     path = drop_ins.begin()->second;
-    text = "[Service]\n";
+    text = "[Service]\nRestart=on-failure\n";  // as the distributions' own units have it
   }
   if (!text || text->empty()) return std::nullopt;
   Reader reader(files, service);
+  reader.Take("Restart=no");
   reader.Take(*text);
   for (const auto& [name, drop_in] : drop_ins) reader.Take(files.Text(drop_in).value_or(""));
   return reader.Finish(std::move(path));

@@ -13,6 +13,10 @@ struct Unit {
   Variables environment;
   Variables places;       // by variable: the file that sets it
   std::string directory;  // WorkingDirectory=
+  std::string user;       // User=
+  std::string log_file;   // where StandardError=, or else StandardOutput=, writes to
+  // Its Restart= setting does not start it again after SIGKILL. False if that is not known.
+  bool stays_stopped = false;
 };
 
 // Nothing when there is no such unit, or one that was switched off for good (masked). A path is that

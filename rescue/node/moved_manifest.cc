@@ -1,0 +1,26 @@
+#include "rescue/node/moved_manifest.h"
+
+namespace rescue::node {
+
+void NoticeMovedManifest(const FileView& root, std::string_view top, int process, Layout& layout) {
+  const NodeKind& kind = *layout.kind;
+  if (!IsStaticPod(kind) || !kind.stop.starts_with("mv ")) return;
+  const std::string folder = ParentPath(kind.manifest);
+  const std::string folder_in_view = JoinPath(top, std::string_view(folder).substr(1));
+  std::string start;
+  if (layout.stays_stopped) {
+    layout.moved_manifest = "/" + layout.manifest.substr(top.empty() ? 0 : top.size() + 1);
+    const bool was_renamed = LastName(layout.manifest) != LastName(kind.manifest);
+    start = fmt::format("mv {} {}", ShellWord(Printable(layout.moved_manifest, 400)),
+                        ShellWord(was_renamed ? std::string(kind.manifest) : folder + "/"));
+  } else if (layout.manifest.empty() && process != 0 && root.Stat(folder_in_view)) {
+    start = fmt::format("move its manifest back to {}", ShellWord(folder + "/"));
+  } else {
+    return;
+  }
+  layout.stays_stopped = true;
+  layout.kind = &WithStopAndStart(
+      kind, process == 0 ? std::string(kind.stop) : fmt::format("kill {}", process), start);
+}
+
+}  // namespace rescue::node
