@@ -1,286 +1,238 @@
 #include "rescue/live/peer_probe.h"
 
-#include <fcntl.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <nss.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <poll.h>
-#include <resolv.h>
-
-#include <ctime>
+#include <condition_variable>
 #include <mutex>
+#include <ranges>
+#include <thread>
 
-#include "rescue/base/side_by_side.h"
 #include "rescue/host/sockets.h"
-#include "rescue/node/machine.h"
-#include "rescue/store/connection.h"
+#include "rescue/live/member_client.h"
+#include "rescue/live/probe_result.h"
 
 namespace rescue::live {
 namespace {
 
 using raftlog::Member;
-using Clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
 
-constexpr std::chrono::seconds kToBeThere{1};
-constexpr std::chrono::seconds kToAnswer{2};  // of one that has taken the connection
-constexpr std::size_t kLongestAnswer = 256 * kKiB;
-
-struct Url {
-  bool tls = false;
-  std::string host;
-  std::string port;
-};
-
-// "https://[fd00::1]:2380"; nothing for one that is no http.
-std::optional<Url> ParseUrl(std::string_view text) {
-  Url url;
-  url.tls = text.starts_with("https://");
-  if (!url.tls && !text.starts_with("http://")) return std::nullopt;
-  text.remove_prefix(text.find("//") + 2);
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return std::nullopt;
-  url.port = text.substr(colon + 1);
-  url.host = text.substr(0, colon);
-  if (url.host.starts_with('[')) url.host = url.host.substr(1, url.host.size() - 2);
-  return url;
-}
-
-// Of another node, as far as that can be seen.
-bool IsCopy(const datadir::Target& target) {
-  return target.volume != nullptr || (target.node && target.node->layout.is_mounted);
-}
-
-std::unique_ptr<FileView> NodeFilesOf(const datadir::Target& target) {
-  return target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles();
-}
-
-struct FreeAddresses {
-  void operator()(addrinfo* list) const { ::freeaddrinfo(list); }
-};
-using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
-
-// Returns null if the host name does not resolve.
-Addresses Resolve(const Url& url) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  if (host::ParseIpAddress(url.host)) {
-    wanted.ai_flags = AI_NUMERICHOST;
-  } else {
-    // The static binary must not load NSS modules of another C library.
-    static std::once_flag configured;
-    std::call_once(configured, [] { (void)::__nss_configure_lookup("hosts", "files dns"); });
-    // These settings are per thread. A name server that is down must not delay a rescue.
-    (void)::res_init();
-    _res.retrans = _res.retry = 1;
-  }
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(url.host.c_str(), url.port.c_str(), &wanted, &found) != 0) return nullptr;
-  return Addresses(found);
-}
-
-bool IsLocal(const addrinfo& address) {
-  std::array<char, NI_MAXHOST> text{};
-  if (::getnameinfo(address.ai_addr, address.ai_addrlen, text.data(), text.size(), nullptr, 0,
-                    NI_NUMERICHOST) != 0) {
-    return false;
-  }
-  const auto parsed = host::ParseIpAddress(text.data());
-  return parsed && host::IsOfThisMachine(*parsed);
-}
+constexpr milliseconds kToConnectToPeer{1000};
+constexpr milliseconds kBeforeRetry{1000};
+constexpr milliseconds kToResolveOwnName{1000};
+// A member without a leader may not serve its client port at all, so it gets only this long.
+constexpr milliseconds kForLeaderlessStatus{750};
+constexpr milliseconds kBetweenConclusions{50};
+// The data is untrusted, and each URL costs threads.
+constexpr std::size_t kMaxProbedMembers = 64;
+constexpr std::size_t kMaxProbedUrls = 4;
+constexpr std::size_t kMaxPeerResponse = 256 * kKiB;
+constexpr std::size_t kMaxClientResponse = 4 * kMiB;  // /metrics
 
 // A host name belongs to this machine if the local etcd advertises it, or if it resolves to a local
 // address.
-bool IsOwn(std::string_view text, const node::Manifest* etcd) {
-  const auto url = ParseUrl(text);
-  if (!url) return false;
-  if (const auto address = host::ParseIpAddress(url->host)) return host::IsOfThisMachine(*address);
-  const auto has_host = [&](const std::string& own) {
-    const auto parsed = ParseUrl(own);
-    return parsed && parsed->host == url->host;
-  };
-  if (etcd != nullptr && std::ranges::any_of(etcd->initial_advertise_peer_urls, has_host)) {
+bool IsOwn(const std::string& url, const node::Manifest* etcd) {
+  if (!IsHttpUrl(url)) return false;
+  const std::string name = http::Server::Of(url).host;
+  const auto has_name = [&](const std::string& own) { return http::Server::Of(own).host == name; };
+  if (!host::ParseIpAddress(name) && etcd != nullptr &&
+      std::ranges::any_of(etcd->initial_advertise_peer_urls, has_name)) {
     return true;
   }
-  const Addresses addresses = Resolve(*url);
-  for (const addrinfo* one = addresses.get(); one != nullptr; one = one->ai_next) {
-    if (IsLocal(*one)) return true;
-  }
-  return false;
+  return IsLocalUrl(url);
 }
 
-// The etcd here is asked where it listens: others may reach it by way of another address.
-std::vector<std::string> ListensAt(const datadir::Target& target, const Member& self) {
-  const node::Manifest* const etcd = target.manifest();
-  if (etcd == nullptr || etcd->listen_peer_urls.empty()) return self.peer_urls;
-  std::vector<std::string> urls = etcd->listen_peer_urls;
+// An etcd that listens on all addresses is probed at its advertised address if possible, because it
+// rejects a peer whose source address is not in the peer's certificate.
+std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
+                                   const std::vector<std::string>& advertised) {
+  if (listen.empty()) return advertised;
+  std::vector<std::string> urls = listen;
   for (std::string& url : urls) {
-    for (const std::string_view anywhere : {"//0.0.0.0:", "//[::]:"}) {
-      const std::size_t at = url.find(anywhere);
-      if (at != std::string::npos) url.replace(at, anywhere.size(), "//127.0.0.1:");
+    http::Server server = http::Server::Of(url);
+    if (!IsHttpUrl(url) || (server.host != "0.0.0.0" && server.host != "::")) continue;
+    server.host = "127.0.0.1";
+    for (const std::string& own : advertised) {
+      const LocalAddresses addresses = FindLocalAddresses(own, {.total = kToResolveOwnName});
+      if (addresses.local.empty()) continue;
+      server.host = addresses.has_others ? addresses.local.front() : http::Server::Of(own).host;
+      break;
     }
+    url = fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority());
   }
   return urls;
 }
 
-// What etcd itself would use: its peer certificate, and the CA that the others' come from.
-store::Trust MakeContext(const datadir::Target& target) {
-  const auto file = [&](const char* flag) {
-    const auto found =
-        target.node ? target.node->layout.tls.find(flag) : node::Variables::iterator();
-    const bool is_named = target.node && found != target.node->layout.tls.end();
-    return is_named ? "/" + found->second : std::string();
-  };
-  // This machine's settings may name modules, which the program of one file must not load.
-  (void)::OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
-  store::Trust context(::SSL_CTX_new(::TLS_client_method()));
-  // Who answers with a certificate that has ended is alive, too.
-  ::SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
-  (void)::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context.get()),
-                                      X509_V_FLAG_NO_CHECK_TIME);
-  // Nobody is asked for a passphrase. Without one of them there is an answer all the same, but no more
-  // than a handshake.
-  ::SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return 0; });
-  (void)::SSL_CTX_load_verify_file(context.get(), file("peer-trusted-ca-file").c_str());
-  if (::SSL_CTX_use_certificate_chain_file(context.get(), file("peer-cert-file").c_str()) == 1) {
-    (void)::SSL_CTX_use_PrivateKey_file(context.get(), file("peer-key-file").c_str(),
-                                        SSL_FILETYPE_PEM);
+// Runs the queries of all members, each on a thread of its own, until the result is certain or the
+// time is over.
+class Probe {
+ public:
+  Probe(const datadir::Target& target, const ProbeScope& scope, const std::vector<Member>& members,
+        Detail detail)
+      : target_(target), scope_(scope), detail_(detail), progress_(members.size()) {
+    for (const Member& member : members) answers_.push_back({member});
   }
-  ::ERR_clear_error();
-  return context;
-}
+  ~Probe() { stop_.request_stop(); }
+  Probe(const Probe&) = delete;
+  Probe& operator=(const Probe&) = delete;
 
-// Only a refused connection shows that no etcd is listening. After any other failure, `unchecked`
-// is set to the reason.
-UniqueFd ConnectTo(const addrinfo& address, std::string& unchecked) {
-  UniqueFd socket(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  int error =
-      !socket || ::connect(socket.get(), address.ai_addr, address.ai_addrlen) != 0 ? errno : 0;
-  if (error == EINPROGRESS) {
-    pollfd entry{socket.get(), POLLOUT, 0};
-    const int patience = std::chrono::duration_cast<std::chrono::milliseconds>(kToBeThere).count();
-    socklen_t size = sizeof(error);
-    if (::poll(&entry, 1, patience) != 1 ||
-        ::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
-      error = ETIMEDOUT;
+  std::vector<Peer> Run() {
+    std::unique_lock lock(mutex_);
+    for (std::size_t i = 0; i < std::min(answers_.size(), kMaxProbedMembers); ++i) {
+      StartPeerQueries(i);
+    }
+    while (Elapsed() < kProbeTime && !Advance()) {
+      changed_.wait_for(lock, std::min(kBetweenConclusions, kProbeTime - Elapsed()));
+    }
+    ProbeScope scope = scope_;
+    scope.elapsed = std::min(Elapsed(), kProbeTime);
+    lock.unlock();
+    stop_.request_stop();
+    threads_.clear();
+    return ConcludeProbe(answers_, scope);
+  }
+
+ private:
+  struct Progress {
+    std::size_t running = 0;  // peer port queries
+    bool was_retried = false;
+    bool client_started = false;
+    bool client_answered = false;
+  };
+
+  milliseconds Elapsed() const {
+    return std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - start_);
+  }
+
+  http::Options OptionsFor(const std::vector<std::string>& urls, bool is_peer_port) {
+    http::TlsContext& tls = is_peer_port ? peer_tls_ : client_tls_;
+    const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
+    if (!tls && std::ranges::any_of(urls, is_https)) {
+      const node::Layout layout = target_.node ? target_.node->layout : node::Layout();
+      tls = LoadTlsForProbe(is_peer_port ? PeerTlsFiles(layout) : ClientTlsFiles(layout));
+    }
+    return {.tls = tls,
+            .limits = {.connect = kToConnectToPeer,
+                       .total = kProbeTime,
+                       .max_body = is_peer_port ? kMaxPeerResponse : kMaxClientResponse,
+                       .stop = stop_.get_token()},
+            .keep_alive = true};
+  }
+
+  // Changes the shared state from a query's thread.
+  void Update(const std::function<void()>& change) {
+    const std::scoped_lock lock(mutex_);
+    change();
+    changed_.notify_one();
+  }
+
+  void StartPeerQueries(std::size_t member) {
+    const std::vector<std::string>& urls = answers_[member].member.peer_urls;
+    const http::Options options = OptionsFor(urls, /*is_peer_port=*/true);
+    for (const std::string& url : urls | std::views::take(kMaxProbedUrls)) {
+      const std::size_t attempt = answers_[member].attempts.size();
+      answers_[member].attempts.emplace_back();
+      ++progress_[member].running;
+      threads_.emplace_back([this, member, attempt, url, options] {
+        QueryPeerPort(url, options, [&](const PeerPortAnswers& found) {
+          Update([&] { answers_[member].attempts[attempt] = found; });
+        });
+        Update([&] { --progress_[member].running; });
+      });
     }
   }
-  if (error != 0) {
-    if (error != ECONNREFUSED) unchecked = error == ETIMEDOUT ? "timeout" : "unreachable from here";
-    return {};
-  }
-  const timeval silence{kToAnswer.count(), 0};
-  for (const int direction : {SO_RCVTIMEO, SO_SNDTIMEO}) {
-    (void)::setsockopt(socket.get(), SOL_SOCKET, direction, &silence, sizeof(silence));
-  }
-  (void)::fcntl(socket.get(), F_SETFL, 0);
-  return socket;
-}
 
-UniqueFd ConnectTo(const Url& url, std::string& unchecked) {
-  const Addresses addresses = Resolve(url);
-  if (!addresses) unchecked = "host name does not resolve";
-  const auto port = static_cast<unsigned>(std::strtoul(url.port.c_str(), nullptr, 10));
-  UniqueFd socket;
-  for (const addrinfo* one = addresses.get(); one != nullptr && !socket; one = one->ai_next) {
-    // For a local address, the kernel's socket table has the answer without a connection.
-    if (!IsLocal(*one) || host::IsListenedTo(port)) socket = ConnectTo(*one, unchecked);
+  void StartClientQuery(std::size_t member, const Peer& peer) {
+    progress_[member].client_started = true;
+    std::vector<std::string> urls = peer.member.client_urls;
+    const bool is_local = scope_.self_id != 0 && peer.member.id == scope_.self_id;
+    const auto listed = std::ranges::find(peer.members, peer.member.id, &Member::id);
+    if (listed != peer.members.end() && (!is_local || urls.empty())) urls = listed->client_urls;
+    // On another host, a loopback URL would lead to this node's own etcd.
+    const auto is_here = [](const std::string& url) {
+      const std::string name = http::Server::Of(url).host;
+      const auto address = host::ParseIpAddress(name);
+      return name == "localhost" || name == "0.0.0.0" || name == "::" ||
+             (address && host::IsOfThisMachine(*address));
+    };
+    if (!is_local && std::ranges::none_of(peer.member.peer_urls, is_here)) {
+      std::erase_if(urls, is_here);
+    }
+    urls.resize(std::min(urls.size(), kMaxProbedUrls));
+    threads_.emplace_back([this, member, urls, options = OptionsFor(urls, /*is_peer_port=*/false)] {
+      QueryClientPort(urls, options, [&](const ClientPortAnswers& found) {
+        Update([&] {
+          answers_[member].client = found;
+          progress_[member].client_answered = true;
+        });
+      });
+    });
   }
-  return socket;
-}
 
-struct Reply {
-  Presence presence = Presence::kNobody;
-  std::string unchecked;  // as in Peer
-  std::string text;       // status, headers and body
-  bool Is(int status) const { return text.starts_with(fmt::format("HTTP/1.0 {}", status)); }
+  // Returns whether more waiting cannot change the result for this member's peer port.
+  bool AdvancePeerPort(std::size_t member, const Peer& peer) {
+    Progress& progress = progress_[member];
+    if (peer.has_leader || peer.contact == Contact::kRejected) return true;
+    const bool timed_out =
+        std::ranges::any_of(answers_[member].attempts, &PeerPortAnswers::timed_out);
+    const bool may_change = progress.running > 0 || timed_out ||
+                            peer.contact == Contact::kNoAnswer ||
+                            peer.contact == Contact::kAnswered;
+    if (!may_change) return true;
+    if (progress.was_retried) return progress.running == 0;
+    if (Elapsed() >= kBeforeRetry) {
+      progress.was_retried = true;
+      StartPeerQueries(member);
+    }
+    return false;
+  }
+
+  // Starts the queries that are due. Returns whether the probe is complete.
+  bool Advance() {
+    ProbeScope scope = scope_;
+    scope.elapsed = Elapsed();
+    scope.is_over = false;
+    const std::vector<Peer> peers = ConcludeProbe(answers_, scope);
+    bool is_complete = true;
+    for (std::size_t i = 0; i < std::min(peers.size(), kMaxProbedMembers); ++i) {
+      if (!AdvancePeerPort(i, peers[i])) is_complete = false;
+      if (detail_ != Detail::kFull || peers[i].contact < Contact::kRejected) continue;
+      if (!progress_[i].client_started) StartClientQuery(i, peers[i]);
+      const bool gives_up = peers[i].has_leader == false && scope.elapsed >= kForLeaderlessStatus;
+      if (!progress_[i].client_answered && !gives_up) is_complete = false;
+    }
+    return is_complete;
+  }
+
+  const datadir::Target& target_;
+  const ProbeScope scope_;
+  const Detail detail_;
+  const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+  http::TlsContext peer_tls_;
+  http::TlsContext client_tls_;
+  std::stop_source stop_;
+  std::mutex mutex_;  // guards answers_ and progress_
+  std::condition_variable changed_;
+  std::vector<MemberAnswers> answers_;
+  std::vector<Progress> progress_;
+  std::vector<std::jthread> threads_;  // last, so that they end before what they use
 };
 
-// Whether all is there that the headers promise. etcd may leave a connection open, even to one who
-// speaks HTTP/1.0.
-bool IsWhole(const std::string& text) {
-  constexpr std::string_view kLength = "Content-Length: ";
-  const std::size_t body = text.find("\r\n\r\n");
-  const std::size_t length = text.find(kLength);
-  return body != std::string::npos && length < body &&
-         text.size() - body - 4 >=
-             std::strtoull(text.c_str() + length + kLength.size(), nullptr, 10);
-}
-
-Reply Get(const Url& url, SSL_CTX* context, std::string_view path) {
-  Reply reply;
-  UniqueFd socket = ConnectTo(url, reply.unchecked);
-  if (!socket) return reply;
-  reply.presence = Presence::kAccepts;
-  store::Stream stream(::BIO_new_socket(::fcntl(socket.get(), F_DUPFD_CLOEXEC, 0), BIO_CLOSE));
-  if (url.tls) {
-    store::Stream secure(::BIO_new_ssl(context, /*client=*/1));
-    SSL* ssl = nullptr;
-    ::BIO_get_ssl(secure.get(), &ssl);
-    // A proxy in front of etcd may route by server name.
-    if (!host::ParseIpAddress(url.host)) (void)::SSL_set_tlsext_host_name(ssl, url.host.c_str());
-    (void)::BIO_push(secure.get(), stream.release());
-    stream = std::move(secure);
-    if (::BIO_do_handshake(stream.get()) != 1) {
-      // Who refuses is alive: without certificates of its own, perhaps.
-      const bool refuses = ERR_GET_REASON(::ERR_peek_error()) > SSL_AD_REASON_OFFSET;
-      ::ERR_clear_error();
-      if (refuses) reply.presence = Presence::kAnswers;
-      return reply;
-    }
-    // With the cluster's own certificate it need not say more.
-    if (::SSL_get_verify_result(ssl) == X509_V_OK) reply.presence = Presence::kAnswers;
-  }
-  const std::string request =
-      fmt::format("GET {} HTTP/1.0\r\nhost: {}:{}\r\n\r\n", path, url.host, url.port);
-  if (!store::SendText(stream.get(), request)) return reply;
-  const auto end = Clock::now() + kToAnswer;
-  std::array<char, 4096> piece;
-  while (Clock::now() < end && reply.text.size() < kLongestAnswer && !IsWhole(reply.text)) {
-    const auto count = store::ReadSome(stream.get(), piece);
-    if (!count || *count == 0) break;
-    reply.text.append(piece.data(), *count);
-  }
-  return reply;
-}
-
-// etcd's server/etcdserver/api/etcdhttp/peer.go, the same in 3.4 to 3.7: /members has the cluster's
-// ID in a header, and the list as this member has it. /downgrade/enabled is answered only where more
-// than half of the members follow a leader; 3.4 does not have it.
-Peer Ask(const Member& member, const Member& self, std::uint64_t cluster_id, SSL_CTX* context) {
-  constexpr std::string_view kCluster = "X-Etcd-Cluster-Id: ";
-  Peer peer;
-  peer.member = member;
-  for (const std::string& text : member.peer_urls) {
-    const auto url = ParseUrl(text);
-    if (!url) {
-      peer.unchecked = "unsupported peer URL";
-      continue;
-    }
-    const Reply members = Get(*url, context, "/members");
-    if (!members.unchecked.empty()) peer.unchecked = members.unchecked;
-    Presence presence = members.presence;
-    if (const std::size_t at = members.text.find(kCluster); at != std::string::npos) {
-      const std::string id = raftlog::FormatMemberId(cluster_id) + "\r\n";
-      const bool is_same = members.text.substr(at + kCluster.size()).starts_with(id);
-      // A new cluster on the machine of a lost member.
-      peer.other_cluster = !is_same && cluster_id != 0;
-      if (peer.other_cluster) continue;
-      peer.knows_survivor =
-          self.id == 0 || members.text.contains(fmt::format("\"id\":{},", self.id));
-      const Reply leader = Get(*url, context, "/downgrade/enabled");
-      peer.cannot_say = leader.Is(404);
-      presence = leader.Is(200) ? Presence::kServes : Presence::kAnswers;
-    }
-    peer.presence = std::max(peer.presence, presence);
-  }
-  if (member.peer_urls.empty()) peer.unchecked = "peer URL unknown";
-  if (peer.presence != Presence::kNobody || peer.other_cluster) peer.unchecked.clear();
-  return peer;
-}
-
 }  // namespace
+
+bool IsCopy(const datadir::Target& target) {
+  return target.volume != nullptr || (target.node && target.node->layout.is_mounted);
+}
+
+bool IsLocalUrl(const std::string& url) {
+  return IsHttpUrl(url) && !FindLocalAddresses(url, {.total = kToResolveOwnName}).local.empty();
+}
+
+Member AtLocalUrls(const datadir::Target& target, Member self) {
+  if (const node::Manifest* const etcd = target.manifest()) {
+    self.peer_urls = LocalUrls(etcd->listen_peer_urls, self.peer_urls);
+    self.client_urls = LocalUrls(etcd->listen_client_urls, self.client_urls);
+  }
+  return self;
+}
 
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls) {
   if (IsCopy(target)) return "the data is on another node's disk";
@@ -289,76 +241,30 @@ std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::s
   return "this machine does not have the member's peer address";
 }
 
-std::vector<Peer> AskPeers(const datadir::Target& target, const Member& self,
-                           std::uint64_t cluster_id, std::vector<Member> members) {
-  const bool is_here = WhyNotProbed(target, self.peer_urls).empty();
-  std::erase_if(members, [&](Member& member) {
-    if (member.id != self.id) return !is_here;
-    member.peer_urls = ListensAt(target, member);
-    return !WhyNotProbed(target, member.peer_urls).empty();
-  });
-  return ProbePeers(target, self, cluster_id, members);
+std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
+                             std::uint64_t cluster_id, const std::vector<Member>& members,
+                             Detail detail) {
+  return Probe(target, {.self_id = self.id, .cluster_id = cluster_id}, members, detail).Run();
 }
 
-std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
-                             std::uint64_t cluster_id, const std::vector<Member>& members) {
-  if (members.empty()) return {};
-  const store::Trust context = MakeContext(target);
-  std::vector<Peer> peers(members.size());
-  SideBySide(members.size(),
-             [&](std::size_t i) { peers[i] = Ask(members[i], self, cluster_id, context.get()); });
-  // Learners do not decide.
-  std::size_t voters = self.id != 0 && std::ranges::contains(members, self.id, &Member::id) ? 0 : 1;
-  std::size_t alive = 0;
-  for (const Peer& peer : peers) {
-    if (peer.member.is_learner) continue;
-    ++voters;
-    if (peer.presence >= Presence::kAnswers) ++alive;
-  }
+std::vector<Peer> AskPeers(const datadir::Target& target, const Member& self,
+                           std::uint64_t cluster_id, std::vector<Member> members, Detail detail) {
+  if (IsCopy(target)) return {};
+  const bool is_here = WhyNotProbed(target, self.peer_urls).empty();
+  const auto local = std::ranges::find(members, self.id, &Member::id);
+  const Member advertised = local == members.end() ? Member() : *local;
+  if (local != members.end()) *local = AtLocalUrls(target, advertised);
+  std::erase_if(members, [&](const Member& member) {
+    return member.id == self.id ? !WhyNotProbed(target, member.peer_urls).empty() : !is_here;
+  });
+  std::vector<Peer> peers = ProbePeers(target, self, cluster_id, members, detail);
   for (Peer& peer : peers) {
-    if (peer.cannot_say && 2 * alive > voters) {
-      peer.presence = Presence::kServes;
-    }
+    if (peer.member.id != self.id) continue;
+    // The certificate need not be valid for an address that is not advertised.
+    if (peer.member.peer_urls != advertised.peer_urls) peer.certificate_problem.clear();
+    peer.member = advertised;
   }
   return peers;
-}
-
-node::CertificateFaults FindCertificateFaults(const datadir::Target& target) {
-  if (!target.node) return {};
-  return node::CheckCertificates(*NodeFilesOf(target), target.node->layout, std::time(nullptr));
-}
-
-std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
-                                                    const std::vector<std::string>& peer_urls) {
-  if (!target.node) return {};
-  return node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls);
-}
-
-Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options) {
-  if (IsCopy(target) || options.accepted.contains("certificates-ended")) return {};
-  const auto faults = FindCertificateFaults(target);
-  if (faults.refused.empty()) return {};
-  std::string renew = node::RenewStep(*target.places.kind, faults);
-  for (std::size_t at = renew.find('\n'); at != std::string::npos; at = renew.find('\n')) {
-    renew.replace(at, 1, "; ");
-  }
-  return Fail(
-      ErrorKind::kRefused, "certificates-ended",
-      fmt::format("plan: {}: members that are alive cannot reach each other",
-                  faults.refused.front()),
-      fmt::format("{}; etcd then finds the others by itself. When they are lost all the same, add "
-                  "--accept certificates-ended",
-                  renew));
-}
-
-std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
-  auto faults = FindCertificateFaults(target);
-  for (std::string& text : faults.refused) text += ": others that are alive may only seem lost";
-  // What a copy or a disk lacks may be on another one. One is enough: they lie in one folder.
-  if (!IsCopy(target) && !faults.warnings.empty()) {
-    faults.refused.push_back(std::move(faults.warnings.front()));
-  }
-  return std::move(faults.refused);
 }
 
 }  // namespace rescue::live

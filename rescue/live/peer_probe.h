@@ -1,26 +1,31 @@
-// Probes the peer ports of etcd members, in parallel, with a connect timeout of one second.
+// Probes the members of an etcd cluster in parallel, within kProbeTime. Nothing is changed, and no
+// request goes through the Raft log.
 //
 // Only a machine that has the member's own peer address connects, so a copy or another node's disk
 // never causes a connection. If that address is a host name, the name is resolved to find out.
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
-#include "rescue/node/certificates.h"
-#include "rescue/report/way_back.h"
+#include "rescue/live/certificate_checks.h"
+#include "rescue/live/peer.h"
 
 namespace rescue::live {
 
-using report::Presence;
+// The limit for a whole probe. A request without an answer after one second is sent again on a
+// second connection, and the first answer counts.
+inline constexpr std::chrono::milliseconds kProbeTime{2400};
 
-struct Peer {
-  raftlog::Member member;
-  Presence presence = Presence::kNobody;
-  bool knows_survivor = true;  // false: its cluster has removed the survivor
-  bool cannot_say = false;     // whether there is a leader: etcd 3.4
-  bool other_cluster = false;  // who answers is of another one, and counts as nobody
-  // Why the probe proves nothing, such as "timeout". Empty if the host responded in any way.
-  std::string unchecked;
-};
+enum class Detail { kPeerPort, kFull };
+
+// Returns whether the data is on another node's disk, as far as that can be seen.
+bool IsCopy(const datadir::Target& target);
+
+// Returns whether the URL's host is, or resolves to, an address of this machine.
+bool IsLocalUrl(const std::string& url);
+
+// Returns the local member with the peer and client URLs at which its etcd is probed. They come
+// from its --listen flags, because other hosts may reach it through another address.
+raftlog::Member AtLocalUrls(const datadir::Target& target, raftlog::Member self);
 
 // Returns why this machine must not probe on behalf of a member with these peer URLs, or an empty
 // string if it may.
@@ -28,21 +33,13 @@ std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::s
 
 // Probes the members. The caller has checked WhyNotProbed. A cluster ID of 0 matches any cluster.
 std::vector<Peer> ProbePeers(const datadir::Target& target, const raftlog::Member& self,
-                             std::uint64_t cluster_id, const std::vector<raftlog::Member>& members);
+                             std::uint64_t cluster_id, const std::vector<raftlog::Member>& members,
+                             Detail detail = Detail::kPeerPort);
 
-// Those of `members` that this machine may ask. `self` is the survivor; where it is one of them, the
-// etcd that runs here is asked.
+// Probes those of `members` that this machine may probe. If `self` is one of them, the local etcd
+// is probed at the address that it listens on.
 std::vector<Peer> AskPeers(const datadir::Target& target, const raftlog::Member& self,
-                           std::uint64_t cluster_id, std::vector<raftlog::Member> members);
-
-node::CertificateFaults FindCertificateFaults(const datadir::Target& target);
-// Where certificates have ended, nobody need be lost: error kRefused "certificates-ended", unless it
-// was accepted by name. Not for copies and disks: they may be old.
-Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options);
-// What is said of them where nobody refuses.
-std::vector<std::string> CertificateWarnings(const datadir::Target& target);
-// Returns a warning for each certificate that is not valid for the address that etcd will use.
-std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
-                                                    const std::vector<std::string>& peer_urls);
+                           std::uint64_t cluster_id, std::vector<raftlog::Member> members,
+                           Detail detail = Detail::kPeerPort);
 
 }  // namespace rescue::live

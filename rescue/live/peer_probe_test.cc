@@ -19,7 +19,9 @@ class Server {
  public:
   using Answers = std::map<std::string, std::string, std::less<>>;  // by path
 
-  explicit Server(Answers answers) : answers_(std::move(answers)) {
+  // With `ignores_first`, the first connection stays open and never gets an answer.
+  explicit Server(Answers answers, bool ignores_first = false)
+      : answers_(std::move(answers)), ignores_first_(ignores_first) {
     sockaddr_in place{};
     place.sin_family = AF_INET;
     place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -42,6 +44,7 @@ class Server {
 
  private:
   void Serve() const {
+    const UniqueFd ignored(ignores_first_ ? ::accept(socket_.get(), nullptr, nullptr) : -1);
     for (UniqueFd one(::accept(socket_.get(), nullptr, nullptr)); one;
          one = UniqueFd(::accept(socket_.get(), nullptr, nullptr))) {
       std::array<char, 1024> request{};
@@ -52,10 +55,12 @@ class Server {
       const std::string text =
           answer == answers_.end() ? "HTTP/1.0 404 Not Found\r\n\r\n" : answer->second;
       (void)::send(one.get(), text.data(), text.size(), MSG_NOSIGNAL);
+      (void)::shutdown(one.get(), SHUT_RDWR);
     }
   }
 
   Answers answers_;
+  bool ignores_first_;
   UniqueFd socket_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   std::string url_;
   std::thread serving_;
@@ -92,13 +97,24 @@ TEST_CASE("AMemberThatHasALeaderIsToldFromOneThatWaitsAndOneThatHangs") {
       {{"/members", Members("c1", list)}, {"/downgrade/enabled", "HTTP/1.0 500 \r\n\r\n"}});
   CHECK(Only(waits.url()).presence == Presence::kAnswers);
   const Server hangs({});
-  CHECK(Only(hangs.url()).presence == Presence::kAccepts);
+  const Peer silent = Only(hangs.url());
+  CHECK(silent.presence == Presence::kAccepts);
+  CHECK(silent.problem == "no answer within 2 s");
   CHECK(Only("http://127.0.0.1:1").presence == Presence::kNobody);
+}
+
+TEST_CASE("AMemberThatMissesTheFirstRequestIsAskedAgain") {
+  const Server slow({{"/members", Members("c1", "[]")}, {"/downgrade/enabled", kLeads}},
+                    /*ignores_first=*/true);
+  CHECK(Only(slow.url()).presence == Presence::kServes);
 }
 
 TEST_CASE("ANewClusterAtTheOldAddressIsNoMember") {
   const Server other({{"/members", Members("c2", "[]")}, {"/downgrade/enabled", kLeads}});
-  CHECK(Only(other.url()).presence == Presence::kNobody);
+  const Peer peer = Only(other.url());
+  CHECK(peer.presence == Presence::kNobody);
+  CHECK(peer.cluster_id == 0xc2);
+  CHECK(peer.has_leader == true);
 }
 
 TEST_CASE("AClusterThatHasRemovedTheSurvivorSaysSo") {
@@ -170,7 +186,7 @@ TEST_CASE("ATimeoutIsNotTakenForALostMember") {
                                   std::vector(16, MemberAt(8, hangs.url())));
     peer = *std::ranges::max_element(asked, {}, &Peer::unchecked);
   }
-  CHECK(peer.unchecked == "timeout");
+  CHECK(peer.unchecked == "no answer within 2 s");
 }
 
 }  // namespace

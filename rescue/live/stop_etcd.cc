@@ -73,19 +73,6 @@ pid_t LockerOfBackend(const datadir::DataPlaces& places) {
   return backend ? host::LockerOf(backend->device, backend->inode) : 0;
 }
 
-// Returns how long the process has been running, or nullopt if it is gone. The start time is field
-// 22 of proc_pid_stat(5), in clock ticks since boot.
-std::optional<milliseconds> AgeOf(pid_t process) {
-  constexpr std::size_t kStartAfterName = 19;
-  const std::string line = host::FirstLine(fmt::format("/proc/{}/stat", process));
-  const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
-  timespec now{};
-  if (fields.size() <= kStartAfterName || ::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return {};
-  const auto ticks = std::strtoll(fields[kStartAfterName].c_str(), nullptr, 10);
-  return milliseconds(now.tv_sec * 1000 + now.tv_nsec / 1'000'000 -
-                      ticks * 1000 / ::sysconf(_SC_CLK_TCK));
-}
-
 bool Kill(const StuckEtcd& etcd) {
   return ::syscall(SYS_pidfd_send_signal, etcd.process.get(), SIGKILL, nullptr, 0) == 0 ||
          errno == ESRCH;
@@ -105,13 +92,22 @@ Result<PeerPorts> FindPeerPorts(const FileView& data, pid_t process) {
   ASSIGN_OR_RETURN(const auto state,
                    etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex()));
   PeerPorts ports;
-  for (const std::string& url : node::ArgumentsOf(process).listen_peer_urls) {
-    ports.own.insert(PortOf(url));
-  }
+  const auto add_own = [&](const std::string& url) {
+    if (url.starts_with("unix")) {
+      ports.own_paths.insert(url.substr(std::min(url.find("://") + 3, url.size())));
+    } else {
+      ports.own.insert(PortOf(url));
+    }
+  };
+  std::ranges::for_each(node::ArgumentsOf(process).listen_peer_urls, add_own);
   for (const auto& [id, member] : state.store.members) {
     const bool self = findings.log && id == findings.log->metadata.node_id;
     for (const std::string& url : member.peer_urls) {
-      (self ? ports.own : ports.others).insert(PortOf(url));
+      if (self) {
+        add_own(url);
+      } else {
+        ports.others.insert(PortOf(url));
+      }
     }
   }
   return ports;
@@ -130,6 +126,14 @@ PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
       found.listens = found.listens || to_own;
     } else if (to_own || ports.others.contains(socket.peer_port)) {
       found.connected = fmt::format("port {} to port {}", socket.own_port, socket.peer_port);
+    }
+  }
+  for (const host::UnixSocket& socket : host::UnixSocketsOf(process)) {
+    if (!ports.own_paths.contains(socket.path)) continue;
+    if (socket.state == host::Socket::State::kListens) {
+      found.listens = true;
+    } else {
+      found.connected = "socket " + Printable(socket.path);
     }
   }
   return found;
@@ -179,6 +183,32 @@ std::optional<std::string> FilesOf(const FileView& data) {
 }
 
 }  // namespace
+
+// The start time is field 22 of proc_pid_stat(5), in clock ticks since boot.
+std::optional<milliseconds> AgeOf(pid_t process) {
+  constexpr std::size_t kStartAfterName = 19;
+  const std::string line = host::FirstLine(fmt::format("/proc/{}/stat", process));
+  const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
+  timespec now{};
+  if (fields.size() <= kStartAfterName || ::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return {};
+  const auto ticks = std::strtoll(fields[kStartAfterName].c_str(), nullptr, 10);
+  return milliseconds(now.tv_sec * 1000 + now.tv_nsec / 1'000'000 -
+                      ticks * 1000 / ::sysconf(_SC_CLK_TCK));
+}
+
+std::uint64_t QuotaOf(const datadir::Target& target) {
+  constexpr std::uint64_t kDefaultQuota = 2 * kGiB;  // etcd's server/storage/quota.go
+  const StuckEtcd holder = HolderOf(target);
+  std::string setting;
+  // A program that embeds etcd does not have etcd's flags.
+  if (holder.name.ends_with("(etcd)")) {
+    setting = node::ArgumentsOf(holder.number).quota_backend_bytes;
+  } else if (target.manifest() != nullptr) {
+    setting = target.manifest()->quota_backend_bytes;
+  }
+  const std::uint64_t quota = std::strtoull(setting.c_str(), nullptr, 10);
+  return quota == 0 ? kDefaultQuota : quota;
+}
 
 StuckEtcd HolderOf(const datadir::Target& target) { return EtcdOf(LockerOfBackend(target.places)); }
 

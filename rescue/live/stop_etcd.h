@@ -12,6 +12,7 @@ namespace rescue::live {
 struct PeerPorts {
   std::set<unsigned> own;
   std::set<unsigned> others;
+  std::set<std::string> own_paths;  // of unix:// peer URLs
 };
 
 // An etcd that runs, and waits for members that are gone.
@@ -30,6 +31,12 @@ StuckEtcd HolderOf(const datadir::Target& target);
 // An etcd that was started on the data directory, and has no lock yet, counts as running: error
 // kRefused "in-use". For those who have the lock.
 Status RefuseStarted(const datadir::Target& target);
+
+// Returns how long the process has been running, or nullopt if it is gone.
+std::optional<std::chrono::milliseconds> AgeOf(pid_t process);
+
+// Returns the quota of the node's etcd in bytes, also if etcd runs inside K3s.
+std::uint64_t QuotaOf(const datadir::Target& target);
 
 // Returns whether the process is this node's etcd program, and not another holder of the lock.
 bool IsEtcd(const datadir::Target& target, const StuckEtcd& process);

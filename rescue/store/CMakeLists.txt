@@ -1,1 +1,2 @@
-rescue_library(store DEPENDS lib_base nlohmann_json::nlohmann_json OpenSSL::SSL)
+add_subdirectory(../http ../http)
+rescue_library(store DEPENDS lib_http nlohmann_json::nlohmann_json OpenSSL::SSL)

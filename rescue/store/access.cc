@@ -16,8 +16,8 @@ std::string_view SchemeOf(std::string_view from) {
   return scheme != from && std::ranges::contains(kSchemes, scheme) ? scheme : "";
 }
 
-// What copies the store's backups into the folder `backups`, for the program that is one file: TLS
-// and signatures would make it 9 MB larger.
+// What copies the store's backups into the folder `backups`, for the program that is one file, which
+// does not read stores.
 std::string CopyCommand(const Access& access) {
   const std::string path = access.Label().substr(access.scheme.size() + 3);
   if (access.scheme == "gs") {
@@ -36,11 +36,6 @@ std::string CopyCommand(const Access& access) {
 }
 
 }  // namespace
-
-std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise) {
-  const auto found = fields.find(name);
-  return found == fields.end() || found->second.empty() ? std::string(otherwise) : found->second;
-}
 
 std::string Access::Label() const {
   return fmt::format("{}://{}{}{}", scheme, bucket, prefix.empty() ? "" : "/", prefix);

@@ -7,14 +7,12 @@
 //     oss://BUCKET/PREFIX      Alibaba
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/http/message.h"
 
 namespace rescue::store {
 
-// Texts by their names: a secret's fields, headers, a query.
-using Fields = std::map<std::string, std::string>;
-// `otherwise` for what is not there, or empty.
-std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise = {});
+using http::Fields;
+using http::ValueIn;
 
 struct Access {
   std::string scheme;  // "s3"

@@ -6,7 +6,7 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/unique_fd.h"
-#include "rescue/store/http.h"
+#include "rescue/store/connections.h"
 
 namespace rescue::store {
 namespace {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/base/json.h"
-#include "rescue/store/channel.h"
+#include "rescue/store/connections.h"
 #include "rescue/store/sign.h"
 #include "rescue/store/xml.h"
 

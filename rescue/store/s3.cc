@@ -1,8 +1,8 @@
 // S3, what is compatible with it, and Alibaba's OSS, which differs in its hosts and signature only.
 #include <openssl/evp.h>
 
+#include "rescue/store/connections.h"
 #include "rescue/store/provider.h"
-#include "rescue/store/proxy.h"
 
 namespace rescue::store {
 namespace {

@@ -1,7 +1,7 @@
 // What proves to a store who asks. Pure: the same request, key and time give the same signature.
 #pragma once
 
-#include "rescue/store/http.h"
+#include "rescue/store/connections.h"
 
 namespace rescue::store {
 

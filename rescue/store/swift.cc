@@ -1,6 +1,6 @@
 // OpenStack Swift, by way of Keystone v3.
+#include "rescue/store/connections.h"
 #include "rescue/store/provider.h"
-#include "rescue/store/proxy.h"
 
 namespace rescue::store {
 namespace {

@@ -1,8 +1,8 @@
-#include "rescue/store/proxy.h"
+#include "rescue/http/proxy.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-namespace rescue::store {
+namespace rescue::http {
 namespace {
 
 TEST_CASE("AServerIsWhatItsUrlSays") {
@@ -35,4 +35,4 @@ TEST_CASE("NoProxyNamesHostsDomainsAndRanges") {
 }
 
 }  // namespace
-}  // namespace rescue::store
+}  // namespace rescue::http

@@ -1,17 +1,14 @@
-#include "rescue/store/channel.h"
+#include "rescue/http/channel.h"
 
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/support/fixtures.h"
 
-namespace rescue::store {
+namespace rescue::http {
 namespace {
 
 // A connection on which exactly these bytes come, and then its end.
-Channel Sending(std::string_view text) {
-  const char* const begin = text.empty() ? "" : text.data();
-  return {Stream(::BIO_new_mem_buf(begin, static_cast<int>(text.size()))), std::nullopt};
-}
+Channel Sending(std::string_view text) { return {Stream::Replaying(text), std::nullopt}; }
 
 constexpr std::string_view kInPieces =
     "HTTP/1.1 100 Continue\r\n\r\n"
@@ -22,7 +19,7 @@ constexpr std::string_view kInPieces =
 
 TEST_CASE("AnswersComeOneAfterTheOther") {
   Channel channel = Sending(kInPieces);
-  const auto first = channel.Exchange("", /*has_body=*/true, {});
+  const auto first = channel.Exchange("", /*has_body=*/true, {}, Timer());
   REQUIRE(first);
   CHECK(first->status == 200);
   CHECK(first->body == "hello world");
@@ -30,17 +27,17 @@ TEST_CASE("AnswersComeOneAfterTheOther") {
   CHECK(channel.is_clean());
 
   std::string taken;
-  const Sink sink = [&](const Answer& head, std::uint64_t at, ByteView bytes) {
+  const Sink sink = [&](const Response& head, std::uint64_t at, ByteView bytes) {
     CHECK(head.status == 206);
     CHECK(at == taken.size());
     taken += AsText(bytes);
     return false;  // enough, but nothing is left either
   };
-  REQUIRE(channel.Exchange("", /*has_body=*/true, sink));
+  REQUIRE(channel.Exchange("", /*has_body=*/true, sink, Timer()));
   CHECK(taken == "abc");
   CHECK(channel.is_clean());
 
-  const auto last = channel.Exchange("", /*has_body=*/true, sink);
+  const auto last = channel.Exchange("", /*has_body=*/true, sink, Timer());
   REQUIRE(last);
   CHECK(last->body == "no");
   CHECK_FALSE(channel.is_clean());
@@ -48,7 +45,7 @@ TEST_CASE("AnswersComeOneAfterTheOther") {
 
 TEST_CASE("AnAnswerWithoutALengthEndsWithItsConnection") {
   Channel channel = Sending("HTTP/1.0 200 OK\r\n\r\nall of it");
-  const auto answer = channel.Exchange("", /*has_body=*/true, {});
+  const auto answer = channel.Exchange("", /*has_body=*/true, {}, Timer());
   REQUIRE(answer);
   CHECK(answer->body == "all of it");
   CHECK_FALSE(channel.is_clean());
@@ -61,19 +58,32 @@ TEST_CASE("FewerBytesThanPromisedAreAnError") {
         "SSH-2.0-OpenSSH\r\n", ""}) {
     INFO(text);
     Channel channel = Sending(text);
-    const auto answer = channel.Exchange("", /*has_body=*/true, {});
+    const auto answer = channel.Exchange("", /*has_body=*/true, {}, Timer());
     REQUIRE_FALSE(answer);
-    CHECK(answer.error().code == "io");
-    CHECK(channel.has_answered() == std::string_view(text).contains("\r\n\r\n"));
+    CHECK(answer.error().code ==
+          (std::string_view(text).starts_with("SSH") ? failure::kMalformed : failure::kBroken));
+    CHECK(channel.has_responded() == std::string_view(text).contains("\r\n\r\n"));
     CHECK_FALSE(channel.is_clean());
   }
+}
+
+TEST_CASE("ABodyOverTheLimitIsAnErrorAndNotCutShort") {
+  constexpr std::string_view kText = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
+  CHECK(ParseResponse(kText, 5).value().body == "hello");
+  CHECK(ParseResponse(kText, 4).error().code == failure::kMalformed);
+}
+
+TEST_CASE("InterimResponsesAreBounded") {
+  std::string text;
+  for (int i = 0; i < 100; ++i) text += "HTTP/1.1 100 Continue\r\n\r\n";
+  CHECK(ParseResponse(text + "HTTP/1.1 204 OK\r\n\r\n", 5).error().code == failure::kMalformed);
 }
 
 TEST_CASE("StrangersBytesHurtNobody") {
   const auto read = [](ByteView bytes) {
     Channel channel = Sending(AsText(bytes));
     for (int i = 0; i < 4 && channel.is_clean(); ++i)
-      (void)channel.Exchange("", /*has_body=*/true, {});
+      (void)channel.Exchange("", /*has_body=*/true, {}, Timer());
   };
   testing::ForEveryTruncation(AsBytes(kInPieces), read);
   testing::ForRandomMutations(AsBytes(kInPieces), 1, 5'000, read);
@@ -84,4 +94,4 @@ TEST_CASE("StrangersBytesHurtNobody") {
 }
 
 }  // namespace
-}  // namespace rescue::store
+}  // namespace rescue::http

@@ -1,18 +1,21 @@
-#include "rescue/store/proxy.h"
+#include "rescue/http/proxy.h"
 
 #include <arpa/inet.h>
 
 #include <ranges>
 
-#include "rescue/store/credentials.h"
-#include "rescue/store/http.h"
+#include "rescue/base/text_encoding.h"
+#include "rescue/http/failure.h"
 
-namespace rescue::store {
+namespace rescue::http {
 namespace {
 
 std::string Variable(const std::string& name) {
-  const std::string value = Environment(name);
-  return value.empty() ? Environment(LowerCase(name)) : value;
+  for (const std::string& spelling : {name, LowerCase(name)}) {
+    const char* const value = std::getenv(spelling.c_str());  // NOLINT(concurrency-mt-unsafe)
+    if (value != nullptr && *value != '\0') return value;
+  }
+  return {};
 }
 
 // Four bytes, or sixteen; none for a name.
@@ -32,26 +35,6 @@ bool IsInRange(ByteView address, ByteView range, std::size_t bits) {
 }
 
 }  // namespace
-
-Server Server::Of(std::string_view url) {
-  Server server;
-  server.tls = !url.starts_with("http:");
-  if (const auto scheme = url.find("://"); scheme != std::string_view::npos) {
-    url.remove_prefix(scheme + 3);
-  }
-  url = url.substr(0, url.find('/'));
-  const auto bracket = url.starts_with('[') ? url.find(']') : 0;
-  const auto colon = std::min(url.find(':', std::min(bracket, url.size())), url.size());
-  server.host = LowerCase(std::string(url.substr(0, colon)));
-  if (server.host.starts_with('[')) server.host = server.host.substr(1, server.host.find(']') - 1);
-  server.port = url.substr(std::min(colon + 1, url.size()));
-  if (server.port.empty()) server.port = server.tls ? "443" : "80";
-  return server;
-}
-
-std::string Server::Authority() const {
-  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
-}
 
 bool IsNamed(std::string_view list, const Server& server) {
   const Bytes address = AddressIn(server.host);
@@ -81,9 +64,10 @@ Result<std::optional<Proxy>> ProxyFor(const Server& server) {
   if (url.empty() || IsNamed(Variable("NO_PROXY"), server)) return std::nullopt;
   if (!url.contains("://")) url.insert(0, "http://");
   if (!url.starts_with("http")) {
-    return Fail(ErrorKind::kUsage, "proxy",
-                fmt::format("reach {}: {} names a proxy that speaks no HTTP", server.host, name),
-                fmt::format("give {} as http://HOST:PORT, or name the store in NO_PROXY", name));
+    return Fail(
+        ErrorKind::kUsage, failure::kProxy,
+        fmt::format("reach {}: {} names a proxy that is not an HTTP proxy", server.host, name),
+        fmt::format("give {} as http://HOST:PORT, or name the server in NO_PROXY", name));
   }
   Proxy proxy;
   const std::size_t begin = url.find("://") + 3;
@@ -100,4 +84,4 @@ Result<std::optional<Proxy>> ProxyFor(const Server& server) {
   return proxy;
 }
 
-}  // namespace rescue::store
+}  // namespace rescue::http

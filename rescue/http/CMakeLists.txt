@@ -1,0 +1,1 @@
+rescue_library(http DEPENDS lib_base OpenSSL::SSL)

@@ -1,0 +1,69 @@
+#include "rescue/live/certificate_checks.h"
+
+#include <ctime>
+
+#include "rescue/live/peer_probe.h"
+#include "rescue/live/stop_etcd.h"
+#include "rescue/node/machine.h"
+
+namespace rescue::live {
+namespace {
+
+std::unique_ptr<FileView> NodeFilesOf(const datadir::Target& target) {
+  return target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles();
+}
+
+}  // namespace
+
+node::CertificateFaults FindCertificateFaults(const datadir::Target& target) {
+  if (!target.node) return {};
+  return node::CheckCertificates(*NodeFilesOf(target), target.node->layout, std::time(nullptr));
+}
+
+std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
+                                                    const std::vector<std::string>& peer_urls) {
+  if (!target.node) return {};
+  return node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls);
+}
+
+Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options) {
+  if (IsCopy(target) || options.accepted.contains("certificates-ended")) return {};
+  const auto faults = FindCertificateFaults(target);
+  if (faults.refused.empty()) return {};
+  std::string renew = node::RenewStep(*target.places.kind, faults);
+  for (std::size_t at = renew.find('\n'); at != std::string::npos; at = renew.find('\n')) {
+    renew.replace(at, 1, "; ");
+  }
+  return Fail(ErrorKind::kRefused, "certificates-ended",
+              fmt::format("plan: {}: members that are alive cannot reach each other",
+                          faults.refused.front()),
+              fmt::format("{}. If the other members are lost all the same, add "
+                          "--accept certificates-ended",
+                          renew));
+}
+
+std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
+  auto faults = FindCertificateFaults(target);
+  for (std::string& text : faults.refused) text += ": others that are alive may only seem lost";
+  for (const std::string& text : faults.client_faults) {
+    faults.refused.push_back(text + ": clients cannot connect until it is renewed");
+  }
+  // A file that a disk lacks may be on another disk. One warning is enough for a whole directory.
+  if (!IsCopy(target) && !faults.warnings.empty()) {
+    faults.refused.push_back(std::move(faults.warnings.front()));
+  }
+  return std::move(faults.refused);
+}
+
+std::string CaChangedSinceStart(const datadir::Target& target) {
+  if (!target.node || IsCopy(target)) return {};
+  const auto ca = target.node->layout.tls.find("peer-trusted-ca-file");
+  const auto age = AgeOf(HolderOf(target).number);
+  if (ca == target.node->layout.tls.end() || ca->second.empty() || !age) return {};
+  const auto status = node::MachineFiles()->Stat(ca->second);
+  const auto started = std::chrono::system_clock::now().time_since_epoch() - *age;
+  const bool is_newer = status && std::chrono::nanoseconds(status->modified) > started;
+  return is_newer ? Printable("/" + ca->second, 200) : "";
+}
+
+}  // namespace rescue::live

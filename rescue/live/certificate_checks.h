@@ -1,0 +1,27 @@
+// Checks the certificates of the node's etcd. Expired peer certificates cut off members that are
+// all alive, which looks like quorum loss.
+#pragma once
+
+#include "rescue/datadir/data_dir.h"
+#include "rescue/node/certificates.h"
+
+namespace rescue::live {
+
+node::CertificateFaults FindCertificateFaults(const datadir::Target& target);
+
+// Returns error kRefused "certificates-ended" if a peer certificate or its CA is not valid now,
+// unless that code was accepted. Copies and disks are never refused, because they may be old.
+Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options);
+
+// Returns the certificate problems as warnings for a plan that was not refused.
+std::vector<std::string> CertificateWarnings(const datadir::Target& target);
+
+// Returns a warning for each certificate that is not valid for the address that etcd will use.
+std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
+                                                    const std::vector<std::string>& peer_urls);
+
+// Returns the path of the peer CA file if it was replaced after the running etcd started, or an
+// empty string. etcd reads its CA only at startup.
+std::string CaChangedSinceStart(const datadir::Target& target);
+
+}  // namespace rescue::live

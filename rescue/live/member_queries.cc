@@ -1,0 +1,235 @@
+#include "rescue/live/member_queries.h"
+
+#include <condition_variable>
+#include <mutex>
+
+#include "rescue/base/json.h"
+#include "rescue/host/sockets.h"
+#include "rescue/http/connect.h"
+#include "rescue/live/member_client.h"
+
+namespace rescue::live {
+namespace {
+
+constexpr std::chrono::milliseconds kBetweenQueries{250};
+constexpr std::size_t kMaxListedMembers = 64;
+
+// Returns false if the probe has ended.
+bool PauseBeforeNextQuery(const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, kBetweenQueries, [] { return false; });
+  return stop.stop_possible() && !stop.stop_requested();
+}
+
+// For a local address, the kernel's socket table has the answer without a connection.
+bool IsClosedLocalPort(const std::string& url, const http::Limits& limits) {
+  const LocalAddresses addresses = FindLocalAddresses(url, limits);
+  const auto port = static_cast<unsigned>(http::NumberIn(http::Server::Of(url).port));
+  return !addresses.local.empty() && !addresses.has_others && !host::IsListenedTo(port);
+}
+
+PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
+  namespace failure = http::failure;
+  PeerPortAnswers answers;
+  const auto set = [&](Contact contact, std::string problem) {
+    answers.contact = contact;
+    answers.problem = std::move(problem);
+  };
+  answers.timed_out = error.code == failure::kConnectTimeout || error.code == failure::kTimeout;
+  answers.is_unreachable =
+      error.code == failure::kConnectTimeout || error.code == failure::kUnreachable;
+  if (error.code == failure::kRefused) {
+    set(Contact::kRefused, "connection refused");
+  } else if (error.code == failure::kUnresolved) {
+    set(Contact::kUnknown, "host name does not resolve");
+  } else if (answers.is_unreachable) {
+    set(Contact::kUnknown, "unreachable from here");
+  } else if (error.code == failure::kRejected ||
+             (error.code == failure::kBroken && completed_handshake)) {
+    // etcd closes the connection without an alert if our address is not in our certificate.
+    set(Contact::kRejected, "it rejects this node's peer certificate, or none was found");
+  } else if (error.code == failure::kNotTls) {
+    set(Contact::kNoAnswer, "it does not use TLS");
+  } else {
+    set(Contact::kNoAnswer, error.code == failure::kMalformed
+                                ? "its answer is not HTTP"
+                                : "it closed the connection without an answer");
+  }
+  return answers;
+}
+
+std::vector<raftlog::Member> ParseMemberList(std::string_view text) {
+  std::vector<raftlog::Member> members;
+  const auto list = ParseJson(text);
+  if (!list || !list->is_array() || list->size() > kMaxListedMembers) return members;
+  for (const nlohmann::json& entry : *list) {
+    auto member = raftlog::ParseMemberJson(JsonText(entry));
+    if (!member) return {};
+    members.push_back(*std::move(member));
+  }
+  return members;
+}
+
+// Followers forward lease renewals to the leader's /leases. An empty request names lease 0, which
+// never exists, so nothing is renewed and the error shows whether this member is the leader.
+std::optional<bool> AskWhetherLeader(http::Client& client, const std::string& url) {
+  const auto response = client.Send({.method = "POST", .origin = url, .path = "/leases"});
+  if (response && response->body.contains("lease not found")) return true;
+  if (response && response->body.contains("not a primary lessor")) return false;
+  return std::nullopt;
+}
+
+// etcd reports an alarm as "memberID:123 alarm:NOSPACE" or as "ALARM NOSPACE".
+void AddAlarm(std::string_view text, std::vector<etcd::Alarm>& alarms) {
+  constexpr std::string_view kMember = "memberID:";
+  const std::size_t at = text.find(kMember);
+  const std::uint64_t member =
+      at == std::string_view::npos ? 0 : http::NumberIn(text.substr(at + kMember.size()));
+  if (text.contains("NOSPACE")) alarms.push_back({member, etcd::AlarmType::kNoSpace});
+  if (text.contains("CORRUPT")) alarms.push_back({member, etcd::AlarmType::kCorrupt});
+}
+
+void TakeStatus(const nlohmann::json& status, ClientPortAnswers& answers) {
+  answers.status = MemberStatus{.leader = NumberAt(status, "/leader"),
+                                .term = NumberAt(status, "/raftTerm"),
+                                .raft_index = NumberAt(status, "/raftIndex"),
+                                .applied_index = NumberAt(status, "/raftAppliedIndex"),
+                                .revision = NumberAt(status, "/header/revision"),
+                                .db_size = NumberAt(status, "/dbSize"),
+                                .db_size_in_use = NumberAt(status, "/dbSizeInUse")};
+  answers.has_leader = answers.status->leader != 0;
+  answers.alarms.emplace();
+  for (const nlohmann::json& error : status.value("errors", nlohmann::json::array())) {
+    if (error.is_string()) AddAlarm(error.get_ref<const std::string&>(), *answers.alarms);
+  }
+}
+
+// Every error that the gateway returns for an anonymous caller only with authentication on.
+bool DemandsLogin(const Error& error) {
+  return error.code == "etcd-error" &&
+         (error.message.contains("user name is empty") || error.message.contains("CommonName") ||
+          error.message.contains("permission denied"));
+}
+
+// /metrics and /health need neither the gateway nor a login.
+void AskWithoutGateway(const std::string& url, const http::Options& options,
+                       ClientPortAnswers& answers) {
+  constexpr std::string_view kHasLeader = "\netcd_server_has_leader ";
+  http::Client client(options);
+  const auto metrics = client.Send({.origin = url, .path = "/metrics"});
+  const std::size_t at = metrics ? metrics->body.find(kHasLeader) : std::string::npos;
+  if (at == std::string::npos) return;
+  answers.has_leader = http::NumberIn(metrics->body.substr(at + kHasLeader.size(), 1)) == 1;
+  // The health check of etcd 3.4 writes a Raft entry, and names no reason.
+  if (answers.alarms || metrics->body.contains("server_version=\"3.4.")) return;
+  const auto health =
+      client.Send({.origin = url, .path = "/health", .query = {{"serializable", "true"}}});
+  if (health && health->body.contains("\"health\"")) {
+    AddAlarm(health->body, answers.alarms.emplace());
+  }
+}
+
+// Returns false if the URL does not lead to etcd.
+bool AskClientUrl(const std::string& url, const http::Options& options,
+                  ClientPortAnswers& answers) {
+  Gateway gateway(options);
+  const auto status = gateway.Call(url, "/v3/maintenance/status");
+  if (!status) {
+    if (status.error().code != "etcd-error" && status.error().code != "no-gateway") return false;
+    if (DemandsLogin(status.error())) answers.auth_enabled = true;
+    AskWithoutGateway(url, options, answers);
+    return true;
+  }
+  TakeStatus(*status, answers);
+  if (answers.auth_enabled) return true;
+  const auto read = gateway.Call(url, "/v3/kv/range",
+                                 {{"key", "AA=="}, {"serializable", true}, {"count_only", true}});
+  if (read || DemandsLogin(read.error())) answers.auth_enabled = !read;
+  return true;
+}
+
+}  // namespace
+
+bool IsHttpUrl(std::string_view url) {
+  return url.starts_with("http://") || url.starts_with("https://");
+}
+
+LocalAddresses FindLocalAddresses(const std::string& url, const http::Limits& limits) {
+  LocalAddresses found;
+  const auto addresses = http::Resolve(http::Server::Of(url), http::Timer(limits));
+  if (!addresses) return found;
+  for (const http::Address& address : *addresses) {
+    const auto parsed = host::ParseIpAddress(address.text);
+    if (parsed && host::IsOfThisMachine(*parsed)) {
+      found.local.push_back(address.text);
+    } else {
+      found.has_others = true;
+    }
+  }
+  return found;
+}
+
+// The handlers are in etcd's server/etcdserver/api/etcdhttp/peer.go.
+void QueryPeerPort(const std::string& url, const http::Options& options,
+                   const std::function<void(const PeerPortAnswers&)>& publish) {
+  PeerPortAnswers answers;
+  if (!IsHttpUrl(url)) {
+    answers.problem = "unsupported peer URL";
+    return publish(answers);
+  }
+  http::Client client(options);
+  const auto members = IsClosedLocalPort(url, options.limits)
+                           ? Fail(ErrorKind::kOther, http::failure::kRefused, "")
+                           : client.Send({.origin = url, .path = "/members"});
+  if (!members) {
+    answers = DescribeFailure(members.error(), client.certificate_problem().has_value());
+  }
+  answers.certificate_problem = client.certificate_problem().value_or("");
+  if (!members) return publish(answers);
+  const auto cluster_id = raftlog::ParseMemberId(members->Header("x-etcd-cluster-id"));
+  if (!cluster_id) {
+    answers.contact = Contact::kNoAnswer;
+    answers.problem = "its answer is not from etcd";
+    return publish(answers);
+  }
+  answers.contact = Contact::kAnswered;
+  answers.cluster_id = *cluster_id;
+  answers.members = ParseMemberList(members->body);
+  publish(answers);
+
+  const auto version = client.Send({.origin = url, .path = "/version"});
+  if (const auto versions = ParseJson(version ? version->body : "")) {
+    answers.server_version = Printable(TextAt(*versions, "/etcdserver"), 40);
+    answers.cluster_version = Printable(TextAt(*versions, "/etcdcluster"), 40);
+  }
+  answers.is_leader = AskWhetherLeader(client, url);
+  publish(answers);
+
+  // This handler starts with a linearizable read. etcd 3.4 does not have it.
+  const auto read = client.Send({.origin = url, .path = "/downgrade/enabled"});
+  if (read && read->status == 200) answers.read = ReadCheck::kConfirmed;
+  if (read && read->status == 404) answers.read = ReadCheck::kUnsupported;
+  publish(answers);
+  while (answers.read == ReadCheck::kUnsupported && answers.is_leader == false &&
+         PauseBeforeNextQuery(options.limits.stop)) {
+    answers.is_leader = AskWhetherLeader(client, url).value_or(false);
+    publish(answers);
+  }
+}
+
+void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
+                     const std::function<void(const ClientPortAnswers&)>& publish) {
+  ClientPortAnswers answers;
+  const auto url = std::ranges::find_if(urls, [&](const std::string& candidate) {
+    return IsHttpUrl(candidate) && !IsClosedLocalPort(candidate, options.limits) &&
+           AskClientUrl(candidate, options, answers);
+  });
+  publish(answers);
+  // A member goes on reporting its leader for an election timeout after losing it.
+  while (url != urls.end() && PauseBeforeNextQuery(options.limits.stop)) {
+    if (AskClientUrl(*url, options, answers)) publish(answers);
+  }
+}
+
+}  // namespace rescue::live

@@ -1,0 +1,51 @@
+// The read-only requests that a probe sends to one member, and what their answers mean. They work
+// with etcd 3.4 to 3.7.
+#pragma once
+
+#include "rescue/http/client.h"
+#include "rescue/live/peer.h"
+
+namespace rescue::live {
+
+// The result of a linearizable read, which succeeds only if the member's cluster has quorum.
+enum class ReadCheck { kUnanswered, kUnsupported, kConfirmed };
+
+// What one connection to a peer URL has shown so far.
+struct PeerPortAnswers {
+  Contact contact = Contact::kUnknown;
+  std::string problem;
+  bool timed_out = false;
+  bool is_unreachable = false;  // the network did not deliver the connection request
+  std::string certificate_problem;
+  std::uint64_t cluster_id = 0;
+  std::vector<raftlog::Member> members;
+  std::string server_version;
+  std::string cluster_version;
+  std::optional<bool> is_leader;
+  ReadCheck read = ReadCheck::kUnanswered;
+};
+
+struct ClientPortAnswers {
+  std::optional<MemberStatus> status;
+  std::optional<bool> has_leader;
+  std::optional<std::vector<etcd::Alarm>> alarms;
+  std::optional<bool> auth_enabled;
+};
+
+// Both functions call `publish` whenever they have learned more. They may repeat a question until
+// `options.limits.stop` is requested.
+void QueryPeerPort(const std::string& url, const http::Options& options,
+                   const std::function<void(const PeerPortAnswers&)>& publish);
+void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
+                     const std::function<void(const ClientPortAnswers&)>& publish);
+
+bool IsHttpUrl(std::string_view url);
+
+// Returns the addresses of the URL's host that belong to this machine, and whether it has others.
+struct LocalAddresses {
+  std::vector<std::string> local;
+  bool has_others = false;
+};
+LocalAddresses FindLocalAddresses(const std::string& url, const http::Limits& limits);
+
+}  // namespace rescue::live

@@ -1,0 +1,148 @@
+#include "rescue/live/probe_result.h"
+
+namespace rescue::live {
+namespace {
+
+// A firewall may refuse our connections and still let the members talk to each other. A member
+// that has a leader proves it within this time.
+constexpr std::chrono::milliseconds kToProveLeader{500};
+
+// Orders the attempts at one member by how much they show. A refused connection counts only if
+// every peer URL refused.
+auto Rank(const PeerPortAnswers& answers) {
+  const int contact =
+      answers.contact == Contact::kRefused ? -1 : std::to_underlying(answers.contact);
+  return std::tuple(contact, answers.read, answers.is_leader.has_value());
+}
+
+// Of equally good attempts the last one counts, because it is the most recent.
+PeerPortAnswers BestAttempt(const MemberAnswers& answers) {
+  PeerPortAnswers best;
+  best.problem = "peer URL unknown";
+  for (const PeerPortAnswers& attempt : answers.attempts) {
+    if (&attempt == answers.attempts.data() || Rank(attempt) >= Rank(best)) best = attempt;
+  }
+  return best;
+}
+
+Peer ToPeer(const MemberAnswers& answers, const PeerPortAnswers& best, const ProbeScope& scope) {
+  Peer peer{.member = answers.member,
+            .contact = best.contact,
+            .problem = best.problem,
+            .certificate_problem = best.certificate_problem,
+            .cluster_id = best.cluster_id,
+            .members = best.members,
+            .server_version = best.server_version,
+            .cluster_version = best.cluster_version,
+            .is_leader = best.is_leader,
+            .status = answers.client.status,
+            .alarms = answers.client.alarms,
+            .auth_enabled = answers.client.auth_enabled};
+  if (best.timed_out) {
+    const std::chrono::duration<double> waited =
+        std::chrono::floor<std::chrono::duration<int, std::ratio<1, 2>>>(scope.elapsed);
+    peer.problem = fmt::format("no answer within {:g} s", waited.count());
+  }
+  if (peer.contact == Contact::kUnknown) peer.unchecked = peer.problem;
+  if (peer.contact == Contact::kNoAnswer) peer.presence = Presence::kAccepts;
+  if (peer.contact == Contact::kRejected) peer.presence = Presence::kAnswers;
+  if (peer.contact != Contact::kAnswered) return peer;
+  peer.other_cluster = scope.cluster_id != 0 && peer.cluster_id != scope.cluster_id;
+  if (peer.other_cluster) return peer;
+  peer.presence = Presence::kAnswers;
+  peer.knows_survivor = scope.self_id == 0 || peer.members.empty() ||
+                        std::ranges::contains(peer.members, scope.self_id, &raftlog::Member::id);
+  return peer;
+}
+
+// The voters of one member's cluster, counted by what the probe knows of them.
+struct VoterCount {
+  std::size_t all = 0;
+  std::size_t answered = 0;
+  std::size_t absent = 0;
+  std::size_t followers = 0;  // they answered that they are not the leader
+  bool has_claimant = false;  // one answered that it is the leader
+
+  bool MajorityAnswered() const { return 2 * answered > all; }
+  bool QuorumIsImpossible() const { return 2 * (all - absent) <= all; }
+};
+
+VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers,
+                       const std::vector<PeerPortAnswers>& best, std::uint64_t self_id) {
+  std::vector<raftlog::Member> members = viewer.members;
+  if (members.empty()) {
+    for (const Peer& peer : peers) members.push_back(peer.member);
+    if (self_id == 0 || !std::ranges::contains(members, self_id, &raftlog::Member::id)) {
+      members.emplace_back();
+    }
+  }
+  const bool is_local = self_id != 0 && viewer.member.id == self_id;
+  VoterCount count;
+  for (const raftlog::Member& member : members) {
+    if (member.is_learner) continue;
+    ++count.all;
+    const auto peer = std::ranges::find_if(peers, [&](const Peer& each) {
+      const auto& urls = each.member.peer_urls;
+      return (member.id != 0 && each.member.id == member.id) ||
+             std::ranges::find_first_of(urls, member.peer_urls) != urls.end();
+    });
+    if (peer == peers.end()) continue;
+    // What this machine cannot reach, its etcd cannot reach either.
+    const bool is_cut_off = is_local && peer->contact == Contact::kUnknown &&
+                            best[static_cast<std::size_t>(peer - peers.begin())].is_unreachable;
+    const bool is_foreign = peer->contact == Contact::kAnswered && viewer.cluster_id != 0 &&
+                            peer->cluster_id != viewer.cluster_id;
+    if (peer->contact == Contact::kRefused || is_cut_off || is_foreign) {
+      ++count.absent;
+    } else if (peer->contact >= Contact::kRejected) {
+      ++count.answered;
+      if (peer->is_leader == false) ++count.followers;
+      if (peer->is_leader == true) count.has_claimant = true;
+    }
+  }
+  return count;
+}
+
+std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, const ClientPortAnswers& client,
+                              const VoterCount& voters, const ProbeScope& scope) {
+  if (read == ReadCheck::kConfirmed) return true;
+  if (peer.contact == Contact::kRejected) return client.has_leader;
+  if (peer.contact != Contact::kAnswered) return std::nullopt;
+  // A leader that has lost its majority claims to lead until its election timeout.
+  const bool cluster_has_leader = voters.has_claimant && voters.MajorityAnswered();
+  if (read == ReadCheck::kUnsupported && cluster_has_leader && client.has_leader != false) {
+    return true;
+  }
+  if (voters.QuorumIsImpossible() && (scope.is_over || scope.elapsed >= kToProveLeader)) {
+    return false;
+  }
+  if (!scope.is_over) return std::nullopt;
+  if (cluster_has_leader && (peer.is_leader == true || client.has_leader == true)) return true;
+  if (client.has_leader == false || voters.followers + voters.absent == voters.all) return false;
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<Peer> ConcludeProbe(const std::vector<MemberAnswers>& answers,
+                                const ProbeScope& scope) {
+  std::vector<PeerPortAnswers> best;
+  std::vector<Peer> peers;
+  for (const MemberAnswers& member : answers) {
+    best.push_back(BestAttempt(member));
+    peers.push_back(ToPeer(member, best.back(), scope));
+  }
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    Peer& peer = peers[i];
+    const VoterCount voters = CountVoters(peer, peers, best, scope.self_id);
+    peer.has_leader = HasLeader(peer, best[i].read, answers[i].client, voters, scope);
+    // etcd 3.4 cannot prove that it has a leader which this machine does not reach.
+    const bool is_likely = best[i].read == ReadCheck::kUnsupported && voters.MajorityAnswered();
+    if (!peer.other_cluster && peer.has_leader.value_or(is_likely)) {
+      peer.presence = Presence::kServes;
+    }
+  }
+  return peers;
+}
+
+}  // namespace rescue::live
