@@ -26,11 +26,21 @@ constexpr std::chrono::seconds kToFindGap{60};  // between two starts of an etcd
 constexpr std::chrono::seconds kToFindHolder{3};
 constexpr std::chrono::milliseconds kBetweenTries{10};
 
-// Of a backup or a new log, an etcd that waits would not hear.
-bool MayTakeOver(const Request& request) {
-  if (request.command == Command::kInspect || request.command == Command::kUndo) return true;
-  return NeedsPlan(request.command) && !RestoresBackup(request) &&
-         request.change.options.strategy == etcd::Strategy::kForceNewCluster;
+// The operator has already told kubelet to stop etcd, and kubelet will not start another one.
+bool HasMovedManifest(const datadir::Target& target) {
+  return target.node && !target.node->layout.moved_manifest.empty();
+}
+
+// Every plan can be made while etcd runs. But a supervisor restarts a killed etcd at once, and that
+// one would not notice a replaced database or WAL, so only the default strategy can write then.
+bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
+  const Command command = request.command;
+  if (command == Command::kInspect || command == Command::kUndo || command == Command::kPlan) {
+    return true;
+  }
+  const bool is_in_place = !RestoresBackup(request) &&
+                           request.change.options.strategy == etcd::Strategy::kForceNewCluster;
+  return NeedsPlan(command) && (is_in_place || HasMovedManifest(target));
 }
 
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::StuckEtcd& etcd,
@@ -166,8 +176,11 @@ Status Directory::Lock() {
       std::this_thread::sleep_for(kBetweenTries);
       continue;
     }
-    if (MayTakeOver(request)) {
-      ASSIGN_OR_RETURN(etcd_, live::FindStuckEtcd(target_, request.command == Command::kInspect));
+    if (WorksBesideEtcd(request, target_)) {
+      // A restore from a backup starts a separate cluster, so live members do not prevent its plan.
+      const bool only_looks = request.command == Command::kInspect ||
+                              (request.command == Command::kPlan && RestoresBackup(request));
+      ASSIGN_OR_RETURN(etcd_, live::FindStuckEtcd(target_, only_looks));
     } else if (!live::WaitForCrash(target_, holder)) {
       return done;
     }
@@ -217,6 +230,7 @@ Status Directory::RefuseTooLate() const {
 }
 
 Status Directory::RefuseToEnd(const live::StuckEtcd& etcd) const {
+  if (HasMovedManifest(target_)) return {};
   const auto& plan = context_.outcome.plan;
   if (plan && !report::CanTakeOver(*plan))
     return MustBeStopped(target_, etcd, "it would not notice the new log");
@@ -263,10 +277,15 @@ Status Directory::Close(Status done) {
   Outcome& outcome = context_.outcome;
   // The next etcd of a crash loop is waiting for the lock, and has seen files that were replaced.
   const bool is_in_place = outcome.plan && report::CanTakeOver(*outcome.plan);
-  if (has_crashed_ && WritesData(context_.request.command) && !is_in_place) {
+  if ((has_crashed_ || outcome.ended_at != 0) && WritesData(context_.request.command) &&
+      !is_in_place) {
     live::KillWaitingEtcd(target_.places);
   }
   if (!applied || outcome.ended_at == 0) return done;
+  if (target_.node && target_.node->layout.stays_stopped) {
+    outcome.leads = false;
+    return done;
+  }
   const std::uint64_t term = live::NewestTerm(target_);
   lock_ = {};
   return context_.Do(Stage::kStart, [&]() -> Result<std::string> {

@@ -20,11 +20,13 @@ void Place::Describe(const Context& context) const {
         live::MissingBefore(target_.journal).value_or(std::vector<raftlog::Member>());
   const node::Manifest* const manifest = target_.manifest();
   if (manifest != nullptr) outcome.server_version = manifest->version;
-  outcome.starts_itself = !outcome.disk && ((outcome.ended_at != 0 && outcome.kind->is_restarted) ||
-                                            datadir::StartsPod(target_));
+  const bool stays_stopped = target_.node && target_.node->layout.stays_stopped;
+  outcome.starts_itself =
+      !stays_stopped && !outcome.disk &&
+      ((outcome.ended_at != 0 && outcome.kind->is_restarted) || datadir::StartsPod(target_));
   // Whoever has stopped etcd as its kind says has put the manifest there.
   const std::string moved = "/root/" + std::string(LastName(outcome.kind->manifest));
-  outcome.new_machine = !outcome.disk && !outcome.starts_itself &&
+  outcome.new_machine = !outcome.disk && !stays_stopped && !outcome.starts_itself &&
                         !outcome.kind->first_start.empty() && ::access(moved.c_str(), F_OK) != 0;
   outcome.full_disk = datadir::FreeDiskStep(target_, *node::MachineFiles());
 }

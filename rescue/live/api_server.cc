@@ -1,0 +1,45 @@
+#include "rescue/live/api_server.h"
+
+#include "rescue/host/processes.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/live/stop_etcd.h"
+#include "rescue/node/machine.h"
+#include "rescue/report/steps.h"
+
+namespace rescue::live {
+namespace {
+
+constexpr std::string_view kApiServerProgram = "kube-apiserver";
+// It gives up on etcd after 20 seconds, and needs up to 45 seconds to get that far on a slow node.
+constexpr std::chrono::seconds kToReachEtcd{90};
+
+}  // namespace
+
+ApiServer FindApiServer(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  if (IsCopy(target) || !node::IsStaticPod(kind)) return ApiServer::kNone;
+  const auto manifests = node::MachineFiles()->List(ParentPath(kind.manifest).substr(1));
+  const auto is_api_server = [](const DirectoryEntry& entry) {
+    return entry.name.starts_with(kApiServerProgram);
+  };
+  if (!manifests || std::ranges::none_of(*manifests, is_api_server)) return ApiServer::kNone;
+  ApiServer state = ApiServer::kBackOff;
+  for (const pid_t process : host::ProcessesNamed(kApiServerProgram)) {
+    const auto age = AgeOf(process);
+    if (age)
+      state = std::max(state, *age < kToReachEtcd ? ApiServer::kStarting : ApiServer::kRunning);
+  }
+  return state;
+}
+
+std::string BackOffStep(ApiServer state) {
+  if (state != ApiServer::kBackOff && state != ApiServer::kStarting) return {};
+  return fmt::format(
+      "{} kubelet keeps it in CrashLoopBackOff for up to 5 minutes. End the "
+      "back-off:\n{}systemctl restart kubelet",
+      state == ApiServer::kBackOff ? "kube-apiserver is not running:"
+                                   : "if kube-apiserver exits for lack of etcd,",
+      report::kHere);
+}
+
+}  // namespace rescue::live
