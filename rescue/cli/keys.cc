@@ -14,6 +14,7 @@ struct KeysCommand {
   std::string prefix;
   std::string from;
   bool values = false;
+  bool usage = false;
 
   void Declare(CLI::App& command) {
     places.Declare(command, /*with_file=*/true);
@@ -26,10 +27,26 @@ struct KeysCommand {
         ->check(CLI::NonNegativeNumber)
         ->type_name("N");
     command.add_flag("--values", values, "show the values, too");
+    command
+        .add_flag("--usage", usage,
+                  "show what fills the database: keys and bytes for each prefix, or for each "
+                  "directory below --prefix; also works while etcd runs")
+        ->excludes("--values", "--rev", "--from");
   }
   int Run(const Typed&) const {
+    if (usage) {
+      return LookAtBackend(places, "keys", std::bind_front(&KeysCommand::ShowUsage, this),
+                           /*while_running=*/true);
+    }
     return LookAtBackend(places, "keys",
                          [&](const auto& file, Found& found) { return Show(file, found); });
+  }
+  Status ShowUsage(const ReadableFile& file, Found& found) const {
+    ASSIGN_OR_RETURN(auto measured, etcd::MeasureUsage(file, {.within = prefix}));
+    if (limit > 0U && *limit < measured.prefixes.size()) measured.prefixes.resize(*limit);
+    found.lines = report::ToText(measured);
+    found.document = {{"usage", etcd::ToJson(measured)}};
+    return {};
   }
   Status Show(const ReadableFile& file, Found& found) const {
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
@@ -53,6 +70,7 @@ const Command kKeysCommand = {.name = "keys",
   etcd-rescue keys /var/lib/etcd --prefix /registry/pods/ --limit 20
   etcd-rescue keys /var/lib/etcd --prefix /registry/secrets/ --rev 81234
   etcd-rescue keys snapshot.db --from /registry/m --values --json
+  etcd-rescue keys /var/lib/etcd --usage
 Keys and values are shown with \xNN for what is not text; --json has them in base64.)",
                               .declare = Own<KeysCommand>};
 

@@ -64,11 +64,12 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
 }
 
 int LookAtBackend(const PlaceWords& words, const char* name,
-                  const std::function<Status(const ReadableFile&, Found&)>& look) {
+                  const std::function<Status(const ReadableFile&, Found&)>& look,
+                  bool while_running) {
   return ShowFound(words, name, /*has_written=*/false, [&](Looking& looking, Found& found) {
     const auto at_file = [&](const ReadableFile& file) { return look(file, found); };
     if (!OnlyFile(words).empty()) return session::LookAtFile(OnlyFile(words), at_file);
-    return looking.Into(words, [&](const datadir::Target& target) -> Result<std::string> {
+    const auto read = [&](const datadir::Target& target) -> Result<std::string> {
       ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
       if (findings.backend_error) return Fail(*findings.backend_error);
       return ReadAll(*target.data, [&](const FileView& data) -> Result<std::string> {
@@ -81,6 +82,14 @@ int LookAtBackend(const PlaceWords& words, const char* name,
         }
         return fmt::format("{}: {} read", findings.backend_path, FormatSize(file->size()));
       });
+    };
+    if (!while_running) return looking.Into(words, read);
+    return looking.Beside(words, [&](const datadir::Target& target) -> Result<std::string> {
+      Result<std::string> done;
+      if (live::LookBeside(target, {}, [&] { return (done = read(target)).has_value(); })) {
+        return done;
+      }
+      return live::WritesTooMuch(target, {});
     });
   });
 }

@@ -173,6 +173,24 @@ TextLines ToText(const etcd::KeyListing& range) {
   return lines;
 }
 
+TextLines ToText(const etcd::Usage& usage) {
+  constexpr std::string_view kColumns = "{:>9} {:>10} {:>10} {:>10}  {}";
+  TextLines lines = {fmt::format(kColumns, "keys", "bytes", "live", "history", "prefix")};
+  for (const etcd::PrefixUsage& row : usage.prefixes) {
+    std::string name =
+        row.prefix.empty() ? row.Label() : Printable(row.prefix, 4 * row.prefix.size());
+    if (!row.resource.empty() && !row.prefix.ends_with("/" + row.resource + "/")) {
+      name += fmt::format(" ({})", row.Label());
+    }
+    lines.push_back(fmt::format(kColumns, row.keys, FormatSize(row.bytes()),
+                                FormatSize(row.live_bytes), FormatSize(row.history_bytes), name));
+  }
+  Gap(lines);
+  Row(lines, "database", "{}", etcd::DescribeSplit(usage));
+  Row(lines, "compacted", "it would take {}", FormatSize(usage.compacted_size));
+  return lines;
+}
+
 TextLines ToText(const etcd::MembershipAudit& audit) {
   TextLines lines;
   Row(lines, "cluster", "{}", audit.cluster_id == 0 ? "unknown" : Hex16(audit.cluster_id));

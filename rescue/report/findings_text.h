@@ -7,6 +7,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/mvcc/usage.h"
 
 namespace rescue::report {
 
@@ -15,6 +16,7 @@ std::vector<std::string> ToText(const etcd::LogTail& tail);
 std::vector<std::string> ToText(const etcd::KeySpaceHash& hash);
 std::vector<std::string> ToText(const etcd::SnapshotStatus& status);
 std::vector<std::string> ToText(const etcd::KeyListing& range);
+std::vector<std::string> ToText(const etcd::Usage& usage);
 std::vector<std::string> ToText(const etcd::MembershipAudit& audit);
 std::vector<std::string> ToText(const etcd::Comparison& comparison);
 // Without -v: who is in the cluster; which survivor to take.

@@ -1,1 +1,1 @@
-rescue_library(mvcc DEPENDS lib_bolt lib_raftlog TEST_DEPENDS lib_inspect)
+rescue_library(mvcc DEPENDS lib_bolt lib_raftlog lib_kubernetes TEST_DEPENDS lib_inspect)

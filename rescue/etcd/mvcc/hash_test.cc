@@ -6,6 +6,7 @@
 
 #include "rescue/base/checksum.h"
 #include "rescue/etcd/mvcc/history_testing.h"
+#include "rescue/etcd/mvcc/key_table.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::etcd {

@@ -1,8 +1,7 @@
 #include "rescue/etcd/mvcc/keyspace.h"
 
-#include <random>
-
 #include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/key_table.h"
 
 namespace rescue::etcd {
 namespace {
@@ -25,12 +24,6 @@ Result<Bytes> ReadValue(const bolt::Bucket& bucket, ByteView record_key) {
   }
   ASSIGN_OR_RETURN(const auto record, DecodeKeyRecord(record_key, *value));
   return ToBytes(record.value);
-}
-
-std::unexpected<Error> TooManyKeys(std::string_view doing) {
-  return Fail(ErrorKind::kRefused, "too-many-keys",
-              fmt::format("{}: more than {} keys", doing, KeyTable::kMaxKeys),
-              "use etcdutl on a machine with enough memory");
 }
 
 // Of the records at or below the compact revision, in their order: can a reader at the hashed
@@ -158,18 +151,6 @@ Status ReadStorageVersion(const bolt::Database& database, SnapshotStatus& found)
   ASSIGN_OR_RETURN(const auto version, meta->Get(AsBytes("storageVersion")));
   if (version) found.storage_version = Printable(*version, 32);
   return {};
-}
-
-// Both halves of the 128-bit product: every bit of the result depends on all bits of a and b.
-std::uint64_t Mix(std::uint64_t a, std::uint64_t b) {
-  const auto product = static_cast<unsigned __int128>(a) * b;
-  return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
-}
-
-std::uint64_t Load(const std::byte* at, std::size_t count) {
-  std::uint64_t value = 0;
-  std::memcpy(&value, at, count);
-  return value;
 }
 
 }  // namespace
@@ -312,34 +293,6 @@ Status ReadSnapshotStatus(const ReadableFile& file, const SnapshotStatusOptions&
     if (!walked) return pages ? walked : pages;
   }
   return pages;
-}
-
-KeyTable::KeyTable() {
-  std::random_device random;
-  for (auto& seed : seeds_) seed = (std::uint64_t{random()} << 32 | random()) | 1;
-}
-
-KeyTable::Fingerprint KeyTable::FingerprintOf(ByteView key) const {
-  std::uint64_t low = seeds_[0] ^ key.size();
-  std::uint64_t high = seeds_[1] + key.size();
-  for (std::size_t at = 0; at < key.size(); at += 16) {
-    const std::size_t left = key.size() - at;
-    const std::uint64_t a = Load(key.data() + at, left < 8 ? left : 8);
-    const std::uint64_t b = left <= 8 ? 0 : Load(key.data() + at + 8, left < 16 ? left - 8 : 8);
-    low = Mix(a ^ seeds_[2], b ^ low);
-    high = Mix(b ^ seeds_[3], a ^ high);
-  }
-  return {Mix(low, seeds_[3]), Mix(high, seeds_[2])};
-}
-
-std::uint64_t* KeyTable::At(ByteView key) {
-  if (numbers_.size() >= kMaxKeys) return Find(key);
-  return &numbers_.try_emplace(FingerprintOf(key), kNone).first->second;
-}
-
-std::uint64_t* KeyTable::Find(ByteView key) {
-  const auto found = numbers_.find(FingerprintOf(key));
-  return found == numbers_.end() ? nullptr : &found->second;
 }
 
 }  // namespace rescue::etcd

@@ -370,6 +370,24 @@ json ToJson(const KeyListing& range) {
           {"keys", List(range.keys, KeyJson)}};
 }
 
+json ToJson(const PrefixUsage& row) {
+  return {{"prefix", Printable(row.prefix, 4 * row.prefix.size())},
+          {"resource", Printable(row.resource, 4 * row.resource.size())},
+          {"keys", row.keys},
+          {"bytes", row.bytes()},
+          {"live_bytes", row.live_bytes},
+          {"history_bytes", row.history_bytes}};
+}
+
+json ToJson(const Usage& usage) {
+  return {{"size", usage.size},
+          {"live_bytes", usage.live_bytes},
+          {"history_bytes", usage.history_bytes},
+          {"free_bytes", usage.free_bytes},
+          {"compacted_size", usage.compacted_size},
+          {"prefixes", List(usage.prefixes, [](const PrefixUsage& row) { return ToJson(row); })}};
+}
+
 json ToJson(const MembershipAudit& audit) {
   json places = json::array();
   for (const auto& place : audit.places) {

@@ -6,6 +6,7 @@
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/mvcc/usage.h"
 #include "rescue/etcd/plan/plan.h"
 
 namespace rescue::etcd {
@@ -25,6 +26,9 @@ nlohmann::json ToJson(const KeySpaceHash& hash);
 nlohmann::json ToJson(const SnapshotStatus& status);
 // Keys and values are base64, as in etcd's own JSON.
 nlohmann::json ToJson(const KeyListing& range);
+// Prefixes are printable text, with \xNN for other bytes.
+nlohmann::json ToJson(const PrefixUsage& row);
+nlohmann::json ToJson(const Usage& usage);
 nlohmann::json ToJson(const MembershipAudit& audit);
 nlohmann::json ToJson(const Comparison& comparison);
 // What `compare` needs to know of a survivor, from the machine where it is.

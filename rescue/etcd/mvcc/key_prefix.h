@@ -1,0 +1,53 @@
+// Groups keys by prefix, and adds up their sizes.
+//
+//   Kubernetes        by resource: /registry/pods/, /registry/example.com/widgets/
+//   other paths       by their first two directories, or by the first if it has very many
+//   any other key     up to its first colon or digit
+#pragma once
+
+#include "rescue/base/base.h"
+
+namespace rescue::etcd {
+
+// The bytes are those of the records: key, value and metadata.
+struct PrefixUsage {
+  std::string prefix;    // untrusted bytes; empty for the keys that fit no other row
+  std::string resource;  // "pods", "widgets.example.com"; empty outside of Kubernetes
+  std::uint64_t keys = 0;
+  std::uint64_t live_bytes = 0;     // the current revision of each key
+  std::uint64_t history_bytes = 0;  // older revisions, and deleted keys
+
+  std::uint64_t bytes() const { return live_bytes + history_bytes; }
+  // Returns printable text: the resource, or else the prefix.
+  std::string Label() const;
+  bool operator==(const PrefixUsage&) const = default;
+};
+
+class PrefixTable {
+ public:
+  // With `within`, only keys below that prefix count, and they are grouped by their next directory.
+  explicit PrefixTable(std::string within = {}) : within_(std::move(within)) {}
+
+  // Returns the row that has counted this key so far. The reference is valid until the next call.
+  PrefixUsage& RowOf(std::string_view key);
+  // Returns the rows that have any bytes, the largest first.
+  std::vector<PrefixUsage> Rows() const;
+
+ private:
+  struct Root {
+    PrefixUsage row;  // the keys that are in no child
+    std::map<std::string, PrefixUsage, std::less<>> children;
+    bool is_kubernetes = false;
+    bool is_split = false;
+  };
+
+  Root* RootOf(std::string_view key);
+
+  std::string within_;
+  std::map<std::string, Root, std::less<>> roots_;
+  std::size_t rows_created_ = 0;
+  PrefixUsage others_;
+  PrefixUsage ignored_;
+};
+
+}  // namespace rescue::etcd
