@@ -11,15 +11,6 @@ namespace {
 
 using raftlog::Member;
 
-// k3s calls a member like its node, with eight random digits behind it.
-std::string NodeOf(const std::string& member) {
-  const std::size_t dash = member.rfind('-');
-  const bool is_random =
-      dash != std::string::npos && member.size() - dash == 9 &&
-      member.find_first_not_of("0123456789abcdef", dash + 1) == std::string::npos;
-  return is_random ? member.substr(0, dash) : member;
-}
-
 // Where others reach the survivor.
 std::string HostOf(const Member& survivor) {
   if (survivor.peer_urls.empty()) return {};
@@ -31,6 +22,15 @@ std::string HostOf(const Member& survivor) {
 }
 
 }  // namespace
+
+// k3s calls a member like its node, with eight random digits behind it.
+std::string NodeOf(const std::string& member) {
+  const std::size_t dash = member.rfind('-');
+  const bool is_random =
+      dash != std::string::npos && member.size() - dash == 9 &&
+      member.find_first_not_of("0123456789abcdef", dash + 1) == std::string::npos;
+  return is_random ? member.substr(0, dash) : member;
+}
 
 // One that was added, and never started, has no name yet.
 std::string NameOf(const Member& member) {

@@ -20,6 +20,8 @@ std::string NameOf(const raftlog::Member& member);
 std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_view between);
 std::string NewNameOf(const raftlog::Member& member);
 std::string UrlsOf(const raftlog::Member& member);
+// Returns the name of the Kubernetes node of the member with this name.
+std::string NodeOf(const std::string& member);
 
 // With the addresses where it listens for clients, as its own arguments have them.
 raftlog::Member AsItListens(raftlog::Member member, const node::Manifest* etcd);

@@ -1,0 +1,55 @@
+#include "rescue/report/replace_member.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+namespace rescue::report {
+namespace {
+
+raftlog::Member MemberOnHost(unsigned host) {
+  return {host,
+          fmt::format("m{}", host),
+          {fmt::format("https://10.0.0.{}:2380", host)},
+          {"https://127.0.0.1:2379", fmt::format("https://10.0.0.{}:2379", host)}};
+}
+
+// A new kind of node fails this test until it has been decided whether `rejoin` is safe there.
+TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
+  std::set<std::string_view> rejoining;
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    const std::string step = ReplaceMemberStep(kind, "m1", "/data");
+    INFO(step);
+    CHECK(Rejoins(kind) == (step == "etcd-rescue rejoin /data"));
+    if (Rejoins(kind)) {
+      rejoining.insert(kind.name);
+      continue;
+    }
+    CHECK(step.find(":\n") + 2 < step.size());
+    CHECK_FALSE(step.contains("there:"));
+    CHECK(RejoinCommands(kind, MemberOnHost(1), {MemberOnHost(2)}).empty());
+  }
+  CHECK(rejoining == std::set<std::string_view>{
+                         "bare", "bitnami", "container", "debian", "etcd-member", "etcdadm",
+                         "kubeadm", "kubespray", "kubespray-events", "minikube", "openrc", "plain",
+                         "rpm", "service", "statefulset", "statefulset-volume"});
+}
+
+TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {
+  const std::string step = ReplaceMemberStep(node::KindOf("k3s"), "node-2-0a1b2c3d", "");
+  CHECK(step.contains("\non a healthy member: k3s kubectl delete node node-2\n"));
+  CHECK(step.contains("\nhere:  systemctl stop k3s;"));
+  CHECK(ReplaceMemberStep(node::KindOf("gardener"), "$(x)", "").ends_with("delete pod '$(x)'"));
+}
+
+TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {
+  const std::vector others = {MemberOnHost(2), MemberOnHost(3)};
+  CHECK(RejoinCommands(node::KindOf("kubeadm"), MemberOnHost(1), others) ==
+        "on m2: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379\n"
+        "on m3: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379");
+  CHECK(RejoinCommands(node::KindOf("bare"), MemberOnHost(1), {others[0]}) ==
+        "on m2: etcd-rescue rejoin DIR --peer-url=https://10.0.0.2:2380 "
+        "--endpoints=https://10.0.0.1:2379");
+  CHECK(RejoinCommands(node::KindOf("debian"), {}, {}) == "on each of them: etcd-rescue rejoin");
+}
+
+}  // namespace
+}  // namespace rescue::report
