@@ -4,6 +4,7 @@
 
 #include <iostream>
 
+#include "rescue/base/exception.h"
 #include "rescue/base/json.h"
 #include "rescue/base/text_encoding.h"
 #include "rescue/cli/output.h"
@@ -278,8 +279,8 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
   try {
     return chosen({app, std::move(typed)});
   } catch (const std::exception& error) {
-    // Only the language itself throws here (memory); whatever was open closes on the way.
-    Console(STDERR_FILENO).Line(fmt::format("error: {}", error.what()));
+    // Whatever was open has been closed on the way.
+    Console(STDERR_FILENO).Line("error: " + ErrorFromException(error).message);
     return static_cast<int>(ErrorKind::kOther);
   }
 }

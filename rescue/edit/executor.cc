@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "rescue/base/exception.h"
 #include "rescue/edit/built_directory.h"
 #include "rescue/edit/draft.h"
 #include "rescue/edit/journal.h"
@@ -428,8 +429,7 @@ Result<ApplyOutcome> Apply(FileSystem& data, FileSystem& journals,
   try {
     done = CarryOut(data, file, draft, builder, confirm);  // 5 6 7 8
   } catch (const std::exception& exception) {
-    // Only the language itself throws here (memory): a failure like any other.
-    done = Fail(ErrorKind::kOther, "no-memory", exception.what());
+    done = std::unexpected(ErrorFromException(exception));
   }
   if (!done) return RollBack(data, file, place, done.error());
 
