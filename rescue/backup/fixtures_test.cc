@@ -1,6 +1,5 @@
 // Stores and snapshots that real tools wrote: each gives exactly the key space that the live etcd
-// had, or the named refusal. Runs where the larger fixtures lie beside the repository; elsewhere
-// the stores of store_testing.h cover the same ways.
+// had, or the named refusal.
 #include "tests/support/fixtures.h"
 
 #include <catch2/catch_test_macros.hpp>
@@ -19,7 +18,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-using rescue::testing::SharedFixturePath;
 
 struct Value {
   std::string digest;
@@ -132,14 +130,15 @@ void CheckStore(const fs::path& folder) {
   CHECK(keys == ExpectedKeys(expected));
 }
 
-void CheckStores() {
+TEST_CASE("RealStoresGiveTheLiveKeySpaceOrTheNamedRefusal") {
+  const rescue::testing::UnpackedFixture stores("backup/stores.tar.xz");
   std::size_t seen = 0;
-  for (const auto& entry : fs::directory_iterator(*SharedFixturePath("backups"))) {
+  for (const auto& entry : fs::directory_iterator(stores.path())) {
     if (!entry.is_directory()) continue;
     CheckStore(entry.path());
     ++seen;
   }
-  CHECK(seen >= 25);
+  CHECK(seen == 22);
 }
 
 const std::map<std::string, std::string> kSnapshotRefusals = {
@@ -149,9 +148,10 @@ const std::map<std::string, std::string> kSnapshotRefusals = {
     {"e3614-flipped-body", "snapshot-hash-mismatch"},
 };
 
-void CheckSnapshots() {
+TEST_CASE("RealSnapshotFilesGetTheirVerdict") {
+  const rescue::testing::UnpackedFixture snapshots("backup/snapshots.tar.xz");
   std::size_t seen = 0;
-  for (const auto& entry : fs::directory_iterator(*SharedFixturePath("snapshots"))) {
+  for (const auto& entry : fs::directory_iterator(snapshots.path())) {
     if (!entry.is_directory()) continue;
     const std::string name = entry.path().filename();
     CAPTURE(name);
@@ -179,17 +179,6 @@ void CheckSnapshots() {
   }
   CHECK(seen >= 10);
 }
-
-// Registered only where the fixtures are, so that none of them passes by being skipped.
-const bool registered = [] {
-  if (SharedFixturePath("backups")) {
-    REGISTER_TEST_CASE(CheckStores, "RealStoresGiveTheLiveKeySpaceOrTheNamedRefusal");
-  }
-  if (SharedFixturePath("snapshots")) {
-    REGISTER_TEST_CASE(CheckSnapshots, "RealSnapshotFilesGetTheirVerdict");
-  }
-  return true;
-}();
 
 }  // namespace
 }  // namespace rescue::backup

@@ -25,7 +25,6 @@ using rescue::testing::FaultScript;
 using rescue::testing::FirstDifference;
 using rescue::testing::kSame;
 using rescue::testing::MemoryFileSystem;
-using rescue::testing::SharedFixturePath;
 using rescue::testing::Tree;
 using rescue::testing::TreeOf;
 using rescue::testing::Unsynced;
@@ -442,18 +441,12 @@ TEST_CASE("A restore that dies at any operation leaves the old member or the res
   CHECK(new_members > 2);
 }
 
-// Stores and snapshots of real tools; where they lie beside the repository.
-TEST_CASE("Real stores are restored to exactly the key space that the live etcd had",
-          "[shared-fixtures]") {
-  const auto root = SharedFixturePath("backups");
-  if (!root) {
-    WARN("the larger fixtures are not there; the stores above cover the same ways");
-    return;
-  }
+TEST_CASE("Real stores are restored to exactly the key space that the live etcd had") {
+  const rescue::testing::UnpackedFixture stores("backup/stores.tar.xz");
   using nlohmann::json;
   std::size_t restored = 0;
   std::size_t refused = 0;
-  for (const auto& entry : fs::directory_iterator(*root)) {
+  for (const auto& entry : fs::directory_iterator(stores.path())) {
     const auto expected =
         json::parse(AsText(rescue::testing::ReadFileBytes(entry.path() / "expected.json")));
     CAPTURE(entry.path().filename().string());
@@ -490,8 +483,8 @@ TEST_CASE("Real stores are restored to exactly the key space that the live etcd 
     }
     CHECK(keys == wanted);
   }
-  CHECK(restored > 10);
-  CHECK(refused > 8);
+  CHECK(restored == 11);
+  CHECK(refused == 11);
 }
 
 }  // namespace rescue::backup

@@ -165,9 +165,8 @@ TEST_CASE("Extended attributes are set, changed and taken away") {
   attributes.xattrs["user.a"] = ToBytes(AsBytes("1"));
   attributes.xattrs["user.b"] = ToBytes(AsBytes("2"));
   if (const auto set = files.SetAttributes("f", attributes); !set) {
-    WARN("this temporary directory has no user attributes: " << set.error().message);
     CHECK(::setxattr((root.directory.path() / "f").c_str(), "user.a", "1", 1, 0) != 0);
-    return;
+    SKIP("this temporary directory has no user attributes: " << set.error().message);
   }
   CHECK(files.Stat("f")->attributes == attributes);
   attributes.xattrs.erase("user.a");

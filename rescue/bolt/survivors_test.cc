@@ -1,4 +1,4 @@
-// Every backend of the fixtures beside the repository: written by etcd 3.4 to 3.7, stopped by
+// Every backend in tests/fixtures/survivors: written by etcd 3.4 to 3.7, stopped by
 // SIGKILL, none of them damaged.
 #include <catch2/catch_test_macros.hpp>
 
@@ -28,22 +28,6 @@ void CheckBackend(const FileView& files, const std::string& path) {
 TEST_CASE("Every survivor's backend is clean and shows etcd's buckets") {
   CHECK(testing::ForEachBackend(rescue::testing::FixturePath("survivors"), CheckBackend) >= 9);
 }
-
-void CheckSharedSurvivors() {
-  std::size_t checked = 0;
-  for (const char* folder : {"survivors", "survivors-basic"}) {
-    checked += testing::ForEachBackend(*rescue::testing::SharedFixturePath(folder), CheckBackend);
-  }
-  CHECK(checked >= 30);
-}
-
-// The larger fixtures lie beside the repository, or they do not: then there is no such test.
-const bool registered = [] {
-  if (rescue::testing::SharedFixturePath("survivors-basic")) {
-    REGISTER_TEST_CASE(CheckSharedSurvivors, "The larger survivors' backends are clean, too");
-  }
-  return true;
-}();
 
 }  // namespace
 }  // namespace rescue::bolt

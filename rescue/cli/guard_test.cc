@@ -68,11 +68,7 @@ TEST_CASE("AGuardedProcessLeavesNoCore") {
 }
 
 TEST_CASE("AnotherProcessOfTheSameUserCannotLookIntoAGuardedOne") {
-  if (::getuid() != 0) {
-    // Two processes of an ordinary user are needed, and only root can make them here.
-    WARN("needs root to try; only the flag was looked at");
-    return;
-  }
+  if (::getuid() != 0) SKIP("only root can start two processes of another user");
   CHECK(CanLookInto([] {}));
   CHECK_FALSE(CanLookInto(GuardSecrets));
 }

@@ -3,9 +3,11 @@
 #include <libcryptsetup.h>
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "rescue/disk/luks2.h"
@@ -216,34 +218,25 @@ TEST_CASE("ReadsTheAvailableMemory") {
   CHECK(*available > kMiB);
 }
 
-// The images beside the repository, when they are there, were made by others, with other secrets.
-void OpensTheSharedDiskImages() {
-  const auto path = rescue::testing::SharedFixturePath("disks/fixtures.json");
-  const auto facts = nlohmann::json::parse(AsText(rescue::testing::ReadFileBytes(*path)));
-  for (const auto& name : {"integrity", "nointegrity", "badprimary", "dirty"}) {
-    CAPTURE(name);
-    const auto& disk = facts["disks"][name];
-    const TemporaryDirectory directory;
-    const std::string image = directory.path() / "image";
-    const std::string command = "xz -dc '" +
-                                (path->parent_path() / disk["file"].get<std::string>()).string() +
-                                "' > '" + image + "'";
-    REQUIRE(std::system(command.c_str()) == 0);  // NOLINT(cert-env33-c): the test's own names
-    const auto header = ReadHeader(image);
-    REQUIRE(header);
-    CHECK(header->uuid == disk["uuid"].get<std::string>());
-    CHECK(CheckHeader(*header, disk["bytes"].get<std::uint64_t>()));
-    const Bytes key = *ParseHex(disk["passphrase_hex"].get<std::string>());
-    CHECK(UnlockKey(*header, Key(AsText(key)), kPlenty));
+TEST_CASE("OpensAKeySlotThatCryptsetupMade") {
+  constexpr std::uint64_t kDiskBytes = 64 * kMiB;
+  const TemporaryDirectory directory;
+  const std::string image = directory.path() / "image";
+  const std::string command =
+      fmt::format("xz -dc '{0}' > '{1}' && truncate -s {2} '{1}'",
+                  rescue::testing::FixturePath("disk/keyslot.bin.xz").string(), image, kDiskBytes);
+  REQUIRE(std::system(command.c_str()) == 0);  // NOLINT(cert-env33-c): the test's own names
+  if (GENERATE(false, true)) {
+    INFO("the first copy of the header is damaged");
+    std::fstream(image, std::ios::in | std::ios::out).seekp(4096) << "damaged";
   }
+  const auto header = ReadHeader(image);
+  REQUIRE(header);
+  CHECK(header->uuid == "5ec508e7-0559-4d25-8687-63da79e4968f");
+  CHECK(CheckHeader(*header, kDiskBytes));
+  const Bytes key = *ParseHex("b2e967cf1a49613cec1773d16c697bc85141ae8d737072a3bd2055a7d1abcb5e");
+  CHECK(UnlockKey(*header, Key(AsText(key)), kPlenty));
 }
-
-const bool registered = [] {
-  if (rescue::testing::SharedFixturePath("disks/fixtures.json")) {
-    REGISTER_TEST_CASE(OpensTheSharedDiskImages, "OpensTheSharedDiskImages");
-  }
-  return true;
-}();
 
 }  // namespace
 }  // namespace rescue::disk

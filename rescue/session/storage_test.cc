@@ -435,6 +435,7 @@ TEST_CASE("NewFilesLookLikeThoseThatTheyReplace") {
   CHECK((strategy == kForce || made >= 4));
   MustRun(survivor, kUndo, strategy);
   CHECK(survivor.All() == before);
+  if (::geteuid() != 0) SKIP("only root can set owners and SELinux labels");
 }
 
 }  // namespace

@@ -101,12 +101,6 @@ TemporaryDirectory::~TemporaryDirectory() {
 
 fs::path FixturePath(std::string_view relative) { return fs::path(RESCUE_FIXTURES) / relative; }
 
-std::optional<fs::path> SharedFixturePath(std::string_view relative) {
-  fs::path path = fs::path(RESCUE_SHARED) / relative;
-  if (!fs::exists(path)) return std::nullopt;
-  return path;
-}
-
 void UnpackArchive(const fs::path& archive, const fs::path& into) {
   RunShell("tar --sparse -xf '" + archive.string() + "' -C '" + into.string() + "'");
 }

@@ -25,10 +25,15 @@ class TemporaryDirectory {
 
 // The repository's own fixtures (tests/fixtures).
 std::filesystem::path FixturePath(std::string_view relative);
-// The larger fixtures beside the repository, when they are there.
-std::optional<std::filesystem::path> SharedFixturePath(std::string_view relative);
 // Unpacks a .tar.xz or .tar.gz (sparse) below `into`.
 void UnpackArchive(const std::filesystem::path& archive, const std::filesystem::path& into);
+
+// An archive from tests/fixtures, unpacked into a temporary directory.
+struct UnpackedFixture : TemporaryDirectory {
+  explicit UnpackedFixture(std::string_view relative) {
+    UnpackArchive(FixturePath(relative), path());
+  }
+};
 
 // A real survivor from tests/fixtures/survivors, unpacked.
 struct Unpacked {

@@ -7,6 +7,25 @@
 #include <unistd.h>
 
 #include <catch2/catch_session.hpp>
+#include <catch2/reporters/catch_reporter_event_listener.hpp>
+#include <catch2/reporters/catch_reporter_registrars.hpp>
+
+namespace {
+
+// ctest counts a test that exits with this status as skipped.
+constexpr int kSkipped = 77;
+
+Catch::Counts counts;
+
+class CountingListener final : public Catch::EventListenerBase {
+ public:
+  using EventListenerBase::EventListenerBase;
+  void testRunEnded(const Catch::TestRunStats& stats) override { counts = stats.totals.testCases; }
+};
+
+}  // namespace
+
+CATCH_REGISTER_LISTENER(CountingListener)
 
 int main(int argc, char** argv) {
   ifreq loopback{{"lo"}, {}};
@@ -17,5 +36,7 @@ int main(int argc, char** argv) {
     if (::ioctl(any, SIOCSIFFLAGS, &loopback) != 0) return 1;
     ::close(any);
   }
-  return Catch::Session().run(argc, argv);
+  const int status = Catch::Session().run(argc, argv);
+  // A file in which one case was skipped has not passed.
+  return counts.failed == 0 && counts.skipped > 0 ? kSkipped : status;
 }

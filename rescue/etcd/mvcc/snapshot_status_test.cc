@@ -115,14 +115,10 @@ TEST_CASE("ARealBackendGivesTheNumbersOfEtcdutl") {
   CHECK(HashKeySpace(database, earlier)->hash == 1131223574);
 }
 
-TEST_CASE("SharedSnapshotsGiveTheNumbersOfEtcdutl") {
-  const auto root = rescue::testing::SharedFixturePath("snapshots");
-  if (!root) {
-    WARN("the larger fixtures are not here; ARealBackendGivesTheNumbersOfEtcdutl covers the rule");
-    return;
-  }
+TEST_CASE("RealSnapshotsGiveTheNumbersOfEtcdutl") {
+  const rescue::testing::UnpackedFixture snapshots("backup/snapshots.tar.xz");
   int compared = 0;
-  for (const auto& entry : fs::directory_iterator(*root)) {
+  for (const auto& entry : fs::directory_iterator(snapshots.path())) {
     INFO(entry.path());
     const auto expected = nlohmann::json::parse(
         AsText(rescue::testing::ReadFileBytes(entry.path() / "expected.json")));

@@ -185,22 +185,5 @@ TEST_CASE("RestoreOf37LeavesExactlyWhat37Expects") {
   CheckPostconditions(rescue::testing::FixturePath("survivors/" + name + ".tar.xz"), true);
 }
 
-void CheckSharedSurvivors() {
-  for (const char* name : {"e3614-leader", "e371-follower", "e371-leader-snap"}) {
-    INFO(name);
-    CheckPostconditions(
-        *rescue::testing::SharedFixturePath(std::string("survivors/") + name + "/data.tar.xz"),
-        std::string(name).starts_with("e37"));
-  }
-}
-
-// The larger fixtures lie beside the repository, or they do not: then there is no such test.
-const bool registered = [] {
-  if (rescue::testing::SharedFixturePath("survivors/e371-follower/data.tar.xz")) {
-    REGISTER_TEST_CASE(CheckSharedSurvivors, "The larger 3.6 and 3.7 survivors, too");
-  }
-  return true;
-}();
-
 }  // namespace
 }  // namespace rescue::etcd

@@ -7,13 +7,15 @@ import sys
 import threading
 import time
 
+from . import Skipped
+
 
 class Runner:
     """`command(name)` gives the argument list that runs one case; its output goes to logs/NAME.log."""
 
     def __init__(self, tier, logs, parallel, command):
         self.tier, self.logs, self.parallel, self.command = tier, logs, parallel, command
-        self.lock, self.passed, self.failed = threading.Lock(), [], []
+        self.lock, self.passed, self.failed, self.skipped = threading.Lock(), [], [], []
         self.children = set()
 
     def run(self, names):
@@ -58,10 +60,12 @@ class Runner:
             text = log.read().strip()
         with self.lock:
             self.children.discard(child)
-            (self.failed if status else self.passed).append(name)
+            verdicts = {0: ("ok  ", self.passed), Skipped.STATUS: ("skip", self.skipped)}
+            verdict, names = verdicts.get(status, ("FAIL", self.failed))
+            names.append(name)
             last = text.splitlines()[-1] if text else ""
-            print("%s %s: %s  %.1f s  %s" % ("FAIL" if status else "ok  ", self.tier, name, seconds, last))
-            if status:
+            print("%s %s: %s  %.1f s  %s" % (verdict, self.tier, name, seconds, last))
+            if names is self.failed:
                 print("\n".join("       " + line for line in text.splitlines()[-12:]))
                 print("       log: " + path)
             sys.stdout.flush()

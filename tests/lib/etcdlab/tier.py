@@ -16,7 +16,7 @@ import tempfile
 import time
 import traceback
 
-from . import LabError, folder, network, process, versions
+from . import LabError, Skipped, folder, network, process, versions
 from .runner import Runner
 
 REPOSITORY = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", ".."))
@@ -103,6 +103,9 @@ def _run_one(options, make_bench, function, name, seed):
     bench = make_bench(options, name, seed)
     try:
         print(function(bench))
+    except Skipped as reason:
+        print("skipped: %s" % reason, flush=True)
+        return Skipped.STATUS
     except Exception as error:  # pylint: disable=broad-except
         if not isinstance(error, LabError):
             traceback.print_exc()
@@ -185,7 +188,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     if losses:
         print(losses(options.work))
     print("%s tier: %.0f s" % (tier, time.monotonic() - started))
-    print("%d passed, %d failed" % (len(runner.passed), len(runner.failed)))
+    print("%d passed, %d failed, %d skipped" % (len(runner.passed), len(runner.failed), len(runner.skipped)))
     if passed and own_work and not options.keep:
         folder.remove_folder(options.work)
     return 0 if passed else 1

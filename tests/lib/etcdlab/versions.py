@@ -4,9 +4,11 @@ ask for a series, such as 3.5, and name the version that they got."""
 import os
 import re
 
-from . import LabError
+from . import LabError, Skipped
 
 FOLDER = "/usr/lib/etcd"
+PACKAGED = ("3.4", "3.5")  # in every workshop
+BUILT = ("3.6", "3.7")     # missing where the workshop could not fetch Go modules
 
 
 def _numbers(version):
@@ -17,6 +19,8 @@ def of(series):
     """All versions of a series, the newest last."""
     found = os.listdir(FOLDER) if os.path.isdir(FOLDER) else []
     versions = sorted((name for name in found if name.startswith(series + ".")), key=_numbers)
+    if not versions and found and series in BUILT:
+        raise Skipped("etcd %s is not installed" % series)
     if not versions:
         raise LabError("there is no etcd %s in %s: tests run in the workshop (image/workshop)" % (series, FOLDER))
     return versions
@@ -33,7 +37,11 @@ def newest(series):
 def by_series():
     """{series: its versions}: 3.4 and 3.5, and what else there is."""
     found = os.listdir(FOLDER) if os.path.isdir(FOLDER) else []
-    return {series: of(series) for series in sorted({"3.4", "3.5"} | {name.rpartition(".")[0] for name in found})}
+    return {series: of(series) for series in sorted(set(PACKAGED) | {name.rpartition(".")[0] for name in found})}
+
+
+def missing_series():
+    return [series for series in BUILT if series not in by_series()]
 
 
 def all_versions():
