@@ -1,5 +1,6 @@
 #include "rescue/backup/restore_builder.h"
 
+#include "rescue/backup/compacted_restore.h"
 #include "rescue/backup/copy.h"
 #include "rescue/backup/encryption_finder.h"
 #include "rescue/backup/keyspace_writer.h"
@@ -70,21 +71,53 @@ std::unexpected<Error> RejectMember(Error error) {
 
 Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit) {
   const std::string snap = JoinPath(edit.path, "snap");
-  const std::string backend = JoinPath(snap, "db");
+  // A compaction writes the member's database itself, from this one.
+  const std::string backend = JoinPath(snap, plan_.options.compact ? "db.restored" : "db");
   RETURN_IF_ERROR(data.MakeDirectory(snap, edit.attributes));
   Source all = source_;
   // The log was found to lead on from this base.
   if (plan_.carries_log) all.store = nullptr;
-  bool is_again = false;
+  bool is_copied = false;
+  Source used;
   RETURN_IF_ERROR(ReadSound(all, [&](const Source& source, StoreObject& reading) -> Status {
-    if (std::exchange(is_again, true)) RETURN_IF_ERROR(data.Remove(backend));
+    if (std::exchange(is_copied, false)) RETURN_IF_ERROR(data.Remove(backend));
+    used = source;
     built_ = {};
     built_.notes = source.avoided;
+    ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, plan_));
+    if (is_direct) return VerifyInPlace(source, reading);
     RETURN_IF_ERROR(data.CreateFile(backend, plan_.file));
+    is_copied = true;
     RETURN_IF_ERROR(CopyBase(source, data, backend));
     return ApplyDeltas(source, data, backend, reading);
   }));
-  return FinishMember(data, edit.path);
+  const Status finished = FinishMember(
+      data, edit.path, [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });
+  RETURN_IF_ERROR(used.files->WasRead());
+  RETURN_IF_ERROR(finished);
+  if (is_copied && plan_.options.compact) RETURN_IF_ERROR(data.Remove(backend));
+  return CheckMember(data, edit.path);
+}
+
+// What CopyBase and ApplyDeltas prove, for a backup that is not copied.
+Status RestoreBuilder::VerifyInPlace(const Source& source, StoreObject& reading) {
+  ASSIGN_OR_RETURN(const auto base, OpenPlainBase(source));
+  JudgeOptions options;
+  options.progress = [&](std::uint64_t done, std::uint64_t total) {
+    if (progress_) progress_(LastName(source.base_path), done, total);
+  };
+  ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*base, options));
+  RETURN_IF_ERROR(AcceptBase(source, judged));
+  built_.digest_matches = judged.verdict == Verdict::kTrailerMatches;
+  if (!judged.encryption.empty()) built_.notes.push_back(DescribeEncryption(judged.encryption));
+  FollowOptions follow;
+  follow.last = source.options.to_revision.value_or(follow.last);
+  ASSIGN_OR_RETURN(static_cast<Followed&>(built_),
+                   FollowDeltas(*source.files, *base, {}, follow, reading));
+  if (!plan_.carries_log && built_.revision < source.target) {
+    return Unreached(source, built_.revision);
+  }
+  return {};
 }
 
 Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
@@ -152,6 +185,13 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   // new cluster finds its own within seconds.
   if (!plan_.carries_log) made.snapshot.store.cluster_version.clear();
   built_.carried_entries = made.plan.carried_entries;
+  if (made.plan.compaction) {
+    built_.compaction = made.plan.compaction;
+    RETURN_IF_ERROR(BuildCompactedDatabase(both, std::exchange(made.backend, {}), plan_.file,
+                                           member, *built_.compaction));
+    built_.copied_bytes = built_.compaction->size_after;
+    built_.delta_bytes = 0;
+  }
   RETURN_IF_ERROR(etcd::BuildNewMember(member, both, findings, made));
   built_.restored = std::move(findings);
   ASSIGN_OR_RETURN(const auto backend, member.Open(etcd::kBackendPath));
@@ -159,15 +199,15 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   return {};
 }
 
-// Then the member is inspected and booted where it stands.
-Status RestoreBuilder::FinishMember(FileSystem& data, const std::string& place) {
+Status RestoreBuilder::FinishMember(FileSystem& data, const std::string& place,
+                                    const BackendWithLog::OpenBackend& open_restored) {
   MemberAt member(data, place);
-  if (plan_.carries_log) {
-    const BackendWithLog both(&data, [&] { return member.Open(etcd::kBackendPath); });
-    RETURN_IF_ERROR(MakeMember(member, both));
-  } else {
-    RETURN_IF_ERROR(MakeMember(member, member));
-  }
+  return MakeMember(member, BackendWithLog(plan_.carries_log ? &data : nullptr, open_restored));
+}
+
+// Then the member is inspected and booted where it stands.
+Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
+  const MemberAt member(data, place);
   etcd::InspectOptions whole = QuickInspection(plan_);
   whole.check_backend = true;
   whole.progress = [&](std::uint64_t done, std::uint64_t total) {

@@ -84,6 +84,7 @@ struct Built : Followed {
   std::vector<std::string> notes;  // for people, one line each
   etcd::Findings restored;         // before it became a member
   std::string node;                // NewestNode
+  std::optional<etcd::CompactionSummary> compaction;
 };
 
 class RestoreBuilder final : public edit::Builder {
@@ -101,7 +102,10 @@ class RestoreBuilder final : public edit::Builder {
   Status CopyBase(const Source& source, FileSystem& data, const std::string& backend);
   Status ApplyDeltas(const Source& source, FileSystem& data, const std::string& backend,
                      StoreObject& reading);
-  Status FinishMember(FileSystem& data, const std::string& place);
+  Status VerifyInPlace(const Source& source, StoreObject& reading);
+  Status FinishMember(FileSystem& data, const std::string& place,
+                      const BackendWithLog::OpenBackend& open_restored);
+  Status CheckMember(FileSystem& data, const std::string& place);
   Status MakeMember(FileSystem& member, const FileView& both);
 
   const Source& source_;

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/backup/compacted_restore.h"
 #include "rescue/backup/past.h"
 #include "rescue/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
@@ -58,6 +59,7 @@ std::string Recipe(const Source& source, const RestorePlan& restore) {
                            {"mark-compacted", options.mark_compacted},
                            {"clear-alarms", options.clear_alarms},
                            {"accept-hash-mismatch", source.options.accept_hash_mismatch}};
+  if (options.compact) recipe["compact"] = true;
   if (source.options.to_revision) recipe["to-revision"] = *source.options.to_revision;
   if (restore.carries_log) recipe["log-through"] = restore.plan.commit_after;
   for (const StoreObject& delta : source.deltas) {
@@ -226,8 +228,7 @@ void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.kept.push_back(DescribeSource(source));
-  plan.revision_after = source.reached() + options.bump();
-  plan.lists_again = options.bump() > 0 && options.mark_compacted;
+  plan.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.misleads_clients = !plan.lists_again;
   if (options.bump() > 0) {
     plan.kept.push_back(
@@ -316,7 +317,9 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.token = restore.options.token;
     RETURN_IF_ERROR(ExplainLoss(data, old, source, restore));
     ChooseBump(source, recommend, restore);
+    plan.revision_after = source.reached() + restore.options.bump();
   }
+  if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));
 
   ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));
   ASSIGN_OR_RETURN(const Attributes directory,

@@ -4,8 +4,6 @@
 // out. So the rehearsal is another one. `plan` reads and proves the whole backup, and so does an
 // `apply` that asks first. Every `apply` proves it while it is copied, beside the old member; what
 // was built is inspected and booted in the simulator before anything of the old member moves.
-#include <sys/file.h>
-
 #include <filesystem>
 
 #include "rescue/backup/restore_builder.h"
@@ -16,6 +14,8 @@
 #include "rescue/report/steps.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
+#include "rescue/session/compaction_checks.h"
+#include "rescue/session/locked_build.h"
 #include "rescue/session/open_backups.h"
 
 namespace rescue::session {
@@ -38,25 +38,6 @@ backup::SourceProgress TellOf(Stage stage, Observer& observer) {
     observer.Working(stage, object, done, total);
   };
 }
-
-// The new backend is locked before it takes the old one's place, so that an etcd that is started
-// from then on waits for the end of the run.
-class LockedBuild final : public edit::Builder {
- public:
-  LockedBuild(edit::Builder& builder, const RealFileSystem& files)
-      : builder_(builder), files_(files) {}
-
-  Status Build(FileSystem& data, const edit::BuildDirectory& edit) override {
-    RETURN_IF_ERROR(builder_.Build(data, edit));
-    ASSIGN_OR_RETURN(lock_, datadir::LockBackend(files_, JoinPath(edit.path, "snap/db"), LOCK_EX));
-    return {};
-  }
-
- private:
-  edit::Builder& builder_;
-  const RealFileSystem& files_;
-  UniqueFd lock_;
-};
 
 Status CheckMemory(const backup::Source& source) {
   const std::uint64_t needed =
@@ -200,6 +181,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);
   const auto& findings = context.outcome.findings;
+  RETURN_IF_ERROR(RefuseCompactionWithLeader(target, findings ? &*findings : nullptr, member));
   const auto first = finish ? finish->edits : edit::EditList();
   ASSIGN_OR_RETURN(const auto finished, edit::MakeOverlay(*target.data, first));
   const ChangeRequest& change = context.request.change;
@@ -209,6 +191,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
                      backup::PlanRestoreFrom(*finished, findings ? &*findings : nullptr, source_,
                                              member, change.recommend, EtcdOfNode(target)));
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
+    if (restore_.plan.compaction) member.live_records = restore_.plan.compaction->live;
     restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);
     return {};
   };
@@ -284,7 +267,9 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadi
   context.outcome.backup->revision = verified.revision;
   std::ranges::copy(verified.notes, std::back_inserter(context.outcome.plan->warnings));
   if (!restore_.carries_log) {
-    context.outcome.plan->revision_after = verified.revision + restore_.options.bump();
+    etcd::Plan& plan = *context.outcome.plan;
+    plan.revision_after = verified.revision + restore_.options.bump();
+    if (plan.compaction) plan.compaction->revision = plan.revision_after;
   }
   TakeRestored(context, verified.restored, verified.node);
   return fmt::format("the backup is sound: {}, {} newer changes, revision {}",
@@ -294,7 +279,8 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadi
 // The locks that are held on the old files move with them.
 Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::Target& target) {
   backup::RestoreBuilder builder(source_, restore_, TellOf(Stage::kApply, context.observer));
-  LockedBuild locked(builder, *target.places.directory);
+  UniqueFd lock;
+  LockedBuild locked(builder, *target.places.directory, "snap/db", lock);
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
                              datadir::NobodyWaits(target.places));
@@ -306,6 +292,10 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::
   etcd::Plan& plan = *context.outcome.plan;
   context.outcome.backup->revision = built.revision;
   plan.revision_after = built.revision + restore_.options.bump();
+  if (built.compaction) {
+    plan.compaction = built.compaction;
+    NoteQuota(target, plan);
+  }
   std::ranges::copy(built.notes, std::back_inserter(plan.warnings));
   TakeRestored(context, built.restored, built.node);
   if (built.unknown_leases > 0) {

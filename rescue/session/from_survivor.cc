@@ -5,8 +5,11 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/node/address.h"
+#include "rescue/report/compaction_text.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
+#include "rescue/session/compaction_checks.h"
+#include "rescue/session/locked_build.h"
 #include "rescue/session/survivors.h"
 
 namespace rescue::session {
@@ -23,9 +26,10 @@ std::string PlanText(const etcd::Plan& plan) {
   if (plan.nothing_to_do()) return "nothing to do: the survivor already is the only member";
   std::uint64_t bytes = 0;
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
-  return fmt::format("{}: members removed: {}, edits: {}, {}; loses {}", etcd::Name(plan.strategy),
-                     plan.removed.size(), plan.edits.size(), FormatSize(bytes),
-                     etcd::Describe(plan.loss));
+  return fmt::format("{}: members removed: {}, edits: {}, {}; loses {}{}",
+                     etcd::Name(plan.strategy), plan.removed.size(), plan.edits.size(),
+                     FormatSize(bytes), etcd::Describe(plan.loss),
+                     plan.compaction ? "; " + report::DescribeCompaction(*plan.compaction) : "");
 }
 
 // The options, completed by what the node's own files say.
@@ -85,6 +89,7 @@ Result<bool> HasRoomFor(const datadir::Target& target, const etcd::Plan& plan) {
 Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::Findings& findings,
                                     etcd::PlanOptions& options) {
   ASSIGN_OR_RETURN(auto plan, etcd::MakePlan(*target.data, findings, options));
+  if (options.compact) return plan;  // The new database needs far more than could be saved.
   const bool restores = options.strategy == etcd::Strategy::kRestore;
   if (restores ? options.tight_space : options.bump_revision.has_value()) return plan;
   ASSIGN_OR_RETURN(const bool fits, HasRoomFor(target, plan));
@@ -121,6 +126,7 @@ std::string MeaningOf(const etcd::Plan& plan) {
   std::string text = fmt::format("{} {} {} {} {}", etcd::Name(plan.strategy), plan.cluster_id,
                                  plan.survivor.id, plan.revision_after, etcd::Describe(plan.loss));
   for (const auto& member : plan.removed) text += fmt::format(" {}", member.id);
+  if (plan.compaction) text += " compact";
   return ToHex(Sha256(AsBytes(text)));
 }
 
@@ -143,6 +149,7 @@ class FromItself final : public Change {
   etcd::PlanOptions options_;
   std::string moved_;  // what FollowAddress has said
   std::optional<etcd::RehearsedPlan> rehearsed_;
+  UniqueFd new_database_lock_;
 };
 
 Result<std::string> FromItself::Plan(const Context& context, const datadir::Target& target) {
@@ -150,6 +157,7 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   options_ = CompleteOptions(context, target, findings);
+  RETURN_IF_ERROR(RefuseCompactionWithLeader(target, &findings, options_));
   ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
   auto& advice = context.outcome.advice;
   etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
@@ -173,7 +181,9 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
   if (!change.confirmed_plan.empty() && plan.revision_after > plan.revision_before &&
       !options_.bump_revision) {
     RETURN_IF_ERROR(RewindToApproval(options_.bump_basis, [&]() -> Result<bool> {
-      ASSIGN_OR_RETURN(etcd::Plan earlier, etcd::MakePlan(*target.data, findings, options_));
+      etcd::PlanOptions options = options_;
+      if (plan.compaction) options.live_records = plan.compaction->live;
+      ASSIGN_OR_RETURN(etcd::Plan earlier, etcd::MakePlan(*target.data, findings, options));
       etcd::Plan prepared = earlier;
       RETURN_IF_ERROR(PrepareForNode(target, prepared));
       if (!CheckConfirmed(change, prepared, MeaningOf(prepared))) return false;
@@ -184,6 +194,7 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
   if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(datadir::RefuseLinked(target, plan.edits));
+  RETURN_IF_ERROR(CheckRoomForCompaction(target, plan));
   // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
   const std::string meaning = MeaningOf(plan);
   const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
@@ -227,10 +238,15 @@ Status FromItself::PlanAgain(const Context& context, const datadir::Target& targ
 
 Result<std::string> FromItself::Apply(const Context& context, const datadir::Target& target) {
   const etcd::Plan& plan = rehearsed_->plan();
+  edit::Builder* builder = plan.builder.get();
+  std::optional<LockedBuild> locked;
+  if (plan.compacts_database()) {
+    builder = &locked.emplace(*builder, *target.places.directory, "db", new_database_lock_);
+  }
   ASSIGN_OR_RETURN(context.outcome.applied,
                    edit::Apply(*target.data, *target.journal.files, target.journal.directory,
-                               plan.edits, std::string(etcd::Name(plan.strategy)),
-                               plan.builder.get(), datadir::NobodyWaits(target.places)));
+                               plan.edits, std::string(etcd::Name(plan.strategy)), builder,
+                               datadir::NobodyWaits(target.places)));
   return ApplyText(*context.outcome.applied, target);
 }
 
@@ -294,6 +310,7 @@ Status WriteName(const datadir::Target& target, etcd::Plan& plan) {
 }  // namespace
 
 Status PrepareForNode(const datadir::Target& target, etcd::Plan& plan) {
+  NoteQuota(target, plan);
   const std::size_t edits = plan.edits.size();
   RETURN_IF_ERROR(RemoveTombstone(target, plan));
   RETURN_IF_ERROR(WriteName(target, plan));

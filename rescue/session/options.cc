@@ -140,6 +140,10 @@ constexpr Option kOptions[] = {
      [](Request& request) -> Slot { return &request.change.options.mark_compacted; }},
     {"clear-alarms", "clear-alarms", "", kExpertsPlan, "clear all alarms, of lost members too",
      [](Request& request) -> Slot { return &request.change.options.clear_alarms; }},
+    {"compact", "compact", "", kOfPlan,
+     "replace the database by one with only the current revision of each key, and clear the "
+     "NOSPACE alarm; needs free space for the new file",
+     [](Request& request) -> Slot { return &request.change.options.compact; }},
     {"commit", "commit", "", kExpertsPlan,
      "which log entries count: log-end (default, all) or known (drops what lies above the last "
      "known commit index)",

@@ -138,7 +138,8 @@ def on_full_disks(survivor, part, bench):
     mounted, blocks = bench.path("disk"), 0
     os.makedirs(mounted)
     scene.root, scene.data = os.path.join(mounted, "scene"), os.path.join(mounted, "scene/etcd")
-    words = ["apply", "--yes", "--strategy", ["force-new-cluster", "restore"][part % 2], *(TOKEN if part % 2 else [])]
+    words = ["apply", "--yes", "--strategy", ["force-new-cluster", "restore"][part % 2], *(TOKEN if part % 2 else []),
+             *(["--compact"] if part == 2 else [])]
     scene.start_anew()
     former = scene.tree()
     status, said = scene.run(*words)
@@ -173,13 +174,13 @@ def with_closed_descriptors(survivor, _part, bench):
     return "7 ways"
 
 
-def undoes(survivor, part, bench):
+def undoes(survivor, part, bench, options=("--strategy", "restore", *TOKEN)):
     """An undo that failed can be repeated until everything is as it was."""
     scene = Scene(bench, survivor)
     scene.start_anew()
     former = scene.tree()
     applied = bench.path("applied")
-    check(scene.run("apply", "--yes", "--strategy", "restore", *TOKEN)[0] == 0, "apply does not work")
+    check(scene.run("apply", "--yes", *options)[0] == 0, "apply does not work")
     subprocess.run(["cp", "-a", scene.root, applied], check=True)
 
     def prepare():
@@ -252,7 +253,13 @@ COMMANDS = {
     "apply": functools.partial(changes, ["apply", "--yes"]),
     "apply-restore": functools.partial(changes, ["apply", "--yes", "--strategy", "restore", *TOKEN]),
     "apply-from": functools.partial(changes, ["apply", "--yes", "--strategy", "restore", "--from", "BACKUP", *TOKEN]),
+    "apply-compact": functools.partial(changes, ["apply", "--yes", "--compact"]),
+    "apply-compact-restore": functools.partial(
+        changes, ["apply", "--yes", "--compact", "--strategy", "restore", *TOKEN]),
+    "apply-compact-from": functools.partial(
+        changes, ["apply", "--yes", "--compact", "--from", "BACKUP", *TOKEN]),
     "undo": undoes,
+    "undo-compact": functools.partial(undoes, options=["--compact"]),
     "full-disk": on_full_disks,
     "closed-descriptors": with_closed_descriptors,
     "inspect": functools.partial(looks, ["inspect", "--json"]),
@@ -267,9 +274,14 @@ COMMANDS = {
 }
 
 
-FEW = {"full-disk": 2, "closed-descriptors": 1}  # parts
+FEW = {"full-disk": 3, "closed-descriptors": 1}  # parts
 
 
 def groups():
-    return [{f"{name}-{survivor}-{part}": functools.partial(run, survivor, part)
-             for survivor in SURVIVORS for part in range(FEW.get(name, PARTS))} for name, run in COMMANDS.items()]
+    """The variants of a compaction share one group, so that a short run takes only one of them."""
+    found = collections.defaultdict(dict)
+    for name, run in COMMANDS.items():
+        found["compact" if "compact" in name else name].update(
+            {f"{name}-{survivor}-{part}": functools.partial(run, survivor, part)
+             for survivor in SURVIVORS for part in range(FEW.get(name, PARTS))})
+    return list(found.values())

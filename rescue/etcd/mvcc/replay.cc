@@ -114,7 +114,6 @@ std::optional<bool> KeySpace::Hold(const std::vector<Condition>& comparisons) co
   return hold;
 }
 
-// Returns whether a NOSPACE alarm makes etcd reject the request, or nullopt if either can happen.
 // A put counts in both branches of a transaction, whatever it compares. A put in a nested
 // transaction counts only since etcd 3.5.33, 3.6.14 and 3.7.1.
 std::optional<bool> KeySpace::IsRejectedForSpace(const KeyRequest& request) const {

@@ -61,6 +61,9 @@ class KeySpace {
   // What it did: from now on that is so.
   void Take(const KeyRequest& request, const Effect& effect);
 
+  // Returns whether a NOSPACE alarm makes etcd reject the request, or nullopt if either can happen.
+  std::optional<bool> IsRejectedForSpace(const KeyRequest& request) const;
+
   // Every key that is there, if all are known.
   const std::map<std::string, KeyState, std::less<>>& keys() const { return keys_; }
 
@@ -71,7 +74,6 @@ class KeySpace {
   std::optional<bool> IsAlive(std::uint64_t lease) const;
   std::optional<bool> Holds(const Condition& comparison) const;
   std::optional<bool> Hold(const std::vector<Condition>& comparisons) const;
-  std::optional<bool> IsRejectedForSpace(const KeyRequest& request) const;
   void Try(const std::vector<Operation>& operations, Attempt& attempt) const;
   void TryPut(const Operation& put, Attempt& attempt) const;
   void TryDeletion(const Operation& deletion, Attempt& attempt) const;

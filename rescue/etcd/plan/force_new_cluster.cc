@@ -1,6 +1,7 @@
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/compaction.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/raftlog/continuation.h"
@@ -61,25 +62,28 @@ struct LogChange {
   raftlog::HardState hard_state;
 };
 
-// The entries up to `through` that a raised revision makes invalid, and all after the first of
-// these; so that they can take their own place.
+// Returns the unapplied entries from the first one that changes up to `through`, so that they can
+// override themselves. An entry is either in `replaced`, or renumbered.
 Result<std::vector<raftlog::Entry>> EntriesToRewrite(const FileView& data, const Findings& findings,
+                                                     const std::map<std::uint64_t, Bytes>& replaced,
                                                      const Renumbering& renumbering,
                                                      std::uint64_t through) {
   std::vector<raftlog::Entry> entries;
-  if (renumbering.by == 0) return entries;
+  if (renumbering.by == 0 && replaced.empty()) return entries;
   const raftlog::Log& log = *findings.log;
   raftlog::EntryReader reader(data, log);
   for (std::uint64_t index = findings.ConsistentIndex() + 1; index <= through; ++index) {
     const auto* ref = log.Find(index);
     if (ref == nullptr) continue;
     ASSIGN_OR_RETURN(auto entry, reader.Read(*ref));
-    std::optional<Bytes> shifted;
-    if (entry.type == raftlog::EntryType::kNormal) {
-      shifted = ShiftRevisions(entry.data, renumbering).value_or(std::nullopt);
+    std::optional<Bytes> changed;
+    if (const auto it = replaced.find(index); it != replaced.end()) {
+      changed = it->second;
+    } else if (renumbering.by != 0 && entry.type == raftlog::EntryType::kNormal) {
+      changed = ShiftRevisions(entry.data, renumbering).value_or(std::nullopt);
     }
-    if (!shifted && entries.empty()) continue;
-    if (shifted) entry.data = *std::move(shifted);
+    if (!changed && entries.empty()) continue;
+    if (changed) entry.data = *std::move(changed);
     entries.push_back(std::move(entry));
   }
   return entries;
@@ -93,7 +97,8 @@ struct OwnChange {
 };
 
 LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange& own,
-                    std::uint64_t through, std::vector<raftlog::Entry> rewritten) {
+                    std::uint64_t through, std::vector<raftlog::Entry> rewritten,
+                    std::vector<Bytes> requests) {
   const raftlog::Log& log = *findings.log;
   LogChange change;
   change.through = rewritten.empty() ? through : rewritten.front().index - 1;
@@ -123,6 +128,7 @@ LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange&
   // Behind the removals: the new URL may be one that a former member had.
   if (plan.survivor.peer_urls != own.former_urls) update(plan.survivor.peer_urls, false);
   if (plan.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
+  for (Bytes& request : requests) entries.emplace_back().data = std::move(request);
   const bool drops = change.through < log.last_index();
   // Something must override what is dropped.
   if (drops && entries.empty()) entries.emplace_back();
@@ -201,12 +207,13 @@ Result<NewSnapshot> SnapshotAtBackend(const Findings& findings) {
 }
 
 Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnapshot& snapshot,
-                   edit::EditList& edits) {
+                   Plan& plan) {
+  edit::EditList& edits = plan.edits;
   const std::string path = JoinPath(
       kSnapDirectory, raftlog::FormatSnapName({snapshot.metadata.term, snapshot.metadata.index}));
   ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
   // Only one that cannot be read; etcd itself gives it this name.
-  if (taken) edits.push_back(edit::Rename{path, path + ".broken"});
+  if (taken && !plan.compacts_database()) edits.push_back(edit::Rename{path, path + ".broken"});
   std::vector<std::string> others;
   others.reserve(findings.snaps.size());
   for (const auto& snap : findings.snaps) others.push_back(raftlog::FormatSnapName(snap.name));
@@ -222,7 +229,7 @@ void Explain(const Findings& findings, Plan& plan) {
   plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
                                   Hex16(plan.survivor.id)));
   plan.kept.push_back(fmt::format("the backend{}: revision {}, applied up to log entry {}",
-                                  plan.backend_pages == 0 ? " as it is" : "",
+                                  plan.backend_pages == 0 && !plan.compaction ? " as it is" : "",
                                   findings.backend->latest.main, findings.ConsistentIndex()));
   if (plan.tail_entries > 0) {
     plan.kept.push_back(
@@ -253,7 +260,8 @@ void Explain(const Findings& findings, Plan& plan) {
     plan.warnings.push_back(fmt::format("{} bytes of an unfinished record are cut off the log: {}",
                                         plan.cut_bytes, log.end.reason));
   }
-  if (const AlarmAt* const next = findings.NextAlarm()) {
+  const AlarmAt* const next = findings.NextAlarm();
+  if (next != nullptr && !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
     plan.warnings.push_back(fmt::format(
         "log entry {} sets an alarm at the next start: look at `etcdctl alarm list`, clear it with "
         "`etcdctl alarm disarm`",
@@ -267,23 +275,34 @@ void Explain(const Findings& findings, Plan& plan) {
   }
 }
 
-// Between backend and log an etcd may be started, by whatever starts it here: it would carry out what
-// is committed, and compare revisions that were raised since. So nothing newer than the backend is
-// known to be committed until the log is written.
+// An etcd may be started between the write to the database and the last write to the WAL. This
+// append comes before both, and makes that harmless:
+//  - With a bump, nothing newer than the database counts as committed. etcd would apply such entries
+//    and compare revisions that were bumped since.
+//  - With a compaction, entries are replaced that would have another result on the new database.
+//    They keep their terms, because their result on the old one stays the same.
 struct HeldBack {
   raftlog::AppendPlan append;
-  raftlog::Log log;  // as it is then
+  std::unique_ptr<FileView> data;  // as it is then
+  Findings findings;               // with the WAL as it is then
 };
 Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const Plan& plan) {
-  HeldBack held{{}, *findings.log};
-  const bool raises = plan.revision_after > plan.revision_before;
+  HeldBack held{{}, {}, findings};
   const std::uint64_t applied = findings.ConsistentIndex();
-  if (!raises || findings.tail.may_write == 0 || findings.CommitIndex() <= applied) return held;
-  raftlog::HardState state = *held.log.hard_state;
-  state.commit = applied;
-  ASSIGN_OR_RETURN(held.append, raftlog::PlanAppend(held.log, {}, state));
-  ASSIGN_OR_RETURN(const auto after, edit::MakeOverlay(data, held.append.edits));
-  ASSIGN_OR_RETURN(held.log, raftlog::ReadLog(*after, kLogDirectory));
+  const bool holds_commit = plan.revision_after > plan.revision_before &&
+                            findings.tail.may_write > 0 && findings.CommitIndex() > applied;
+  ASSIGN_OR_RETURN(const auto entries, EntriesToRewrite(data, findings, plan.replaced_entries, {},
+                                                        findings.LastIndex()));
+  if (holds_commit || !entries.empty()) {
+    raftlog::HardState state = findings.log->hard_state.value_or(raftlog::HardState{});
+    if (holds_commit) state.commit = applied;
+    raftlog::AppendOptions how;
+    if (!entries.empty()) how.keep_through = entries.front().index - 1;
+    ASSIGN_OR_RETURN(held.append, raftlog::PlanAppend(*findings.log, entries, state, how));
+  }
+  ASSIGN_OR_RETURN(held.data, edit::MakeOverlay(data, held.append.edits));
+  if (held.append.edits.empty()) return held;
+  ASSIGN_OR_RETURN(held.findings.log, raftlog::ReadLog(*held.data, kLogDirectory));
   return held;
 }
 
@@ -298,6 +317,7 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
     raise.bump_revision = 0;
   }
   RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
+  AddCompactionMarks(plan, request);
   AddAlarmChanges(findings, options, plan, request);
   return request;
 }
@@ -389,6 +409,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   plan.ends_downgrade =
       !plan.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
 
+  ASSIGN_OR_RETURN(const auto tail, BeginCompaction(data, findings, options, through, plan));
   ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, plan));
   bool joiner_needs_snapshot = false;
   if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
@@ -398,13 +419,25 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   }
   AddMembershipFix(state, plan, request, plan.warnings);
   ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));
+  ASSIGN_OR_RETURN(auto database, PlanDatabase(data, findings, options, commit, plan));
+  if (!joiner_needs_snapshot) {
+    RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
+  } else if (plan.compaction && findings.HasV2Keys()) {
+    plan.loss.v2_keys = true;
+    plan.lost.emplace_back("keys and users of the v2 API, which the new .snap does not hold");
+  }
 
-  ASSIGN_OR_RETURN(auto rewritten, EntriesToRewrite(data, findings, plan.renumbering, through));
+  ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
+  ASSIGN_OR_RETURN(auto rewritten,
+                   EntriesToRewrite(*held.data, held.findings, {}, plan.renumbering, through));
   if (!rewritten.empty()) plan.rewritten_from = rewritten.front().index;
-  const LogChange change = ChangeLog(findings, plan, own, through, std::move(rewritten));
+  std::vector<Bytes> requests = DisarmRequests(tail);
+  std::ranges::move(CompactionRequests(tail, plan.revision_after), std::back_inserter(requests));
+  const LogChange change =
+      ChangeLog(findings, plan, own, through, std::move(rewritten), std::move(requests));
   const bool alone = SimulateNextStart(findings).leads_alone;
-  if (alone && commit.edits.empty() && change.entries.empty() && findings.amends.empty() &&
-      plan.loss.none()) {
+  if (alone && database.commit.empty() && change.entries.empty() && held.append.edits.empty() &&
+      findings.amends.empty() && plan.loss.none()) {
     plan.commit_after = plan.commit_before;
     plan.kept.emplace_back("everything: the survivor already is the only member");
     if (log.end.kind != raftlog::LogEndKind::kClean) {
@@ -418,21 +451,20 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   how.keep_through = change.through;
   // Whoever starts etcd between two of these steps finds a survivor that waits for the others, or
   // one that leads alone with everything; and an apply goes on from there.
-  // 1. New pages of the backend, which its meta page does not show yet.
-  std::ranges::copy(commit.pages(), std::back_inserter(plan.edits));
-  // 2. Nothing newer than the backend counts as committed for a moment.
-  ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
+  // 1. New pages of the backend, which its meta page does not show yet; or a new database beside it.
+  std::ranges::move(database.prepare, std::back_inserter(plan.edits));
+  // 2. The WAL becomes one that fits both states of the database.
   std::ranges::copy(held.append.edits, std::back_inserter(plan.edits));
-  // 3. The meta page: from here on the backend's new state counts.
-  std::ranges::copy(commit.meta_page(), std::back_inserter(plan.edits));
+  // 3. The meta page, or the exchange: from here on the backend's new state counts.
+  std::ranges::move(database.commit, std::back_inserter(plan.edits));
   // 4. The .snap, which no record of the log vouches for yet.
   if (joiner_needs_snapshot) {
     ASSIGN_OR_RETURN(const auto snapshot, SnapshotAtBackend(findings));
-    RETURN_IF_ERROR(AddSnapFile(data, findings, snapshot, plan.edits));
+    RETURN_IF_ERROR(AddSnapFile(data, findings, snapshot, plan));
     how.mark = MarkFor(snapshot, findings);
   }
   ASSIGN_OR_RETURN(const auto append,
-                   raftlog::PlanAppend(held.log, change.entries, change.hard_state, how));
+                   raftlog::PlanAppend(*held.findings.log, change.entries, change.hard_state, how));
   // 5. The log: from here on the survivor leads alone.
   std::ranges::copy(append.edits, std::back_inserter(plan.edits));
   plan.cut_bytes = held.append.cut_bytes + append.cut_bytes;

@@ -244,6 +244,17 @@ json ToJson(const Advice& advice) {
   return document;
 }
 
+json ToJson(const CompactionSummary& compaction) {
+  return {{"revision", compaction.revision},
+          {"size_before", compaction.size_before},
+          {"size_after", compaction.size_after == 0 ? json() : json(compaction.size_after)},
+          {"quota", compaction.quota},
+          {"quota_known", compaction.is_quota_known},
+          {"exceeds_quota", compaction.exceeds_quota()},
+          {"rejected_writes", compaction.rejected_writes},
+          {"largest_prefix", compaction.largest ? ToJson(*compaction.largest) : json()}};
+}
+
 json ToJson(const Plan& plan) {
   json edits = json::array();
   std::uint64_t bytes = 0;
@@ -251,33 +262,38 @@ json ToJson(const Plan& plan) {
     edits.push_back(edit::Describe(edit));
     bytes += edit::BytesWritten(edit);
   }
-  return {{"strategy", Name(plan.strategy)},
-          {"nothing_to_do", plan.nothing_to_do()},
-          {"fingerprint", plan.fingerprint},
-          {"cluster_id", Hex16(plan.cluster_id)},
-          {"survivor", ToJson(plan.survivor)},
-          {"former_cluster_id", Hex16(plan.former_cluster_id)},
-          {"former_member_id", Hex16(plan.former_member_id)},
-          {"token", plan.token},
-          {"promotes_survivor", plan.promotes_survivor},
-          {"removed_members", Members(plan.removed)},
-          {"commit_before", plan.commit_before},
-          {"commit_after", plan.commit_after},
-          {"appended_entries", plan.appended_entries},
-          {"only_in_log_kept", plan.tail_entries},
-          {"carried_entries", plan.carried_entries},
-          {"revision_before", plan.revision_before},
-          {"revision_after", plan.revision_after},
-          {"backend_pages", plan.backend_pages},
-          {"loss", ToJson(plan.loss)},
-          {"cut_bytes", plan.cut_bytes},
-          {"edits", std::move(edits)},
-          {"bytes_to_write", bytes},
-          {"kept", plan.kept},
-          {"lost", plan.lost},
-          {"lost_details", plan.lost_details},
-          {"warnings", plan.warnings},
-          {"refuses_writes", plan.refuses_writes}};
+  json document = {{"strategy", Name(plan.strategy)},
+                   {"nothing_to_do", plan.nothing_to_do()},
+                   {"fingerprint", plan.fingerprint},
+                   {"cluster_id", Hex16(plan.cluster_id)},
+                   {"survivor", ToJson(plan.survivor)},
+                   {"former_cluster_id", Hex16(plan.former_cluster_id)},
+                   {"former_member_id", Hex16(plan.former_member_id)},
+                   {"token", plan.token},
+                   {"promotes_survivor", plan.promotes_survivor},
+                   {"removed_members", Members(plan.removed)},
+                   {"commit_before", plan.commit_before},
+                   {"commit_after", plan.commit_after},
+                   {"appended_entries", plan.appended_entries},
+                   {"only_in_log_kept", plan.tail_entries},
+                   {"carried_entries", plan.carried_entries},
+                   {"revision_before", plan.revision_before},
+                   {"revision_after", plan.revision_after},
+                   {"backend_pages", plan.backend_pages},
+                   {"loss", ToJson(plan.loss)},
+                   {"cut_bytes", plan.cut_bytes},
+                   {"edits", std::move(edits)},
+                   {"bytes_to_write", bytes},
+                   {"kept", plan.kept},
+                   {"lost", plan.lost},
+                   {"lost_details", plan.lost_details},
+                   {"warnings", plan.warnings},
+                   {"refuses_writes", plan.refuses_writes}};
+  if (plan.compaction) {
+    document["compaction"] = ToJson(*plan.compaction);
+    document["refuses_writes"] = plan.compaction->exceeds_quota();
+  }
+  return document;
 }
 
 json ToJson(const BootVerdict& verdict) {

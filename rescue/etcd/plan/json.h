@@ -15,6 +15,7 @@ nlohmann::json ToJson(const raftlog::Member& member);
 nlohmann::json ToJson(const Findings& findings);
 nlohmann::json ToJson(const Loss& loss);
 nlohmann::json ToJson(const Advice& advice);
+nlohmann::json ToJson(const CompactionSummary& compaction);
 nlohmann::json ToJson(const Plan& plan);
 nlohmann::json ToJson(const BootVerdict& verdict);
 

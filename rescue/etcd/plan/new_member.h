@@ -17,7 +17,8 @@ struct NewMember {
   raftlog::FreshLog log;
   CarryOptions carry;
   std::uint64_t through = 0;
-  std::uint64_t tail_bytes = 0;  // of the carried entries
+  std::uint64_t tail_bytes = 0;          // of the carried entries
+  std::vector<raftlog::Entry> appended;  // after them: the requests that end a compaction
 };
 // What a log entry takes beside its data, at most.
 inline constexpr std::uint64_t kMostFrame = 64;

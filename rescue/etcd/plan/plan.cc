@@ -45,7 +45,10 @@ Status CheckEntriesKept(const FileView& data, const Findings& before, const File
     if (old_ref == nullptr || new_ref == nullptr || new_ref->term < old_ref->term) {
       return RehearsalFailed(fmt::format("log entry {} would be lost", index));
     }
-    ASSIGN_OR_RETURN(const auto old_entry, old_entries.Read(*old_ref));
+    ASSIGN_OR_RETURN(auto old_entry, old_entries.Read(*old_ref));
+    if (const auto it = plan.replaced_entries.find(index); it != plan.replaced_entries.end()) {
+      old_entry.data = it->second;
+    }
     ASSIGN_OR_RETURN(const auto new_entry, new_entries.Read(*new_ref));
     // A carried entry may have been emptied: then it changed the former membership or an alarm.
     if (new_entry.data == old_entry.data || new_entry.data.empty()) continue;
@@ -78,6 +81,7 @@ constexpr std::uint64_t kMostUnreadable = 16 * kMiB;
 // other sectors.
 Status MendFreePages(const Findings& findings, Plan& plan) {
   if (!findings.check || findings.check->unreadable_free.empty()) return {};
+  if (plan.compacts_database()) return {};  // The copy has no free pages.
   const std::uint64_t page_size = findings.check->meta.page_size;
   std::uint64_t bytes = 0;
   edit::EditList edits;
@@ -145,7 +149,10 @@ Result<Plan> PlanAmended(const FileView& files, const Findings& findings,
   }
   ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(files, findings.amends));
   ASSIGN_OR_RETURN(Plan plan, planned(*amended, findings, options));
-  plan.edits.insert(plan.edits.begin(), findings.amends.begin(), findings.amends.end());
+  // A compaction applies them in memory.
+  if (!plan.compacts_database()) {
+    plan.edits.insert(plan.edits.begin(), findings.amends.begin(), findings.amends.end());
+  }
   plan.backend_pages += findings.amends.size();
   if (findings.missing_bytes > 0) {
     plan.warnings.push_back(
@@ -180,7 +187,8 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   if (!options.check_backend) after.check = before.check;
   if (only_commit && plan.backend_pages > 0) {
     ASSIGN_OR_RETURN(const auto backend, (*overlay)->Open(after.backend_path));
-    const Status sound = bolt::CheckCommit(*backend, after.backend_path, plan.edits);
+    const Status sound = bolt::CheckCommit(*backend, after.backend_path,
+                                           plan.compacts_database() ? plan.stand_ins : plan.edits);
     if (!sound && IsReadError(sound.error())) return Fail(sound.error());
     if (!sound) return RehearsalFailed("the backend would be damaged: " + sound.error().message);
     after.check->free_runs.clear();  // some are used now
@@ -236,6 +244,8 @@ PlanOptions OptionsFor(const Candidate& candidate, const PlanOptions& base) {
   PlanOptions options = base;
   options.strategy = candidate.strategy;
   options.keep_ids = candidate.keep_ids;
+  // A compaction reads every record, and changes nothing about what a strategy loses.
+  if (candidate.strategy != Strategy::kRebuild) options.compact = false;
   if (candidate.strategy != Strategy::kRestore) options.name.clear();
   if (candidate.strategy != Strategy::kRestore || candidate.keep_ids) {
     options.token.clear();
@@ -453,6 +463,7 @@ Result<Advice> Advise(const FileView& data, const Findings& findings, const Plan
     if (IsReadError(tried.error())) return Fail(tried.error());
     way.error = tried.error();
   }
+  for (Alternative& way : ways) way.options.compact = base.compact;
   Explain(findings, advice);
   return advice;
 }

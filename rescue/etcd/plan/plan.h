@@ -10,12 +10,15 @@
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/etcd/mvcc/key_prefix.h"
 
 namespace rescue::edit {
 class Builder;
 }
 
 namespace rescue::etcd {
+
+struct LiveRecords;
 
 enum class Strategy {
   kForceNewCluster,  // the same cluster and member, the log continued
@@ -72,10 +75,14 @@ struct PlanOptions {
   std::uint64_t bump() const { return bump_revision.value_or(0); }
   bool mark_compacted = false;
   bool clear_alarms = false;
+  // Replace the database by one without history, and clear NOSPACE (compaction.h).
+  bool compact = false;
 
   // Not options of the operator: the caller and the strategies fill these in.
   BumpBasis bump_basis;
   bool wal_spans_bumps = false;  // The WAL was written across bumps that the database lacks.
+  // From an earlier plan that differs only in the amount of the bump. Saves reading the database.
+  std::shared_ptr<const LiveRecords> live_records;
 
   // Of kRestore only.
   bool keep_ids = false;         // cluster and member ID stay
@@ -107,6 +114,23 @@ struct Loss {
   std::uint64_t keys = 0;
   bool none() const { return *this == Loss(); }
   bool operator==(const Loss&) const = default;
+};
+
+// What PlanOptions::compact achieves. Sizes are those that etcd compares with its quota.
+struct CompactionSummary {
+  std::uint64_t revision = 0;  // that is marked as compacted
+  std::uint64_t size_before = 0;
+  std::uint64_t size_after = 0;       // 0: not known before the backup is unpacked
+  std::uint64_t wal_bytes = 0;        // that etcd adds when it applies the rest of the WAL, at most
+  std::uint64_t quota = 0;            // filled in by the caller, who knows the node
+  bool is_quota_known = false;        // otherwise `quota` is etcd's default
+  std::uint64_t rejected_writes = 0;  // that are only in the WAL
+  bool keeps_alarm_until_start = false;  // CompactionTail::needs_alarm
+  std::optional<PrefixUsage> largest;    // by live data
+  std::string old_files;  // the directory that keeps the old database; empty if none is replaced
+  std::shared_ptr<const LiveRecords> live;
+
+  bool exceeds_quota() const { return quota != 0 && size_after + wal_bytes >= quota; }
 };
 
 struct Plan {
@@ -149,6 +173,9 @@ struct Plan {
   // Alarm NOSPACE is or was set: etcd leads, and refuses every write until space was freed.
   bool refuses_writes = false;
   bool bumps_term = false;
+  std::optional<CompactionSummary> compaction;
+  // New data for entries that the database has not applied, by index. Renumbering comes after this.
+  std::map<std::uint64_t, Bytes> replaced_entries;
   Loss loss;
   std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
 
@@ -159,6 +186,8 @@ struct Plan {
   std::vector<std::string> warnings;
 
   bool nothing_to_do() const { return edits.empty(); }
+  // The member's own database is replaced by a compacted one.
+  bool compacts_database() const { return compaction && !compaction->old_files.empty(); }
 };
 
 // `data` is what the findings were made from. Errors (kDataDamaged, hint with what would work) name

@@ -2,6 +2,7 @@
 
 #include "rescue/base/proto.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/compaction_tail.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/wal_tail.h"
 
@@ -348,7 +349,8 @@ Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Pla
 Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
                 Plan& plan, bolt::TransactionRequest& request) {
   const Backend& backend = *findings.backend;
-  const std::uint64_t latest = std::max<std::uint64_t>(backend.latest.main, 1);  // of no key at all
+  // An empty key space is at revision 1, and a compaction may have removed the newest tombstones.
+  const auto latest = std::max<std::uint64_t>({backend.latest.main, backend.compacted, 1});
   plan.revision_before = plan.revision_after = latest;
   plan.renumbering = FormerRaise(findings);
   plan.misleads_clients = ClientsMayKnowMore(findings, plan);
@@ -358,7 +360,7 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   const bool is_usual = !options.bump_revision && (options.mark_compacted || plan.misleads_clients);
   const std::uint64_t by =
       is_usual ? ChooseRevisionBump(latest, options.bump_basis) : options.bump();
-  const bool compacts = is_usual || options.mark_compacted;
+  const bool compacts = is_usual || options.mark_compacted || (options.compact && by != 0);
   if (by == 0) {
     if (!compacts) return {};
     return Fail(ErrorKind::kUsage, "bad-bump", "mark compacted: there is no bump",
@@ -397,22 +399,22 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
 
 void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan& plan,
                      bolt::TransactionRequest& request) {
-  // Etcd 3.4 writes down that an alarm has ended, but not that it has got so far in the log. Without
-  // the alarm it would carry out at its next start what it had refused.
-  for (const Alarm& alarm : findings.applied_alarms) {
-    const bool has_ended = findings.MinorVersion() == 3004 &&
-                           !std::ranges::contains(findings.backend->alarms, alarm) &&
-                           std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
-                             return at.request.deactivate && at.request.alarm == alarm;
-                           });
-    if (!has_ended) continue;
+  const auto clears = [&](const Alarm& alarm) {
+    if (!plan.compaction || alarm.type != AlarmType::kNoSpace) return options.clear_alarms;
+    return !plan.compaction->keeps_alarm_until_start;
+  };
+  const bool may_have_rejected = findings.tail.may_write + findings.tail.undecodable > 0 ||
+                                 findings.tail.requests.contains(RequestKind::kLeaseGrant);
+  // Without such an alarm, etcd 3.4 would apply at its next start what it had rejected.
+  for (const Alarm& alarm : AlarmsClearedAhead(findings)) {
+    if (!may_have_rejected || (plan.compaction && clears(alarm))) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(
         "etcd 3.4 would carry out at its next start what it had refused for want of space: the "
         "alarm is set again, until the log ends it");
   }
-  if (!options.clear_alarms) return;
   for (const auto& alarm : findings.backend->alarms) {
+    if (!clears(alarm)) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), std::nullopt);
     plan.kept.push_back(fmt::format("service: alarm {} of member {} is cleared",
                                     alarm.type == AlarmType::kNoSpace ? "NOSPACE" : "CORRUPT",
@@ -520,10 +522,10 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   const Backend& backend = *findings.backend;
   const auto no_space = [](const Alarm& alarm) { return alarm.type == AlarmType::kNoSpace; };
   // Also when the alarm is cleared: the database is as full as it was.
-  const bool full = std::ranges::any_of(backend.alarms, no_space);
+  const bool full = !options.compact && std::ranges::any_of(backend.alarms, no_space);
   plan.refuses_writes =
       full || std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
-        return at.request.activate && no_space(at.request.alarm);
+        return !options.compact && at.request.activate && no_space(at.request.alarm);
       });
   if (findings.recovery.method != Recovery::Method::kNone) {
     plan.warnings.insert(plan.warnings.begin(), DescribeRecovery(findings));
@@ -532,12 +534,13 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   }
   if (full && options.clear_alarms) {
     plan.warnings.emplace_back(
-        "alarm NOSPACE is cleared, but not its reason: before the next write free space (`etcdctl "
-        "compact`, then `defrag`) or raise --quota-backend-bytes");
+        "alarm NOSPACE is cleared, but not its reason: add --compact, or before the next write "
+        "free "
+        "space (`etcdctl compact`, then `defrag`) or raise --quota-backend-bytes");
   } else if (full) {
     plan.warnings.emplace_back(
-        "alarm NOSPACE stays set and blocks every write: free space after the start, then "
-        "`etcdctl alarm disarm`");
+        "alarm NOSPACE stays set and blocks every write: add --compact, or free space after the "
+        "start, then `etcdctl alarm disarm`");
   }
   if (!options.clear_alarms && !std::ranges::all_of(backend.alarms, no_space)) {
     plan.warnings.emplace_back(
@@ -545,8 +548,8 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
         "start `etcdctl alarm disarm`");
   }
   // In the same breath, so that "nothing" stays what a plan without losses says.
-  if (plan.lists_again && plan.revision_after > plan.revision_before && plan.loss.none() &&
-      !plan.lost.empty()) {
+  const bool is_bumped = plan.lists_again && plan.revision_after > plan.revision_before;
+  if ((is_bumped || options.compact) && plan.loss.none() && !plan.lost.empty()) {
     plan.lost.back() += ". Former revisions of keys can no longer be read";
   }
   if (!findings.DowngradeTarget().empty())

@@ -14,6 +14,11 @@ constexpr std::string_view kSnapAside = "member/snap.before-rebuild";
 constexpr std::string_view kUseBackup = "restore from a backup (--from), or use another survivor";
 
 Status CheckRebuild(const PlanOptions& options) {
+  if (options.compact) {
+    return Fail(ErrorKind::kUsage, "not-for-strategy",
+                "plan rebuild: etcd re-creates the database from the WAL, with all its history",
+                "leave --compact out; compact the database after etcd has rebuilt it");
+  }
   if (!options.clear_alarms) return {};
   return Fail(ErrorKind::kUsage, "not-for-strategy",
               "plan rebuild: every alarm comes out of the log as it was",

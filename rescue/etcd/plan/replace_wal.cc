@@ -1,5 +1,6 @@
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/compaction.h"
 #include "rescue/etcd/plan/new_member.h"
 
 namespace rescue::etcd {
@@ -64,8 +65,15 @@ class Swap {
                                                                      snapshot.metadata.index}))),
         snap_(raftlog::EncodeSnapFile(snapshot.metadata, snapshot.store)) {}
 
-  Result<edit::EditList> KeepOldFiles(const bolt::CommitPlan& commit) {
+  Result<edit::EditList> KeepOldFiles(const DatabaseEdits& database) {
+    // A compaction replaces member/snap as a whole, so nothing in it moves. Its database is built
+    // first, together with the new .snap.
+    const bool in_place = database.new_directory.empty();
     edit::EditList edits;
+    if (!in_place) {
+      edits = database.prepare;
+      RETURN_IF_ERROR(CreateSnap(JoinPath(database.new_directory, LastName(snap_path_)), edits));
+    }
     // What belongs together has one name.
     ASSIGN_OR_RETURN(const std::string aside,
                      FreeName(data_, {kLogDirectory, kSnapDirectory}, kAside));
@@ -83,26 +91,24 @@ class Swap {
       RETURN_IF_ERROR(AddNewDirectory(data_, log_aside, log_like, edits));
       RETURN_IF_ERROR(CreateLog(JoinPath(log_aside, kFresh), edits));
     }
-    RETURN_IF_ERROR(AddNewDirectory(data_, snap_aside, kSnapDirectory, edits));
-    RETURN_IF_ERROR(CreateSnap(JoinPath(snap_aside, kFresh), edits));
     // 2. A received backend takes the place of db, as etcd would have it at its next start.
-    if (findings_.received_index) {
-      ASSIGN_OR_RETURN(const bool has_db, Exists(data_, kBackendPath));
-      if (has_db) MoveAside(kSnapDirectory, snap_aside, "db", edits);
-      edits.push_back(edit::Rename{findings_.backend_path, std::string(kBackendPath)});
-    }
     // 3. New pages of the backend, which its meta page does not show yet.
-    AddWrites(commit.pages(), edits);
+    if (in_place) RETURN_IF_ERROR(PrepareInPlace(snap_aside, database.prepare, edits));
     // 4. The last old segment gets a name that keeps etcd from starting; then the others leave.
     SetGuard(edits);
     for (std::size_t i = 0; build == nullptr && i + 1 < old_.segments.size(); ++i) {
       MoveAside(kLogDirectory, log_aside, old_.segments[i], edits);
     }
-    // 5. Old .snap files leave; the new one gets its name.
-    for (const auto& name : old_.snaps) MoveAside(kSnapDirectory, snap_aside, name, edits);
-    edits.push_back(edit::Rename{JoinPath(snap_aside, kFresh), snap_path_});
-    // 6. The meta page: from here on the backend's new state counts.
-    AddWrites(commit.meta_page(), edits);
+    if (in_place) {
+      // 5. Old .snap files leave; the new one gets its name.
+      for (const auto& name : old_.snaps) MoveAside(kSnapDirectory, snap_aside, name, edits);
+      edits.push_back(edit::Rename{JoinPath(snap_aside, kFresh), snap_path_});
+      // 6. The meta page: from here on the backend's new state counts.
+      AddWrites(database.commit, edits);
+    } else {
+      // Instead of 5 and 6, the directories change places.
+      std::ranges::copy(database.commit, std::back_inserter(edits));
+    }
     // 7. The new log gets its name, and the last old segment goes to the others.
     if (build != nullptr) {
       AddExchange(build->path, JoinPath("member", "wal." + aside), edits);
@@ -142,6 +148,19 @@ class Swap {
 
  private:
   static std::string Guard() { return JoinPath(kLogDirectory, kGuard); }
+
+  Status PrepareInPlace(const std::string& aside, const edit::EditList& pages,
+                        edit::EditList& edits) {
+    RETURN_IF_ERROR(AddNewDirectory(data_, aside, kSnapDirectory, edits));
+    RETURN_IF_ERROR(CreateSnap(JoinPath(aside, kFresh), edits));
+    if (findings_.received_index) {
+      ASSIGN_OR_RETURN(const bool has_db, Exists(data_, kBackendPath));
+      if (has_db) MoveAside(kSnapDirectory, aside, "db", edits);
+      edits.push_back(edit::Rename{findings_.backend_path, std::string(kBackendPath)});
+    }
+    AddWrites(pages, edits);
+    return {};
+  }
 
   // Without any segment there is no log to etcd: told to be a new cluster of one (kubeadm's first
   // control plane node is), it serves the backend without its tail and applies nothing that is
@@ -237,9 +256,12 @@ Status BuildLog(FileSystem& place, const std::string& path, const Attributes& at
 // Plans once more, from the same data, and writes what the plan had no room for.
 class LogBuilder final : public edit::Builder {
  public:
-  explicit LogBuilder(PlanOptions options) : options_(std::move(options)) {}
+  // `other` builds the plan's other directory, if it has one.
+  LogBuilder(PlanOptions options, std::shared_ptr<edit::Builder> other)
+      : options_(std::move(options)), other_(std::move(other)) {}
 
   Status Build(FileSystem& data, const edit::BuildDirectory& edit) override {
+    if (edit.path != kNewLog) return other_->Build(data, edit);
     ASSIGN_OR_RETURN(const Findings findings, Inspect(data, {/*check_backend=*/false, {}}));
     ASSIGN_OR_RETURN(const NewMember member, PlanNewMember(data, findings, options_));
     ASSIGN_OR_RETURN(const FileStatus like, data.Stat(findings.log->segments.back().path));
@@ -255,6 +277,7 @@ class LogBuilder final : public edit::Builder {
 
  private:
   PlanOptions options_;
+  std::shared_ptr<edit::Builder> other_;
 };
 
 // The new log without what its entries hold: all that a start looks at, apart from the keys.
@@ -265,6 +288,7 @@ Result<Bytes> Outline(const Findings& findings, const NewMember& member) {
     log.entries.push_back(
         {entry.term, entry.index + member.carry.shift, raftlog::EntryType::kNormal, {}});
   }
+  std::ranges::copy(member.appended, std::back_inserter(log.entries));
   return raftlog::EncodeFreshLog(log);
 }
 
@@ -280,7 +304,8 @@ Result<edit::BuildDirectory> PlanBuild(const FileView& data, const Findings& fin
       findings.ConsistentIndex() + 1, member.through, end.offset, end.path, end.crc,
       Hex16(member.log.metadata.node_id), Hex16(member.log.metadata.cluster_id), member.carry.shift,
       member.carry.renumbering.by, member.carry.without_alarms ? ", without alarms" : "");
-  const std::uint64_t bytes = member.tail_bytes + (member.plan.carried_entries + 64) * kMostFrame;
+  const std::uint64_t entries = member.plan.carried_entries + member.appended.size();
+  const std::uint64_t bytes = member.tail_bytes + (entries + 64) * kMostFrame;
   return edit::BuildDirectory{std::string(kNewLog), std::move(recipe), bytes, directory.attributes};
 }
 
@@ -318,14 +343,16 @@ Status PlanSwap(const FileView& data, const Findings& findings, const PlanOption
                 NewMember& member) {
   ASSIGN_OR_RETURN(const OldFiles old, FindOldFiles(data, member.snapshot.metadata));
   Plan& plan = member.plan;
+  ASSIGN_OR_RETURN(const auto database,
+                   PlanDatabase(data, findings, options, member.backend, plan));
   if (member.tail_bytes > kLongestPlanned && CanBeBuilt(data, options.tight_space)) {
     ASSIGN_OR_RETURN(auto build, PlanBuild(data, findings, member));
     ASSIGN_OR_RETURN(Bytes outline, Outline(findings, member));
     Swap swap(data, findings, old, member.snapshot, std::move(build));
-    ASSIGN_OR_RETURN(plan.edits, swap.KeepOldFiles(member.backend));
+    ASSIGN_OR_RETURN(plan.edits, swap.KeepOldFiles(database));
     plan.stand_ins.push_back(
         edit::CreateFile{JoinPath(kLogDirectory, kLongSegment), std::move(outline), {}});
-    plan.builder = std::make_shared<LogBuilder>(options);
+    plan.builder = std::make_shared<LogBuilder>(options, plan.builder);
     return {};
   }
   if (member.tail_bytes > kLargestTail) {
@@ -344,7 +371,7 @@ Status PlanSwap(const FileView& data, const Findings& findings, const PlanOption
   }));
   Swap swap(data, findings, old, member.snapshot, std::move(log));
   ASSIGN_OR_RETURN(plan.edits, options.tight_space ? swap.RemoveOldFiles(member.backend)
-                                                   : swap.KeepOldFiles(member.backend));
+                                                   : swap.KeepOldFiles(database));
   return {};
 }
 

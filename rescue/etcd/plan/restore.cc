@@ -1,5 +1,6 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/compaction.h"
 #include "rescue/etcd/plan/new_member.h"
 #include "rescue/etcd/plan/strategies.h"
 
@@ -123,6 +124,25 @@ raftlog::FreshLog DescribeLog(const Findings& findings, const Plan& plan,
   return log;
 }
 
+void AppendRequests(std::vector<Bytes> requests, NewMember& member) {
+  if (requests.empty()) return;
+  raftlog::HardState last = member.log.last_state.value_or(*member.log.first_state);
+  for (Bytes& request : requests) {
+    member.appended.push_back(
+        {last.term, ++last.commit, raftlog::EntryType::kNormal, std::move(request)});
+  }
+  member.log.last_state = last;
+  member.plan.commit_after = last.commit;
+  member.plan.appended_entries = member.appended.size();
+}
+
+// Only a compacted copy, or a defragmented database, has no free page.
+bool IsCompactedAlready(const Findings& findings) {
+  const Backend& backend = *findings.backend;
+  return findings.check && findings.check->free == 0 && backend.compacted >= backend.latest.main &&
+         backend.alarms.empty() && findings.NextAlarm() == nullptr;
+}
+
 bool NothingToRestore(const Findings& findings, const PlanOptions& options,
                       const Identity& identity) {
   if (findings.received_index || options.bump() != 0 || LogIsForeign(findings)) return false;
@@ -136,7 +156,8 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
   const bool renames = !options.name.empty() && options.name != identity.self.name;
   const bool moves = !options.peer_urls.empty() && options.peer_urls != identity.self.peer_urls;
   const bool alarms = options.clear_alarms && !findings.backend->alarms.empty();
-  if (damaged || renames || moves || alarms) return false;
+  const bool compacts = options.compact && !IsCompactedAlready(findings);
+  if (damaged || renames || moves || alarms || compacts) return false;
   for (const BootRule rule : RulesToCheck(findings)) {
     if (!SimulateBoot(findings, rule).leads_alone) return false;
   }
@@ -254,12 +275,17 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
     plan.lost.emplace_back("keys and users of the v2 API, which the new .snap does not hold");
   }
 
+  ASSIGN_OR_RETURN(const auto tail,
+                   BeginCompaction(data, findings, options, carried.through, plan));
+  carry.replaced = plan.replaced_entries;
+  if (tail.needs_alarm) carry.without_alarms = false;
   bolt::TransactionRequest request;
   RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
   const std::vector<std::uint64_t> removed = RemovedAfter(options, identity);
   AddMembership({plan.survivor}, removed, request);
   AddMetaChanges(findings, base, ids, request);
   RETURN_IF_ERROR(AddRaise(data, findings, options, plan, request));
+  AddCompactionMarks(plan, request);
   carry.renumbering = plan.renumbering;
   AddAlarmChanges(findings, options, plan, request);
   ASSIGN_OR_RETURN(member.backend, PlanBackend(data, findings, request, plan));
@@ -272,6 +298,9 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   snapshot.store.removed = {removed.begin(), removed.end()};
   snapshot.store.cluster_version = findings.ClusterVersion();
   member.log = DescribeLog(findings, plan, snapshot, ids, carried);
+  // The new WAL begins after the alarm, unless the database keeps that.
+  if (tail.needs_alarm) AppendRequests(DisarmRequests(tail), member);
+  AppendRequests(CompactionRequests(tail, plan.revision_after), member);
   Explain(findings, options, carried, plan);
   ExplainState(findings, options, plan);
   return member;
@@ -290,7 +319,13 @@ Status WriteNewLog(const FileView& data, const Findings& findings, const NewMemb
                    const raftlog::TakeBytes& take) {
   if (member.plan.carried_entries == 0) return raftlog::StreamFreshLog(member.log, {}, take);
   TailReader tail(data, findings, member.carry, member.through);
-  return raftlog::StreamFreshLog(member.log, [&] { return tail.Next(); }, take);
+  auto appended = member.appended.begin();
+  const auto next = [&]() -> Result<std::optional<raftlog::Entry>> {
+    auto entry = tail.Next();
+    if (!entry || *entry || appended == member.appended.end()) return entry;
+    return *appended++;
+  };
+  return raftlog::StreamFreshLog(member.log, next, take);
 }
 
 Result<Plan> PlanRestore(const FileView& data, const Findings& findings,

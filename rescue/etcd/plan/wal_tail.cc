@@ -117,7 +117,10 @@ CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
 
 TailReader::TailReader(const FileView& data, const Findings& findings, CarryOptions options,
                        std::uint64_t through)
-    : findings_(findings), options_(options), through_(through), reader_(data, *findings.log) {}
+    : findings_(findings),
+      options_(std::move(options)),
+      through_(through),
+      reader_(data, *findings.log) {}
 
 Result<std::optional<raftlog::Entry>> TailReader::Next() {
   const auto& entries = findings_.log->entries;
@@ -126,6 +129,9 @@ Result<std::optional<raftlog::Entry>> TailReader::Next() {
     return std::optional<raftlog::Entry>();
   }
   ASSIGN_OR_RETURN(raftlog::Entry entry, reader_.Read(entries[next_++]));
+  if (const auto it = options_.replaced.find(entry.index); it != options_.replaced.end()) {
+    entry.data = it->second;
+  }
   if (MustBeEmptied(entry, options_)) {
     entry.type = raftlog::EntryType::kNormal;
     entry.data.clear();

@@ -17,9 +17,10 @@ struct CarryOptions {
   // Of the entry that the new log begins after: carried ones have at least this. They can have less
   // where a restore by etcd 3.4 left a former cluster's term in the backend.
   std::uint64_t first_term = 0;
-  bool without_alarms = false;  // requests that set an alarm lose their content
-  bool without_v2 = false;      // and so do requests of the v2 API
-  Renumbering renumbering;      // of revisions that the requests name
+  bool without_alarms = false;              // requests that set an alarm lose their content
+  bool without_v2 = false;                  // and so do requests of the v2 API
+  std::map<std::uint64_t, Bytes> replaced;  // Plan::replaced_entries
+  Renumbering renumbering;                  // of revisions that the requests name
   // The member ID that stays, when it stays: what it published about itself is kept.
   std::optional<std::uint64_t> self;
 };

@@ -1,0 +1,236 @@
+#include "rescue/etcd/plan/compaction.h"
+
+#include <ranges>
+
+#include "rescue/base/watched_view.h"
+#include "rescue/edit/executor.h"
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/mvcc/compacted_copy.h"
+#include "rescue/etcd/mvcc/usage.h"
+#include "rescue/etcd/plan/plan_steps.h"
+
+namespace rescue::etcd {
+namespace {
+
+// An empty file that tells the two directories apart while they change places.
+constexpr std::string_view kCompactionMarker = "compacted";
+constexpr std::string_view kDatabaseName = "db";
+constexpr std::uint64_t kMaxSnapBytes = 256 * kMiB;
+
+edit::EditList WithPath(edit::EditList edits, std::string_view path) {
+  for (edit::Edit& edit : edits) {
+    if (auto* const write = std::get_if<edit::WriteRange>(&edit)) write->path = path;
+    if (auto* const truncate = std::get_if<edit::Truncate>(&edit)) truncate->path = path;
+  }
+  return edits;
+}
+
+// A directory with one file, whatever is around that file in its own view.
+class DatabaseAlone final : public FileView {
+ public:
+  explicit DatabaseAlone(const EditedDatabase& database) : database_(database) {}
+
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view /*path*/) const override {
+    return database_.files.Open(database_.path);
+  }
+  Result<FileStatus> Stat(std::string_view path) const override {
+    FileStatus status;
+    status.type = path.empty() ? FileType::kDirectory : FileType::kRegular;
+    if (path.empty()) return status;
+    ASSIGN_OR_RETURN(const auto file, Open(path));
+    status.size = file->size();
+    return status;
+  }
+  Result<std::vector<DirectoryEntry>> List(std::string_view /*path*/) const override {
+    return std::vector<DirectoryEntry>{{std::string(kDatabaseName), FileType::kRegular}};
+  }
+
+ private:
+  const EditedDatabase& database_;
+};
+
+class CompactionBuilder final : public edit::Builder {
+ public:
+  CompactionBuilder(std::string source, edit::EditList edits, Attributes attributes,
+                    std::shared_ptr<const LiveRecords> live)
+      : source_(std::move(source)),
+        edits_(std::move(edits)),
+        attributes_(std::move(attributes)),
+        live_(std::move(live)) {}
+
+  Status Build(FileSystem& data, const edit::BuildDirectory& edit) override {
+    const std::string path = JoinPath(edit.path, kDatabaseName);
+    RETURN_IF_ERROR(data.CreateFile(path, attributes_));
+    return ReadAll(data, [&](const FileView& files) -> Status {
+      ASSIGN_OR_RETURN(const auto file, (EditedDatabase{files, source_, edits_}.Open()));
+      ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+      return WriteCompactedDatabase(database, *live_, data, path);
+    });
+  }
+
+ private:
+  std::string source_;
+  edit::EditList edits_;
+  Attributes attributes_;
+  std::shared_ptr<const LiveRecords> live_;
+};
+
+// `changes` lead from the file on disk to the database that is copied.
+Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& findings,
+                                   const edit::EditList& changes, Plan& plan) {
+  CompactionSummary& summary = *plan.compaction;
+  ASSIGN_OR_RETURN(const std::string name, FreeName(data, {"member"}, kBeforeCompaction));
+  summary.old_files = JoinPath("member", name);
+  const std::string fresh = JoinPath(summary.old_files, "new");
+  const std::string old = JoinPath(summary.old_files, "snap");
+  ASSIGN_OR_RETURN(const std::string marker, FreeName(data, {kSnapDirectory}, kCompactionMarker));
+  ASSIGN_OR_RETURN(const FileStatus directory, data.Stat(kSnapDirectory));
+  ASSIGN_OR_RETURN(const FileStatus file, data.Stat(findings.backend_path));
+  if (file.type != FileType::kRegular) {
+    return Fail(ErrorKind::kRefused, "link-unsupported",
+                fmt::format("compact {}: it is a symbolic link", findings.backend_path),
+                "move the file itself there, then run this again");
+  }
+  std::string recipe =
+      fmt::format("{} of the {} records of {} at transaction {}, after edits {}",
+                  summary.live->kept.size(), summary.live->records, findings.backend_path,
+                  findings.backend->meta.transaction_id, edit::Fingerprint(changes));
+  DatabaseEdits edits;
+  edits.new_directory = fresh;
+  // The plan must not begin with the build. Undo assumes that such a plan writes to no existing
+  // file, and would restore the end of the WAL even if etcd had continued it.
+  edits.prepare = {
+      edit::MakeDirectory{summary.old_files, directory.attributes},
+      edit::BuildDirectory{fresh, std::move(recipe), summary.size_after, directory.attributes},
+      edit::CreateFile{JoinPath(fresh, marker), {}, file.attributes}};
+  edits.commit = {edit::Exchange{std::string(kSnapDirectory), fresh, marker},
+                  edit::Rename{fresh, old}, edit::Remove{JoinPath(kSnapDirectory, marker)}};
+  plan.builder = std::make_shared<CompactionBuilder>(findings.backend_path, changes,
+                                                     file.attributes, summary.live);
+  // The rehearsal inspects the database that is copied: it has the same state, and its history.
+  plan.stand_ins = WithPath(changes, kBackendPath);
+  plan.stand_ins.insert(
+      plan.stand_ins.begin(),
+      edit::Rename{JoinPath(old, LastName(findings.backend_path)), std::string(kBackendPath)});
+  plan.kept.push_back(
+      fmt::format("the old database, in {}: undo brings it back", summary.old_files));
+  return edits;
+}
+
+}  // namespace
+
+Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& findings,
+                                       const PlanOptions& options, std::uint64_t through,
+                                       Plan& plan) {
+  if (!options.compact) return CompactionTail();
+  ASSIGN_OR_RETURN(CompactionTail tail, ExamineTail(data, findings, through));
+  CompactionSummary& summary = plan.compaction.emplace();
+  summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;
+  summary.wal_bytes = tail.write_bytes;
+  summary.rejected_writes = tail.rejected;
+  summary.keeps_alarm_until_start = tail.needs_alarm;
+  plan.replaced_entries = tail.replaced;
+  if (tail.rejected > 0) {
+    plan.kept.push_back(fmt::format(
+        "the rejection of {} requests in the WAL: NOSPACE rejected them, and they are emptied",
+        tail.rejected));
+  }
+  if (tail.needs_alarm) {
+    plan.warnings.emplace_back(
+        "NOSPACE stays in the database until etcd starts: only etcd can tell what it did to "
+        "some requests in the WAL. etcd clears the alarm right after them");
+  }
+  return tail;
+}
+
+void AddCompactionMarks(Plan& plan, bolt::TransactionRequest& request) {
+  if (!plan.compaction) return;
+  const std::uint64_t revision = plan.compaction->revision = plan.revision_after;
+  // ExamineTail has moved every read that succeeded to the newest revision.
+  plan.renumbering.readable_from = plan.revision_before;
+  if (revision <= 1) return;  // Nothing was ever written.
+  const auto encoded = EncodeRevision({revision, 0});
+  for (const std::string_view key : {"scheduledCompactRev", "finishedCompactRev"}) {
+    SetKey(request, "meta", AsBytes(key), ByteView(encoded).first(kRevisionSize));
+  }
+}
+
+Status SummarizeCompaction(const bolt::Database& database, std::shared_ptr<const LiveRecords> live,
+                           CompactionSummary& summary) {
+  ASSIGN_OR_RETURN(summary.size_after, CompactedSize(database, *live));
+  summary.largest = LargestLivePrefix(live->prefixes);
+  summary.live = std::move(live);
+  return {};
+}
+
+Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& findings,
+                                   const PlanOptions& options, const bolt::CommitPlan& commit,
+                                   Plan& plan) {
+  if (!plan.compaction) {
+    const auto pages = commit.pages();
+    const auto meta = commit.meta_page();
+    return DatabaseEdits{{pages.begin(), pages.end()}, {meta.begin(), meta.end()}, {}};
+  }
+  // `data` shows the amendments already, but the builder starts from the file on disk.
+  ASSIGN_OR_RETURN(const auto file,
+                   (EditedDatabase{data, findings.backend_path, commit.edits}.Open()));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  std::shared_ptr<const LiveRecords> live = options.live_records;
+  if (!live) {
+    ASSIGN_OR_RETURN(LiveRecords found, FindLiveRecords(database));
+    live = std::make_shared<const LiveRecords>(std::move(found));
+  }
+  CompactionSummary& summary = *plan.compaction;
+  RETURN_IF_ERROR(SummarizeCompaction(database, live, summary));
+  edit::EditList changes = findings.amends;
+  std::ranges::copy(commit.edits, std::back_inserter(changes));
+  const bool has_bad_sectors = findings.check && !findings.check->unreadable_free.empty();
+  if (changes.empty() && !has_bad_sectors && live->kept.size() == live->records &&
+      summary.size_after >= summary.size_before) {
+    summary.size_after = summary.size_before;
+    return DatabaseEdits();
+  }
+  return PlanExchange(data, findings, changes, plan);
+}
+
+Status KeepNewestSnap(const FileView& data, const Findings& findings, DatabaseEdits& database) {
+  if (database.new_directory.empty()) return {};
+  const auto is_in_wal = [&](const raftlog::SnapFile& snap) {
+    return std::ranges::any_of(findings.log->marks, [&](const raftlog::SnapshotMark& mark) {
+      return mark.index == snap.metadata.index && mark.term == snap.metadata.term;
+    });
+  };
+  // A snapshot above the commit index on disk counts only once the plan has committed everything.
+  for (const raftlog::SnapFile& snap : findings.snaps | std::views::filter(is_in_wal)) {
+    const std::string name = raftlog::FormatSnapName(snap.name);
+    const std::string path = JoinPath(kSnapDirectory, name);
+    ASSIGN_OR_RETURN(FileStatus status, data.Stat(path));
+    ASSIGN_OR_RETURN(Bytes content, ReadWhole(data, path, kMaxSnapBytes));
+    database.prepare.emplace_back(edit::CreateFile{
+        JoinPath(database.new_directory, name), std::move(content), std::move(status.attributes)});
+    if (snap.metadata.index <= findings.CommitIndex()) break;
+  }
+  return {};
+}
+
+Result<std::unique_ptr<ReadableFile>> EditedDatabase::Open() const {
+  const DatabaseAlone alone(*this);
+  ASSIGN_OR_RETURN(const auto edited, edit::MakeOverlay(alone, WithPath(edits, kDatabaseName)));
+  return edited->Open(kDatabaseName);
+}
+
+Status WriteCompactedDatabase(const bolt::Database& database, const LiveRecords& live,
+                              FileSystem& files, const std::string& path) {
+  const auto write = [&](std::uint64_t offset, ByteView bytes) -> Status {
+    RETURN_IF_ERROR(files.WriteAt(path, offset, bytes));
+    files.StartWriting(path, offset, bytes.size());
+    return {};
+  };
+  ASSIGN_OR_RETURN(const std::uint32_t checksum, WriteCompactedCopy(database, live, write));
+  return ReadAll(files, [&](const FileView& view) -> Status {
+    ASSIGN_OR_RETURN(const auto copy, view.Open(path));
+    return CheckCompactedCopy(*copy, checksum);
+  });
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,142 @@
+// Option `compact` on real survivors. tests/lives/compacted.py has the comparison with real etcd.
+#include "rescue/etcd/plan/compaction.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+
+#include "rescue/base/proto.h"
+#include "rescue/edit/executor.h"
+#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/raftlog/continuation.h"
+#include "tests/support/fixtures.h"
+#include "tests/support/tree_snapshot.h"
+
+namespace rescue::etcd {
+namespace {
+
+std::string WithField(std::uint32_t field, const std::string& content) {
+  std::string encoded;
+  ProtoWriter(encoded).add_bytes(field, content);
+  return encoded;
+}
+
+std::string NoSpaceRequest(std::int32_t action) {
+  std::string alarm;
+  ProtoWriter writer(alarm);
+  writer.add_enum(1, action);
+  writer.add_uint64(2, 7);
+  writer.add_enum(3, static_cast<std::int32_t>(AlarmType::kNoSpace));
+  return WithField(kAlarmField, alarm);
+}
+
+struct MemberToCompact : rescue::testing::Unpacked {
+  using Unpacked::Unpacked;
+
+  // Returns the index of the first.
+  std::uint64_t AppendToWal(const std::vector<std::string>& requests) const {
+    const raftlog::Log log = raftlog::ReadLog(*files, kLogDirectory).value();
+    std::vector<raftlog::Entry> entries;
+    entries.reserve(requests.size());
+    for (const std::string& request : requests) {
+      entries.push_back({log.last_term(), log.last_index() + 1 + entries.size(),
+                         raftlog::EntryType::kNormal, ToBytes(AsBytes(request))});
+    }
+    const auto append = raftlog::PlanAppend(log, entries, *log.hard_state).value();
+    for (const edit::Edit& edit : append.edits) REQUIRE(edit::Perform(*files, edit));
+    return log.last_index() + 1;
+  }
+
+  Plan PlanCompaction(Strategy strategy = Strategy::kForceNewCluster) const {
+    PlanOptions options;
+    options.compact = true;
+    options.bump_revision = 0;
+    options.strategy = strategy;
+    options.keep_ids = strategy == Strategy::kRestore;
+    const Findings findings = Inspect(*files).value();
+    return Rehearse(*files, findings, MakePlan(*files, findings, options).value()).value().plan();
+  }
+
+  std::vector<ListedKey> Keys() const {
+    const auto file = files->Open(kBackendPath).value();
+    RangeRequest all;
+    all.values = true;
+    return ListKeys(bolt::Database::Open(*file).value(), all).value().keys;
+  }
+
+  std::unique_ptr<RealFileSystem> files = Files();
+  std::unique_ptr<RealFileSystem> journals =
+      RealFileSystem::OpenRoot(directory.path().string()).value();
+};
+
+TEST_CASE("ACompactionKeepsEveryKeyAndIsUndone") {
+  const auto [name, strategy] = GENERATE(table<std::string, Strategy>(
+      {{"3423-leader-snap", Strategy::kForceNewCluster}, {"3614-learner", Strategy::kRestore}}));
+  const MemberToCompact member(name);
+  const auto keys = member.Keys();
+  const auto before = rescue::testing::TreeOf(*member.files);
+  const Plan plan = member.PlanCompaction(strategy);
+  REQUIRE(edit::Apply(*member.files, *member.journals, "j", plan.edits, "", plan.builder.get()));
+
+  const Findings after = Inspect(*member.files).value();
+  CHECK(Verify(after));
+  CHECK(member.Keys() == keys);
+  CHECK(after.backend->file_size == plan.compaction->size_after);
+  CHECK(after.backend->compacted == plan.revision_before);
+  CHECK(plan.compaction->size_after < plan.compaction->size_before);
+  CHECK(member.PlanCompaction(strategy).nothing_to_do());
+  REQUIRE(edit::Undo(*member.files, *member.journals, "j"));
+  CHECK(rescue::testing::TreeOf(*member.files) == before);
+}
+
+TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
+  const std::string put = WithField(1, "key") + WithField(2, "value");
+  const std::string nested = WithField(2, WithField(4, WithField(2, WithField(2, put))));
+  const MemberToCompact member;
+  const std::uint64_t first =
+      member.AppendToWal({WithField(kPutField, put), NoSpaceRequest(1), WithField(kPutField, put),
+                          WithField(kDeleteRangeField, WithField(1, "key")), NoSpaceRequest(2),
+                          WithField(kPutField, put), NoSpaceRequest(1)});
+  using Replaced = std::map<std::uint64_t, Bytes>;
+  CHECK(member.PlanCompaction().replaced_entries ==
+        Replaced{{first + 1, {}}, {first + 2, {}}, {first + 6, {}}});
+
+  SECTION("the alarm stays for a put in a nested transaction") {
+    member.AppendToWal({WithField(kTransactionField, nested)});
+  }
+  SECTION("the alarm stays for a deletion that may have skipped the permissions") {
+    member.AppendToWal(
+        {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
+  }
+  const Plan plan = member.PlanCompaction();
+  CHECK(plan.compaction->keeps_alarm_until_start);
+  CHECK(plan.replaced_entries == Replaced{{first + 2, {}}});
+}
+
+// The build takes longest, so this is the likely interruption, and kubelet restarts etcd after it.
+TEST_CASE("UndoRefusesAnInterruptedCompactionOnceEtcdHasContinuedTheWal") {
+  // Copies the member in the middle of the build, which is what a kill leaves.
+  struct Interrupter final : edit::Builder {
+    Status Build(FileSystem& /*data*/, const edit::BuildDirectory& /*edit*/) override {
+      std::filesystem::copy(from, to.path(), std::filesystem::copy_options::recursive);
+      return Fail(ErrorKind::kOther, "io", "interrupted");
+    }
+    std::filesystem::path from;
+    rescue::testing::TemporaryDirectory to;
+  } interrupter;
+  MemberToCompact member;
+  interrupter.from = member.directory.path();
+  const edit::EditList edits = member.PlanCompaction().edits;
+  REQUIRE_FALSE(edit::Apply(*member.files, *member.journals, "j", edits, "", &interrupter));
+
+  member.journals = RealFileSystem::OpenRoot(interrupter.to.path().string()).value();
+  member.files = member.journals->OpenAsRoot("etcd").value();
+  REQUIRE(edit::ListJournals(*member.files, *member.journals, "j")->back().can_undo);
+  // Each start of etcd commits, which rewrites a meta page.
+  REQUIRE(member.files->WriteAt(kBackendPath, 1000, AsBytes("started")));
+  const std::uint64_t last = member.AppendToWal({WithField(kDeleteRangeField, WithField(1, "k"))});
+  CHECK(edit::Undo(*member.files, *member.journals, "j").error().code == "changed-since");
+  CHECK(Inspect(*member.files)->LastIndex() == last);
+}
+
+}  // namespace
+}  // namespace rescue::etcd

@@ -1,0 +1,77 @@
+#include "rescue/report/compaction_text.h"
+
+#include "rescue/node/quota.h"
+#include "rescue/report/steps.h"
+
+namespace rescue::report {
+namespace {
+
+constexpr std::uint64_t kNearlyFullPercent = 90;
+
+std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
+  if (compaction.quota == std::numeric_limits<std::int64_t>::max()) return "the quota is disabled";
+  return fmt::format(compaction.is_quota_known
+                         ? fmt::runtime("the quota is {}")
+                         : fmt::runtime("the quota is not known here (etcd's default is {})"),
+                     FormatSize(compaction.quota));
+}
+
+std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
+  const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
+  std::string text = fmt::format(
+      "\nor, only if you do not need the {} keys ({}) of the largest prefix, delete them once etcd "
+      "runs, and compact again:\n",
+      largest.keys, FormatSize(largest.live_bytes));
+  // Such a prefix cannot be typed as it is shown.
+  if (prefix != largest.prefix) return text + "the prefix is " + prefix;
+  const node::Manifest* const manifest =
+      outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
+  const node::NodeKind& kind = *outcome.kind;
+  const etcd::Findings* const found = outcome.result();
+  const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
+  // Where the node's own client has no such commands, it has no `del` either.
+  const std::string client =
+      kind.compacts
+          ? WithEtcdctl("here:  etcdctl ", kind, AsItListens(outcome.plan->survivor, manifest))
+          : "here:  etcdctl ";
+  return fmt::format("{}{}{}del --prefix {}{}", text, client, has_users ? "--user root " : "",
+                     prefix.starts_with('-') ? "-- " : "", ShellWord(prefix));
+}
+
+}  // namespace
+
+std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
+  if (compaction.size_after == 0) {
+    return fmt::format("{} before compaction; its new size is known once it is unpacked; {}",
+                       FormatSize(compaction.size_before), DescribeQuota(compaction));
+  }
+  return fmt::format("{} before, {} after compaction; {}", FormatSize(compaction.size_before),
+                     FormatSize(compaction.size_after), DescribeQuota(compaction));
+}
+
+std::string QuotaStep(const Outcome& outcome) {
+  if (!outcome.plan || !outcome.plan->compaction) return {};
+  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  const std::uint64_t size = compaction.size_after + compaction.wal_bytes;
+  if (compaction.quota == 0 || size < compaction.quota / 100 * kNearlyFullPercent) return {};
+  const bool exceeds = compaction.exceeds_quota();
+  const std::string step = fmt::format(
+      "the live data alone ({}) {} {} quota ({}), so etcd will {}set NOSPACE again. Raise the "
+      "quota before etcd starts{}:\n{}",
+      FormatSize(size), exceeds ? "exceed" : "nearly fill",
+      compaction.is_quota_known ? "the" : "etcd's default", FormatSize(compaction.quota),
+      exceeds ? "" : "soon ", compaction.is_quota_known ? "" : ", unless it is higher already",
+      node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
+                          node::SuggestQuota(size)));
+  return compaction.largest ? step + HowToDelete(outcome, *compaction.largest) : step;
+}
+
+std::string RemoveOldDatabaseStep(const Outcome& outcome) {
+  if (!outcome.plan || !outcome.plan->compacts_database()) return {};
+  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  return fmt::format(
+      "once etcd serves the data, free {} by removing the old database: {} in the data directory",
+      FormatSize(compaction.size_before), compaction.old_files);
+}
+
+}  // namespace rescue::report

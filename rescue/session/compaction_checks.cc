@@ -1,0 +1,65 @@
+#include "rescue/session/compaction_checks.h"
+
+#include "rescue/etcd/plan/compaction.h"
+#include "rescue/live/live_members.h"
+#include "rescue/node/quota.h"
+
+namespace rescue::session {
+namespace {
+
+// The executor rounds the journal up to whole blocks, and adds two for its directory.
+constexpr std::uint64_t kJournalOverhead = 12 * kKiB;
+
+std::string HowToMakeRoom(const datadir::Target& target) {
+  const std::string earlier = JoinPath("member", etcd::kBeforeCompaction);
+  return fmt::format(
+      "free that much on this disk{}; or copy the data directory to a larger disk and compact the "
+      "copy",
+      Exists(*target.data, earlier).value_or(false)
+          ? fmt::format(" ({} is left from an earlier compaction)", earlier)
+          : "");
+}
+
+}  // namespace
+
+void NoteQuota(const datadir::Target& target, etcd::Plan& plan) {
+  if (!plan.compaction) return;
+  const auto quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
+  plan.compaction->quota = quota.value_or(node::kDefaultQuota);
+  plan.compaction->is_quota_known = quota.has_value();
+}
+
+Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& plan) {
+  if (!plan.compacts_database()) return {};
+  ASSIGN_OR_RETURN(const auto need, edit::ComputeSpaceNeed(*target.data, plan.edits));
+  const std::uint64_t journal_storage = target.journal.files->StorageOf(target.journal.directory);
+  for (const edit::Growth& growth : need.growth) {
+    const std::uint64_t needed =
+        growth.bytes +
+        (growth.storage == journal_storage ? need.journal_bytes + kJournalOverhead : 0);
+    ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt(growth.path));
+    if (needed <= free) continue;
+    return Fail(
+        ErrorKind::kRefused, "no-space",
+        fmt::format("compact the database from {} to {}: that needs {} of free space, and there is "
+                    "{}, so {} are missing; nothing was changed",
+                    FormatSize(plan.compaction->size_before),
+                    FormatSize(plan.compaction->size_after), FormatSize(needed), FormatSize(free),
+                    FormatSize(needed - free)),
+        HowToMakeRoom(target));
+  }
+  return {};
+}
+
+Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Findings* findings,
+                                  etcd::PlanOptions options) {
+  if (!options.compact) return {};
+  options.accepted.erase("members-answer");
+  const Status refusal = live::FindLiveMembers(target, findings, options).refusal;
+  if (refusal || !refusal.error().message.contains("the cluster is alive")) return {};
+  return Fail(ErrorKind::kRefused, "members-answer",
+              "compact this member: its cluster has a leader, and must be compacted online",
+              fmt::format("`etcd-rescue diagnose {}` prints the commands", target.words));
+}
+
+}  // namespace rescue::session

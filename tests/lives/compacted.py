@@ -1,0 +1,264 @@
+"""`apply --compact` on random histories, compared with etcd's own compaction and defragmentation.
+
+A member is frozen and copied, which leaves what a SIGKILL would leave. The original cluster then
+compacts and defragments itself, and the copy is compacted offline. Real etcd must serve the same
+keys, revisions, leases, users and roles from both.
+"""
+
+import contextlib
+import functools
+import gzip
+import http.client
+import json
+import os
+import signal
+
+from bench import check, process, versions
+from etcdlab import folder, model
+from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
+from etcdlab.join import _hash as hash_of_member, join, repeat
+from refused import History, before_the_raise
+
+QUOTA = 4 << 20
+PROBE = b"probe"
+
+
+class FullHistory(History):
+    """Adds the requests whose result depends on the alarm, or on old revisions."""
+
+    def nested(self):
+        """Whether NOSPACE rejects this depends on etcd's patch release."""
+        inner = {"success": [{"requestPut": self.put()}]}
+        return "/v3/kv/txn", {"success": [{"requestTxn": inner}]}
+
+    def read_old_and_write(self):
+        revision = max(1, self.revision - self.draw.randrange(20))
+        read = {"requestRange": {"key": b64(self.keys[0]), "revision": str(revision)}}
+        key = b64(self.draw.choice(self.keys))
+        write = self.draw.choice(({"requestPut": self.put()}, {"requestDeleteRange": {"key": key}}))
+        return "/v3/kv/txn", {"success": [read, write]}
+
+    def large(self):
+        return "/v3/kv/put", self.put(value=b64(self.draw.randbytes(self.draw.randrange(20000))))
+
+    def run(self, steps, with_nested):
+        rare = ((FullHistory.nested, 3 * with_nested), (FullHistory.read_old_and_write, 5),
+                (FullHistory.large, 5))
+        kinds, weights = zip(*History.KINDS, *rare)
+        for kind in self.draw.choices(kinds, weights, k=steps):
+            self.ask(*kind(self))
+
+    def ask(self, path, body):
+        # Under NOSPACE, etcd 3.4 and 3.5 check permissions only after a restart. They would not
+        # come to the same result twice themselves.
+        may_be_guest = self.guest and path.startswith("/v3/kv") and not self.is_full
+        as_guest = may_be_guest and self.draw.random() < 0.2
+        with contextlib.suppress(EtcdError):
+            answer = (self.guest if as_guest else self.admin).call(path, body)
+            self.revision = max(self.revision, int(answer.get("header", {}).get("revision", 0)))
+
+    def flood(self):
+        """Overwrites one key until etcd itself sets the alarm."""
+        while not self.admin.alarms():
+            self.ask("/v3/kv/put", {"key": b64(b"flood"), "value": b64(self.draw.randbytes(100000))})
+        self.is_full = True
+
+
+class Cluster:
+    def __init__(self, bench, version):
+        self.bench, self.version, self.port = bench, version, process.reserve_ports()
+        self.size = bench.random.choice((1, 1, 1, 3))
+        self.flags = ["--quota-backend-bytes=%d" % QUOTA, "--bcrypt-cost=4",
+                      "--snapshot-count=%d" % bench.random.choice((40, 100000)),
+                      *process.QUICK_ELECTIONS]
+
+    def url(self, number, is_peer):
+        return "http://127.0.0.1:%d" % (self.port + 2 * number + is_peer)
+
+    def start(self, number, data_dir, *more):
+        members = ",".join("m%d=%s" % (other, self.url(other, True)) for other in range(self.size))
+        client, peer = self.url(number, False), self.url(number, True)
+        etcd = process.Etcd(versions.program(self.version, "etcd"), [
+            "--name=m%d" % number, "--data-dir=" + data_dir, "--initial-cluster=" + members,
+            "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
+            "--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer,
+            *self.flags, *more], self.bench.path("m%d.log" % number))
+        etcd.start()
+        return etcd
+
+
+def live(history, draw):
+    """Returns a few words about the history."""
+    with_nested, with_users = draw.random() < 0.3, draw.random() < 0.3
+    history.run(draw.randrange(10, 100), with_nested)
+    if with_users:
+        history.ask(*history.users())
+    history.run(draw.randrange(40), with_nested)
+    ending = draw.choice(("quota", "alarm", "alarm", "alarm in the WAL", "any state"))
+    if ending == "quota":
+        history.flood()
+    if ending == "alarm" and not history.is_full:
+        history.ask(*history.alarm())
+    if draw.random() < 0.9:
+        history.admin.snapshot()  # makes etcd commit its database
+    history.run(draw.choice((0, 5, 30)), with_nested)
+    if ending == "alarm in the WAL" and not history.is_full:
+        history.ask(*history.alarm())
+        history.run(10, with_nested)
+    return ending + (", users" if with_users else "")
+
+
+def state_of(client):
+    """Everything that a compaction must keep. A bump of the revision is left out."""
+    revision, keys = client.range_all()
+    users = client.call("/v3/auth/user/list", {}).get("users", [])
+    roles = client.call("/v3/auth/role/list", {}).get("roles", [])
+    return {"revision": revision % model.RAISED_BY,
+            **{key: before_the_raise(state) for key, state in keys.items()},
+            "leases": {lease: client.lease_granted_ttl(lease) for lease in client.leases()},
+            "users": {name: client.call("/v3/auth/user/get", {"name": name}).get("roles")
+                      for name in users},
+            "roles": {name: client.call("/v3/auth/role/get", {"role": name}).get("perm")
+                      for name in roles},
+            "asks for a login": client.token is not None, "alarms": client.alarms()}
+
+
+def hash_after_a_write(cluster, client):
+    return hash_of_member(cluster.url(0, is_peer=True), client.put(PROBE, b"written"))
+
+
+def compact_online(client):
+    revision = revision_of(client.status())
+    with contextlib.suppress(EtcdError):  # The history may have compacted this revision itself.
+        client.compact(revision, physical=True)
+    client.call("/v3/maintenance/defragment", {})
+    for alarm in client.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms", []):
+        client.call("/v3/maintenance/alarm", {"action": "DEACTIVATE", **alarm})
+
+
+def watch_is_compacted(client, revision):
+    connection = http.client.HTTPConnection(client.host, client.port, timeout=20)
+    try:
+        request = {"create_request": {"key": b64(b"\0"), "range_end": b64(b"\0"),
+                                      "start_revision": str(revision)}}
+        connection.request("POST", "/v3/watch", json.dumps(request),
+                           {"Authorization": client.token} if client.token else {})
+        answers = (json.loads(line)["result"] for line in connection.getresponse())
+        first = next(answer for answer in answers if not answer.get("created"))
+        return int(first.get("compact_revision", 0)) > revision
+    finally:
+        connection.close()
+
+
+def choose_options(bench, history):
+    """Draws where the data comes from: the member itself, by either strategy, or a snapshot."""
+    draw = bench.random
+    options = draw.choice(([], [], ["--bump-revision", "0"],
+                           ["--bump-revision", str(model.RAISED_BY)]))
+    source = draw.choice(("own", "own", "own", "restore", "snapshot"))
+    if source == "restore":
+        return [*options, "--strategy", "restore", *draw.choice(([], ["--keep-ids"]))]
+    if source == "snapshot":
+        path, opener = draw.choice(((bench.path("snapshot.db"), open),
+                                    (bench.path("snapshot.db.gz"), gzip.open)))
+        with opener(path, "wb") as file:
+            file.write(history.admin.snapshot())
+        return [*options, "--from", path]
+    return options
+
+
+def frozen_copy(bench, member, data_dir, name):
+    member.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, member.process.pid, os.WSTOPPED)
+    try:
+        return bench.copy(data_dir, name)
+    finally:
+        member.process.send_signal(signal.SIGCONT)
+
+
+def compact_offline(bench, data_dir, options):
+    """Returns the plan. Sometimes the compaction is undone or repeated on the way."""
+    def run(*words):
+        done = bench.rescue.run(*words, data_dir, "--json")
+        check(done.status == 0, done.describe())
+        return done.json()
+
+    words = ["apply", "--compact", "--yes", *options]
+    if bench.random.random() < 0.2:
+        before = folder.fingerprint(data_dir)
+        run(*words)
+        run("undo", "--yes")
+        changed = folder.differences(before, folder.fingerprint(data_dir), ignore=("ctime",))
+        check(not changed, "after undo: %s" % changed[:3])
+    plan = run(*words)["plan"]
+    size = os.path.getsize(os.path.join(data_dir, "member", "snap", "db"))
+    check(size == plan["compaction"]["size_after"], "the plan has another size than %d" % size)
+    run("verify")
+    if bench.random.random() < 0.3:
+        check(run("plan", "--compact")["plan"]["nothing_to_do"], "a second compaction has work left")
+    return plan
+
+
+def serve(cluster, data_dir, expected):
+    etcd = cluster.start(0, data_dir)
+    etcd.wait_ready(60, EtcdClient.reads)
+    client = EtcdClient(etcd.endpoint)
+    found = state_of(client)
+    wrong = [(name, found.get(name), expected.get(name)) for name in found.keys() | expected.keys()
+             if found.get(name) != expected.get(name)]
+    check(not wrong, "%d differ, as (name, offline, online): %.600s" % (len(wrong), wrong[:2]))
+    return etcd, client
+
+
+def judge(cluster, data_dir, expected, expected_hash):
+    bench = cluster.bench
+    etcd, client = serve(cluster, data_dir, expected)
+    # etcd 3.4 applies the end of its WAL again at each start, until something is written.
+    if versions.series(cluster.version) == "3.4" or bench.random.random() < 0.2:
+        client.snapshot()
+        etcd.kill()
+        etcd, client = serve(cluster, data_dir, expected)
+    revision = revision_of(client.status())
+    if revision > 2:
+        check(watch_is_compacted(client, revision - 1), "a watcher at an old revision gets events")
+    found_hash = hash_after_a_write(cluster, client)
+    if 1 < revision < model.RAISED_BY:
+        check(found_hash == expected_hash, "hash %s, online %s" % (found_hash, expected_hash))
+    client.snapshot()
+    later = bench.rescue.run("verify", frozen_copy(bench, etcd, data_dir, "used"))
+    check(later.status == 0, "after etcd has used the result: " + later.describe())
+    join(etcd.binary, client, bench.work, learner=True)
+
+
+def compacted_history(bench, version):
+    cluster = Cluster(bench, version)
+    # A long interval leaves everything after the last explicit commit in the WAL only.
+    interval = bench.random.choice(("1h", "1h", "100ms"))
+    members = [cluster.start(number, bench.path("m%d" % number),
+                             "--backend-batch-interval=" + interval)
+               for number in range(cluster.size)]
+    members[0].wait_ready(60, EtcdClient.reads)
+    history = FullHistory(bench, [members[0].endpoint])
+    client = history.admin
+    repeat("cluster version", lambda: check(client.knows_version(), "is not decided"))
+    told = live(history, bench.random)
+    repeat("read", client.alarms)  # goes through the Raft log, after every earlier request
+    options = choose_options(bench, history)
+    data_dir = frozen_copy(bench, members[0], bench.path("m0"), "offline")
+
+    repeat("compact online", functools.partial(compact_online, client))
+    expected, expected_hash = state_of(client), hash_after_a_write(cluster, client)
+    process.kill_everything()
+    plan = compact_offline(bench, data_dir, options)
+    judge(cluster, data_dir, expected, expected_hash)
+    return "%s x%d, %s, %d entries only in the WAL, %d rejected: %s" % (
+        version, cluster.size, told, plan["only_in_log_kept"],
+        plan["compaction"]["rejected_writes"], " ".join(map(os.path.basename, options)))
+
+
+def groups():
+    """A run takes one history of etcd 3.4, whose alarms work differently, and one of a later one."""
+    cases = {version: functools.partial(compacted_history, version=version)
+             for version in versions.all_versions()}
+    return [{"compacted-" + version: case for version, case in cases.items()
+             if (versions.series(version) == "3.4") == is_old} for is_old in (True, False)]
