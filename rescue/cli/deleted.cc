@@ -1,196 +1,441 @@
-// Nothing is written, but values into a folder that is named.
+// `etcd-rescue deleted`. It writes nothing except the files of --to.
 #include <unistd.h>
 
 #include <filesystem>
 
 #include "rescue/base/json.h"
-#include "rescue/base/whole_file.h"
 #include "rescue/cli/look.h"
 #include "rescue/node/etcdctl.h"
-#include "rescue/undelete/deleted_objects.h"
+#include "rescue/session/open_file.h"
+#include "rescue/undelete/deleted_keys.h"
+#include "rescue/undelete/encryption_config.h"
+#include "rescue/undelete/versions.h"
 
 namespace rescue::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kNothing =
-    "Nothing that was deleted is missing, as far back as etcd's data tell.";
+// The options that printed commands set themselves. All others are repeated as they were typed.
+constexpr std::string_view kSelectionOptions[] = {
+    "NAME",      "--kind",  "--since",    "--until",  "--incident", "--all",
+    "--list",    "--older", "--at",       "--prefix", "--value",    "--to",
+    "--verbose", "--json",  "--data-dir", "--from",   "--progress"};
+constexpr std::size_t kMaxListedCommands = 4;
 
-// Nothing of Kubernetes' is called so.
+// Tells a data directory or a snapshot file from the name of an object.
 bool IsPlace(const std::string& word) {
   std::error_code error;
-  return word.starts_with('/') || word.starts_with('.') || fs::exists(word + "/member", error);
+  if (word.starts_with('/') || word.starts_with('.') || fs::exists(word + "/member", error))
+    return true;
+  return fs::is_regular_file(word, error) &&
+         session::LookAtFile(word, [](const ReadableFile& file) -> Status {
+           RETURN_IF_ERROR(bolt::Database::Open(file));
+           return {};
+         });
 }
+
+// What the command reads, while it is open.
+struct OpenedData {
+  undelete::DataSource source;
+  const datadir::Target* target;  // null for a snapshot file
+
+  std::string Etcdctl() const {
+    return target == nullptr ? "etcdctl" : node::EtcdctlFor(*target->places.kind, "");
+  }
+};
 
 struct DeletedCommand {
   PlaceWords places;
-  undelete::MissingRequest wanted;
+  undelete::Selector selector;
+  std::string since;
+  std::string until;
+  bool only_lists = false;
+  bool older = false;
+  std::string version;
+  std::string etcd_prefix;
+  std::string encryption;
   std::optional<std::string> prefix;
   std::string folder;
   bool show_value = false;
   bool show_secrets = false;
+  const CLI::App* parsed = nullptr;
 
-  void Declare(CLI::App& command) {
-    places.Declare(command);
-    // Its place belongs to the names.
-    command.remove_option(command.get_option("--data-dir"));
-    Group(command, "What to work on");
-    command.add_option("--data-dir", places.directories, "etcd's data directory")
+  // Set by Prepare.
+  session::BackupOptions backup;
+  std::string command;
+
+  void Declare(CLI::App& app) {
+    parsed = &app;
+    places.Declare(app);
+    // The positional arguments are object names here, so declare --data-dir as a flag only.
+    app.remove_option(app.get_option("--data-dir"));
+    Group(app, "What to work on");
+    app.add_option("--data-dir", places.directories, "etcd's data directory, or a snapshot file")
         ->allow_extra_args(false)
         ->type_name("DIR");
-    Group(command, "What to bring back");
-    command.add_option("NAME", wanted.names,
-                       "a namespace, a definition (widgets.example.com), or an object (vault/db)");
-    places.Add(command, session::Option::kBackupPlace);
-    Group(command, "What to bring back");
-    command.add_flag("--older", wanted.older,
-                     "also what was changed after the value that is left of it");
-    command
-        .add_option("--encryption-config", wanted.encryption,
-                    "the API server's EncryptionConfiguration; default: what its manifest names")
+    app.add_option("--etcd-prefix", etcd_prefix,
+                   "the API server's --etcd-prefix; default: detected")
+        ->type_name("PREFIX");
+    Group(app, "What to bring back");
+    app.add_option("NAME", selector.names,
+                   "a namespace, a CRD (widgets.example.com), or an object (vault/db)");
+    const std::array filters = {
+        app.add_option("--incident", selector.incidents, "an incident, by its number in the list")
+            ->allow_extra_args(false)
+            ->type_name("NUMBER"),
+        app.add_option("--kind", selector.kinds, "only these kinds, such as secret,pvc")
+            ->allow_extra_args(false)
+            ->delimiter(',')
+            ->type_name("KIND"),
+        app.add_option("--since", since,
+                       "everything deleted since then: 10m, 14:05, 2026-12-26T14:05Z")
+            ->type_name("TIME"),
+        app.add_option("--until", until, "everything deleted until then")->type_name("TIME"),
+        app.add_flag("--all", selector.all, "all incidents, not only the newest")};
+    app.add_flag("--list", only_lists, "list the selection instead of printing its documents");
+    places.Add(app, session::Option::kBackupPlace);
+    Group(app, "What to bring back");
+    app.add_flag("--older", older,
+                 "list an object's earlier versions; restore values not proven to be the last");
+    app.add_option("--at", version, "print this version from the list of --older")
+        ->type_name("VERSION");
+    app.add_option("--encryption-config", encryption,
+                   "the API server's EncryptionConfiguration; default: what its manifest names")
         ->type_name("FILE");
-    command.add_flag("--show-secrets", show_secrets, "print Secrets on a terminal, too");
-    Group(command, "Without Kubernetes");
+    app.add_flag("--show-secrets", show_secrets, "print Secrets on a terminal, too");
+    Group(app, "Without Kubernetes");
     auto* const keys =
-        command.add_option("--prefix", prefix, "list keys that start with this")->type_name("KEY");
+        app.add_option("--prefix", prefix, "list keys that start with this")->type_name("KEY");
+    for (CLI::Option* const filter : filters) filter->excludes(keys);
     auto* const value =
-        command.add_flag("--value", show_value, "print the value of the only key as it is")
+        app.add_flag("--value", show_value, "print the value of the only key as it is")
             ->needs(keys);
-    command.add_option("--to", folder, "write the values into files there, each with its command")
+    app.add_option("--to", folder, "write the values into files there, each with its command")
         ->needs(keys)
         ->excludes(value)
         ->type_name("DIR");
   }
 
-  int Run(const Typed& typed) const {
+  int Run(const Typed&) const {
     GuardSecrets();
     StepBack(/*is_waiting=*/true);
-    undelete::MissingRequest request = wanted;
-    PlaceWords here = places;
-    request.backup = std::exchange(here.request.change.backup, {});
-    const auto [named, end] = std::ranges::stable_partition(
-        request.names, [](const std::string& word) { return !IsPlace(word); });
-    here.directories.insert(here.directories.end(), named, end);
-    request.names.erase(named, end);
-    if (prefix) return RunKeys(here, request, typed);
-    const bool lists = request.names.empty() || places.json;
-    undelete::FoundMissing found;
-    const Status status = Look(here, [&](const datadir::Target& target) -> Status {
-      ASSIGN_OR_RETURN(found, undelete::FindMissing(target, request, !lists));
-      return {};
-    });
-    if (lists || !status) return List(found.missing, status, typed, "{}{} | kubectl create -f -");
-    return Print(found);
+    DeletedCommand run = *this;
+    if (const Status prepared = run.Prepare(); !prepared) return Show(prepared, {}, {});
+    if (!version.empty()) return run.PrintVersion();
+    return prefix ? run.RunKeys() : run.RunObjects();
   }
 
  private:
-  using Work = std::function<Status(const datadir::Target&)>;
+  Status Prepare() {
+    backup = std::exchange(places.request.change.backup, {});
+    const auto [named, end] = std::ranges::stable_partition(selector.names, std::not_fn(IsPlace));
+    places.directories.insert(places.directories.end(), named, end);
+    selector.names.erase(named, end);
+    command = RepeatedCommand();
+    // On a machine without an etcd, the snapshot is all there is.
+    NameTheOnly(places);
+    std::error_code error;
+    if (places.directories.empty() && places.disks.empty() &&
+        fs::is_regular_file(backup.from, error) &&
+        datadir::LocalDataDirectories()
+            .transform(&std::vector<std::string>::empty)
+            .value_or(true)) {
+      places.directories.push_back(std::exchange(backup.from, ""));
+    }
+    if (!since.empty()) {
+      ASSIGN_OR_RETURN(const auto period, undelete::ParseTimeOption(since, std::time(nullptr)));
+      selector.since = period.first;
+    }
+    if (!until.empty()) {
+      ASSIGN_OR_RETURN(const auto period, undelete::ParseTimeOption(until, std::time(nullptr)));
+      selector.until = period.second;
+    }
+    if (!version.empty() && (places.json || (!prefix && selector.names.size() != 1))) {
+      return Fail(ErrorKind::kUsage, "not-one-key",
+                  "--at needs the name of one object, and excludes --json",
+                  "etcd-rescue deleted NAMESPACE/NAME --older lists its versions");
+    }
+    return {};
+  }
 
-  // Beside an etcd that serves; a disk through its view.
-  static Status Look(const PlaceWords& here, const Work& look) {
+  std::string RepeatedCommand() const {
+    std::string text = "etcd-rescue deleted";
+    for (const std::string& directory : places.directories)
+      text += " --data-dir " + ShellWord(directory);
+    if (!backup.from.empty()) text += " --from " + ShellWord(backup.from);
+    for (const CLI::Option* const option : parsed->get_options()) {
+      if (std::ranges::contains(kSelectionOptions, option->get_name())) continue;
+      for (const std::string& value : option->results()) {
+        text += " " + option->get_name() +
+                (option->get_items_expected_max() == 0 ? "" : " " + ShellWord(value));
+      }
+    }
+    return text;
+  }
+
+  // Reads a snapshot file, a disk, or a data directory whose etcd may be running.
+  Status Read(const std::function<Status(const OpenedData&)>& read) const {
+    if (!OnlyFile(places).empty()) {
+      return session::LookAtFile(OnlyFile(places), [&](const ReadableFile& file) {
+        return read({{*undelete::ViewOfSnapshot(file), /*has_wal=*/false, backup}, nullptr});
+      });
+    }
     Console talk(STDERR_FILENO);
-    StageLines lines(talk, /*brief=*/true, !here.progress.empty());
-    return Looking{lines}.Beside(here, [&](const datadir::Target& target) -> Result<std::string> {
-      RETURN_IF_ERROR(look(target));
+    StageLines lines(talk, /*brief=*/true, !places.progress.empty());
+    return Looking{lines}.Beside(places, [&](const datadir::Target& target) -> Result<std::string> {
+      RETURN_IF_ERROR(read({{*target.data, /*has_wal=*/true, backup}, &target}));
       return std::string("read");
     });
   }
 
-  // `way`: how the names bring it back, behind what was typed.
-  int List(const undelete::Missing& missing, const Status& status, const Typed& typed,
-           const std::string& way) const {
+  Status ReadCluster(
+      const std::function<Status(const OpenedData&, const undelete::DeletedObjects&)>& read) const {
+    return Read([&](const OpenedData& data) -> Status {
+      ASSIGN_OR_RETURN(const auto keys,
+                       undelete::ReadStorageKeys(
+                           data.target == nullptr ? nullptr : data.target->volume, encryption));
+      ASSIGN_OR_RETURN(const auto cluster,
+                       undelete::DeletedObjects::Find(data.source, keys, etcd_prefix));
+      return read(data, *cluster);
+    });
+  }
+
+  Result<std::unique_ptr<undelete::KeyVersions>> FindVersions(
+      const undelete::DeletedObjects& cluster) const {
+    return undelete::KeyVersions::Find(cluster.source(), [&](std::string_view key) {
+      return std::ranges::any_of(selector.names, [&](const std::string& name) {
+        const auto parts =
+            key.ends_with(name) ? kubernetes::ParseKey(key, cluster.prefix()) : std::nullopt;
+        return parts && parts->Place() == name && undelete::MatchesKinds(*parts, selector.kinds);
+      });
+    });
+  }
+
+  Result<std::unique_ptr<undelete::KeyVersions>> FindKeyVersions(const OpenedData& data) const {
+    return undelete::KeyVersions::Find(data.source,
+                                       [&](std::string_view key) { return key == *prefix; });
+  }
+
+  bool HidesSecrets() const { return ::isatty(STDOUT_FILENO) == 1 && !show_secrets; }
+
+  int Show(const Status& status, const report::TextLines& lines,
+           const nlohmann::json& result) const {
     return Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         nlohmann::json document = report::FrameJson("deleted", status);
-        if (status) document["deleted"] = undelete::ToJson(missing);
-        return out.Line(JsonText(document));
+        if (status) document["deleted"] = result;
+        out.Line(JsonText(document));
+      } else if (status) {
+        out.Lines(lines);
       }
-      if (!status) return;
-      if (missing.objects.empty()) out.Line(kNothing);
-      out.Lines(undelete::ToText(missing, places.verbose));
-      const std::string names = prefix ? "" : undelete::NamesToType(missing);
-      if (missing.objects.empty() || (names.empty() && !prefix)) return;
-      std::string command = "etcd-rescue";
-      for (const std::string& word : typed.words) {
-        if (word != "-v" && word != "--verbose") command += " " + ShellWord(word);
-      }
-      out.Line("");
-      out.Line("bring back   " + fmt::format(fmt::runtime(way), command, names));
     });
   }
 
-  // Documents for kubectl; what a person has to know goes beside them.
-  int Print(const undelete::FoundMissing& found) const {
-    const bool hides = ::isatty(STDOUT_FILENO) == 1 && !show_secrets;
-    std::size_t hidden = 0;
+  report::TextLines ListingOf(const undelete::Missing& missing) const {
+    report::TextLines lines = undelete::ToText(missing, places.verbose);
+    if (missing.proves_nothing_missing())
+      lines.insert(lines.begin(), undelete::NothingMissing(missing));
+    return lines;
+  }
+
+  // Lists the incidents, and offers the command that restores the newest one.
+  report::TextLines ListingOf(const undelete::RestorePlan& plan) const {
+    report::TextLines lines = ListingOf(plan.missing);
+    if (plan.creatable > 0 && selector.empty()) {
+      report::Gap(lines);
+      report::Row(lines, "bring back", "{} --incident {}{} | kubectl create -f -", command,
+                  plan.incident, older ? " --older" : "");
+      if (!plan.waiting.empty()) {
+        report::Row(lines, "", "and repeat that for {} objects that need a CRD or an owner first",
+                    plan.waiting.size());
+      }
+    }
+    report::TextLines then = plan.missing.then;
+    if (then.size() > kMaxListedCommands && !places.verbose) {
+      then.resize(kMaxListedCommands);
+      then.push_back(
+          fmt::format("and {} more: -v lists them", plan.missing.then.size() - kMaxListedCommands));
+    }
+    report::List(lines, "then", then);
+    return lines;
+  }
+
+  int RunObjects() const {
+    const bool lists = selector.empty() || only_lists || places.json;
+    undelete::RestorePlan plan;
+    std::vector<undelete::VersionList> versions;
+    const Status status =
+        ReadCluster([&](const OpenedData& data, const undelete::DeletedObjects& cluster) -> Status {
+          ASSIGN_OR_RETURN(plan, undelete::PlanRestore(
+                                     cluster, {selector, older, !lists, command, data.Etcdctl()}));
+          const auto is_namespaced = [](const std::string& name) { return name.contains('/'); };
+          const bool may_name_object = plan.matches_nothing || !plan.missing.recreated.empty() ||
+                                       !selector.kinds.empty() ||
+                                       std::ranges::any_of(selector.names, is_namespaced);
+          if (older && !selector.names.empty() && may_name_object) {
+            ASSIGN_OR_RETURN(const auto found, FindVersions(cluster));
+            versions = found->List(&cluster);
+          }
+          return plan.matches_nothing && versions.empty() ? NothingMatches(plan.missing) : Status();
+        });
+    // Next to documents, a list of versions is worth its space only if there is a choice.
+    if (!plan.matches_nothing)
+      std::erase_if(versions, [](const auto& list) { return list.versions.size() < 2; });
+    const report::TextLines version_lines =
+        undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
+    if (status && !lists && !plan.matches_nothing) return PrintDocuments(plan, version_lines);
+    report::TextLines lines = plan.matches_nothing ? report::TextLines() : ListingOf(plan);
+    lines.insert(lines.end(), version_lines.begin(), version_lines.end());
+    nlohmann::json result = places.json ? undelete::ToJson(plan.missing) : nlohmann::json();
+    if (older) result["versions"] = undelete::ToJson(versions);
+    return Show(status, lines, result);
+  }
+
+  Status NothingMatches(const undelete::Missing& missing) const {
+    const std::string names = Printable(fmt::format("{}", fmt::join(selector.names, " ")));
+    return Fail(
+        ErrorKind::kUsage, "nothing-deleted",
+        fmt::format("no deletion below {} matches {}", Printable(missing.scope.prefix),
+                    names.empty() ? "this selection" : names),
+        "etcd-rescue deleted lists the known deletions; --from searches a snapshot, too; --older "
+        "lists the earlier versions of an object that exists");
+  }
+
+  // Standard output has only the documents for kubectl. Everything else goes to standard error.
+  int PrintDocuments(const undelete::RestorePlan& plan, const report::TextLines& versions) const {
     return Finish({}, /*has_written=*/false, [&](Console& out) {
-      for (const undelete::Document& document : found.documents) {
-        if (hides && document.kind == "Secret") {
-          ++hidden;
-        } else {
-          out.Line(document.text);
-        }
-      }
       Console talk(STDERR_FILENO);
-      if (hidden > 0) {
-        talk.Line(fmt::format("{} Secrets are not shown on a terminal: --show-secrets", hidden));
+      WriteDocuments(plan.documents, out);
+      if (!plan.waiting.empty() && !plan.documents.empty()) {
+        talk.Line(fmt::format("Repeat this command for {} more objects: {}", plan.waiting.size(),
+                              plan.waiting.front()));
       }
-      if (!found.waiting.empty()) {
-        talk.Line(fmt::format("{} more when this is typed again: {}", found.waiting.size(),
-                              found.waiting.front()));
-      } else if (found.missing.objects.empty()) {
-        talk.Line(kNothing);
-      }
-      // What is not among the documents, and what they do not do.
-      undelete::Missing rest = found.missing;
-      rest.made_again = 0;
+      if (plan.missing.proves_nothing_missing()) talk.Line(undelete::NothingMissing(plan.missing));
+      undelete::Missing rest = plan.missing;
       std::erase_if(rest.objects, [&](const undelete::MissingObject& it) {
         return it.state == undelete::ObjectState::kLast ||
-               (wanted.older && it.state == undelete::ObjectState::kOlder);
+               (older && it.state == undelete::ObjectState::kOlder);
       });
-      talk.Lines(undelete::ToText(rest, places.verbose));
+      report::TextLines lines = undelete::ToText(rest, places.verbose);
+      report::List(lines, "then", rest.then);
+      talk.Lines(lines);
+      talk.Lines(versions);
     });
   }
 
-  int RunKeys(const PlaceWords& here, const undelete::MissingRequest& request,
-              const Typed& typed) const {
+  void WriteDocuments(std::span<const undelete::Document> documents, Console& out) const {
+    std::size_t hidden = 0;
+    for (const undelete::Document& document : documents) {
+      if (document.kind == "Secret" && HidesSecrets()) {
+        ++hidden;
+      } else {
+        out.Line(document.text);
+      }
+    }
+    if (hidden == 0) return;
+    Console(STDERR_FILENO)
+        .Line(fmt::format("{} Secrets are not shown on a terminal: --show-secrets", hidden));
+  }
+
+  int PrintValue(std::string_view key, ByteView value) const {
+    return Finish({}, /*has_written=*/false, [&](Console& out) {
+      if (!HidesSecrets() || !undelete::IsStoredSecret(key, value)) return out.Raw(AsText(value));
+      Console(STDERR_FILENO)
+          .Line("A Secret is not shown on a terminal: redirect it, or add --show-secrets");
+    });
+  }
+
+  int PrintVersion() const {
+    if (prefix) {
+      Bytes value;
+      const Status status = Read([&](const OpenedData& data) -> Status {
+        ASSIGN_OR_RETURN(const auto found, FindKeyVersions(data));
+        ASSIGN_OR_RETURN(auto stored, found->ReadStored(version));
+        value = std::move(stored.second);
+        return {};
+      });
+      return status ? PrintValue(*prefix, value) : Finish(status);
+    }
+    std::vector<undelete::Document> documents;
+    const Status status =
+        ReadCluster([&](const OpenedData&, const undelete::DeletedObjects& cluster) -> Status {
+          ASSIGN_OR_RETURN(const auto found, FindVersions(cluster));
+          ASSIGN_OR_RETURN(auto document, found->MakeDocument(cluster, version));
+          documents = {std::move(document)};
+          return {};
+        });
+    return Finish(status, /*has_written=*/false,
+                  [&](Console& out) { WriteDocuments(documents, out); });
+  }
+
+  Result<std::unique_ptr<RealFileSystem>> OpenFolder() const {
+    std::error_code error;
+    if (fs::create_directories(folder, error)) fs::permissions(folder, fs::perms::owner_all, error);
+    if (error) return FailErrno("create", folder, error.value());
+    return RealFileSystem::OpenRoot(folder);
+  }
+
+  std::string PutCommand(const OpenedData& data, const undelete::MissingObject& key,
+                         const std::string& file, bool is_empty) const {
+    // etcdctl rejects empty input.
+    return fmt::format("{} put -- {} {}{}", data.Etcdctl(), ShellWord(key.key),
+                       is_empty ? "''" : "< " + ShellWord((fs::path(folder) / file).string()),
+                       key.had_lease ? "  # it had a lease, and will no longer expire" : "");
+  }
+
+  int RunKeys() const {
     undelete::Missing missing;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
-    const Status status = Look(here, [&](const datadir::Target& target) -> Status {
-      std::unique_ptr<RealFileSystem> files;
+    std::vector<undelete::VersionList> versions;
+    const Status status = Read([&](const OpenedData& data) -> Status {
+      commands.clear();  // the read may be repeated
+      std::unique_ptr<RealFileSystem> directory;
+      std::optional<undelete::ValueFiles> files;
       if (!folder.empty()) {
-        ASSIGN_OR_RETURN(files, RealFileSystem::OpenRoot(folder));
+        ASSIGN_OR_RETURN(directory, OpenFolder());
+        files.emplace(*directory);
       }
-      const std::string put = node::EtcdctlFor(*target.places.kind, "") + " put -- ";
       const auto take = [&](const undelete::MissingObject& key, ByteView value) -> Status {
-        if (key.state == undelete::ObjectState::kOlder && !request.older) return {};
+        if (key.state == undelete::ObjectState::kOlder && !older) return {};
         if (show_value) values[key.key] = ToBytes(value);
         if (!files) return {};
-        const std::string name = fmt::format("{:04}", commands.size() + 1);
-        RETURN_IF_ERROR(WriteWhole(*files, name, OwnAttributes(0600), value));
-        // It takes no empty input.
-        commands.push_back(
-            put + ShellWord(key.key) +
-            (value.empty() ? " ''" : " < " + ShellWord((fs::path(folder) / name).string())));
+        ASSIGN_OR_RETURN(const std::string file, files->Write(value));
+        commands.push_back(PutCommand(data, key, file, value.empty()));
         return {};
       };
-      ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(target, *prefix, request.backup, take));
-      // One that is named in full, though others begin as it does.
+      ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(data.source, *prefix, take));
+      // A key that is named in full wins over the keys that begin with it.
       if (values.contains(*prefix)) values = {{*prefix, values[*prefix]}};
+      if (older && !show_value && !files) {
+        ASSIGN_OR_RETURN(const auto found, FindKeyVersions(data));
+        versions = found->List(nullptr);
+      }
       if (!show_value || values.size() == 1) return {};
-      return Fail(ErrorKind::kUsage, "not-one-key",
-                  fmt::format("print a value: {} keys start with {}", values.size(), *prefix),
-                  "name one key in full with --prefix; --to DIR writes them all");
+      return Fail(
+          ErrorKind::kUsage, "not-one-key",
+          fmt::format("print a value: {} deleted keys start with {}", values.size(),
+                      Printable(*prefix)),
+          "name one key in full with --prefix; --to DIR writes them all; for a key that exists, "
+          "--older without --value lists its versions");
     });
-    if (!status || (!show_value && commands.empty())) {
-      return List(missing, status, typed, "{} --to DIR");
+    if (status && show_value) return PrintValue(values.begin()->first, values.begin()->second);
+    if (status && !commands.empty()) {
+      return Finish({}, /*has_written=*/true, [&](Console& out) { out.Lines(commands); });
     }
-    return Finish({}, /*has_written=*/!commands.empty(), [&](Console& out) {
-      if (show_value) return out.Raw(AsText(values.begin()->second));
-      out.Lines(commands);
-    });
+    report::TextLines lines =
+        versions.empty()
+            ? ListingOf(missing)
+            : undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
+    if (versions.empty() && !missing.objects.empty() && folder.empty()) {
+      report::Gap(lines);
+      report::Row(lines, "bring back", "{} --prefix {}{} --to DIR", command, ShellWord(*prefix),
+                  older ? " --older" : "");
+    }
+    nlohmann::json result = places.json ? undelete::ToJson(missing) : nlohmann::json();
+    if (older) result["versions"] = undelete::ToJson(versions);
+    return Show(status, lines, result);
   }
 };
 
@@ -198,13 +443,15 @@ struct DeletedCommand {
 
 const Command kDeletedCommand = {
     .name = "deleted",
-    .help = "objects of Kubernetes that somebody deleted, and how they come back",
+    .help = "list and restore Kubernetes objects that were deleted or overwritten",
     .examples = R"(
   etcd-rescue deleted
   etcd-rescue deleted shop widgets.example.com | kubectl create -f -
+  etcd-rescue deleted --kind clusterrolebinding --since 10m | kubectl create -f -
   etcd-rescue deleted vault/db --from snapshot.db | kubectl create -f -
+  etcd-rescue deleted vault/db --older
   etcd-rescue deleted --prefix /service/
-Reads beside an etcd that serves, and writes nothing: kubectl creates, and never overwrites.)",
+etcd may be running. This command changes nothing: it prints documents for kubectl.)",
     .declare = Own<DeletedCommand>};
 
 }  // namespace rescue::cli

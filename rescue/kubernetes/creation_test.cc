@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/kubernetes/key.h"
+#include "rescue/kubernetes/rules.h"
 
 namespace rescue::kubernetes {
 namespace {
@@ -65,31 +65,10 @@ TEST_CASE("OddObjectsOfOthersAreNoHarm") {
        R"({"apiVersion":"v1","kind":"Job","metadata":{"labels":5,"ownerReferences":5,"finalizers":5},"spec":[]})",
        R"({"apiVersion":"v1","kind":"Secret","metadata":{"annotations":[]},"type":"kubernetes.io/service-account-token"})"}) {
     const json object = json::parse(text);
-    CHECK_FALSE(IsMadeAgain(object));
+    CHECK(FindOmission(object) == nullptr);
     (void)LastWrite(object);
     CHECK(MadeNew(text).is_object());
   }
-}
-
-TEST_CASE("ControllersMakeOnlyTheirOwnAgain") {
-  const auto again = [](const char* text) { return IsMadeAgain(json::parse(text)); };
-  CHECK(again(
-      R"({"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","ownerReferences":[{"kind":"ReplicaSet"}]}})"));
-  CHECK_FALSE(again(R"({"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"}})"));
-  CHECK(again(R"({"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"default"}})"));
-  CHECK_FALSE(again(R"({"apiVersion":"example.com/v1","kind":"Event","metadata":{"name":"a"}})"));
-  CHECK_FALSE(
-      again(R"({"apiVersion":"v1","kind":"Endpoints","metadata":{"name":"a"},"subsets":[{}]})"));
-  CHECK(IsKindMadeAgain("endpointslice"));
-  CHECK_FALSE(IsKindMadeAgain("secret"));
-}
-
-TEST_CASE("WhatDoesNotComeBackIsSaid") {
-  const auto said = [](const char* text) { return std::string(WhatStaysLost(json::parse(text))); };
-  CHECK(said(R"({"apiVersion":"v1","kind":"Service","spec":{"type":"LoadBalancer"}})")
-            .contains("address"));
-  CHECK(said(R"({"apiVersion":"v1","kind":"Service","spec":{}})").empty());
-  CHECK(said(R"({"apiVersion":"db.example.com/v1","kind":"Postgres"})").contains("operators"));
 }
 
 TEST_CASE("AKeySaysWhichObjectItHas") {

@@ -10,6 +10,8 @@ namespace rescue::kubernetes {
 namespace {
 
 constexpr std::string_view kEncrypted = "k8s:enc:";
+constexpr std::string_view kKeyNameLetters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.+:";
 constexpr std::size_t kTag = 16;
 
 template <auto kFree>
@@ -138,7 +140,8 @@ std::optional<Bytes> OpenWith(std::string_view provider, ByteView key, std::stri
     auto plain = DecryptAes(key, part(0, 16), sealed.subspan(16), {}, {});
     // Nothing else tells a wrong key.
     const std::string_view text = plain ? AsText(*plain) : std::string_view();
-    return text.starts_with("k8s") || text.starts_with('{') ? plain : std::nullopt;
+    const bool is_cbor = text.starts_with("\xd9\xd9\xf7");
+    return text.starts_with("k8s") || text.starts_with('{') || is_cbor ? plain : std::nullopt;
   }
   if (provider == "aesgcm" && sealed.size() >= 12 + kTag) {
     const std::size_t end = sealed.size() - kTag;
@@ -178,27 +181,26 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
   std::string_view rest = AsText(stored);
   if (!rest.starts_with(kEncrypted)) return ToBytes(stored);
   rest.remove_prefix(kEncrypted.size());
-  std::array<std::string_view, 3> words;  // provider, version, key
-  for (std::string_view& word : words) {
-    word = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+  const std::string_view provider = rest.substr(0, rest.find(':'));
+  for (int word = 0; word < 2; ++word) {  // the provider and its version
+    rest.remove_prefix(rest.contains(':') ? rest.find(':') + 1 : rest.size());
   }
-  const auto& [provider, version, name] = words;
-  if (provider == "kms") {
-    return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
-                fmt::format("only the API server's KMS plugin {} can open it", Printable(name, 60)),
-                fmt::format("as it was stored: etcd-rescue deleted --prefix {0} --value | etcdctl "
-                            "put {0}",
-                            ShellWord(etcd_key)));
-  }
+  // A key's name may contain colons (K3s and RKE2 put a time into it), so only a known name shows
+  // where the ciphertext begins.
   for (const Key& key : keys_) {
-    if (key.provider != provider || key.name != name) continue;
-    auto plain = OpenWith(provider, key.secret.Reveal(), etcd_key, AsBytes(rest));
+    if (key.provider != provider || !rest.starts_with(key.name + ":")) continue;
+    const ByteView sealed = AsBytes(rest.substr(key.name.size() + 1));
+    auto plain = OpenWith(provider, key.secret.Reveal(), etcd_key, sealed);
     if (plain) return *std::move(plain);
   }
+  const std::string_view text = rest.substr(0, rest.find_first_not_of(kKeyNameLetters));
+  const std::string name = Printable(text.substr(0, text.rfind(':')), 60);
+  if (provider == "kms") {
+    return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
+                fmt::format("only the API server's KMS plugin {} can open it", name));
+  }
   return Fail(ErrorKind::kCannotUnlock, "object-encrypted",
-              fmt::format("it is encrypted with the key {} ({})", Printable(name, 60),
-                          Printable(provider, 20)),
+              fmt::format("it is encrypted with the key {} ({})", name, Printable(provider, 20)),
               "name the API server's EncryptionConfiguration: --encryption-config FILE");
 }
 

@@ -66,6 +66,17 @@ TEST_CASE("AChangedValueAWrongKeyAndAnotherObjectsValueAreRefused") {
   CHECK_FALSE(OpenWith(kConfiguration, "/registry/configmaps/slow/b", Decoded(kAesgcm)));
 }
 
+TEST_CASE("AKeyNameMayContainColons") {
+  const std::string name = "aescbckey-2026-12-26T07:00:00Z";
+  std::string configuration(kConfiguration);
+  configuration.replace(configuration.find("key1"), 4, "'" + name + "'");
+  std::string stored(AsText(Decoded(kAescbc)));
+  stored.replace(stored.find("key1"), 4, name);
+  CHECK(AsText(OpenWith(configuration, "a", ToBytes(AsBytes(stored))).value()) ==
+        R"({"kind":"Secret"})");
+  CHECK(OpenWith(kConfiguration, "a", ToBytes(AsBytes(stored))).error().message.contains(name));
+}
+
 TEST_CASE("OnlyItsPluginOpensWhatKmsHasEncrypted") {
   const auto opened =
       OpenWith(kConfiguration, "/registry/secrets/a/b", ToBytes(AsBytes("k8s:enc:kms:v2:vault:x")));

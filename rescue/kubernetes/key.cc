@@ -6,6 +6,12 @@ namespace {
 // --etcd-prefix: its default, and OpenShift's two.
 constexpr std::string_view kPrefixes[] = {"/registry/", "/kubernetes.io/", "/openshift.io/"};
 
+// An API server renews its identity lease and its master lease every 10 seconds, and creates the
+// others at its first start.
+constexpr std::string_view kLandmarks[] = {"/leases/kube-system/", "/masterleases/",
+                                           "/ranges/servicenodeports",
+                                           "/prioritylevelconfigurations/"};
+
 constexpr std::string_view kNotKept[] = {
     "events", "leases", "masterleases", "peerserverleases", "ranges", "compact_rev_key", "health"};
 
@@ -41,11 +47,10 @@ struct KeyParts {
   std::string_view name;
 };
 
-std::optional<KeyParts> SplitKey(std::string_view key) {
-  const auto prefix =
-      std::ranges::find_if(kPrefixes, [&](std::string_view it) { return key.starts_with(it); });
-  if (prefix == std::end(kPrefixes)) return std::nullopt;
-  std::string_view rest = key.substr(prefix->size());
+std::optional<KeyParts> SplitKey(std::string_view key, KeyPrefix prefix) {
+  const std::size_t length = PrefixIn(key, prefix).size();
+  if (length == 0) return std::nullopt;
+  std::string_view rest = key.substr(length);
   KeyParts found;
   for (const auto& [former, resource] : kFormerNames) {
     if (!rest.starts_with(former) || !rest.substr(former.size()).starts_with('/')) continue;
@@ -63,13 +68,33 @@ std::optional<KeyParts> SplitKey(std::string_view key) {
 
 }  // namespace
 
-bool IsObjectKey(std::string_view key) { return SplitKey(key).has_value(); }
+std::string_view PrefixIn(std::string_view key, KeyPrefix prefix) {
+  if (!prefix.empty()) return key.substr(0, key.starts_with(prefix) ? prefix.size() : 0);
+  for (const std::string_view usual : kPrefixes) {
+    if (key.starts_with(usual)) return usual;
+  }
+  return "";
+}
 
-std::optional<ObjectKey> ParseKey(std::string_view key) {
-  const auto parts = SplitKey(key);
+std::string_view DetectPrefix(std::string_view key, ByteView value) {
+  if (!AsText(value).starts_with("k8s")) return "";
+  for (const std::string_view landmark : kLandmarks) {
+    const std::size_t at = key.find(landmark);
+    if (at != std::string_view::npos) return key.substr(0, at + 1);
+  }
+  return "";
+}
+
+bool IsObjectKey(std::string_view key, KeyPrefix prefix) {
+  return SplitKey(key, prefix).has_value();
+}
+
+std::optional<ObjectKey> ParseKey(std::string_view key, KeyPrefix prefix) {
+  const auto parts = SplitKey(key, prefix);
   if (!parts) return std::nullopt;
   return ObjectKey{.resource = fmt::format("{}{}{}", parts->resource,
                                            parts->group.empty() ? "" : ".", parts->group),
+                   .group = std::string(parts->group),
                    .kind = Singular(parts->resource),
                    .space = std::string(parts->space),
                    .name = std::string(parts->name)};

@@ -4,6 +4,8 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/proto.h"
+#include "rescue/base/text_encoding.h"
+#include "rescue/kubernetes/fields.h"
 
 namespace rescue::kubernetes {
 namespace {
@@ -13,15 +15,25 @@ using nlohmann::json;
 constexpr std::string_view kTypes =
 #include "rescue/kubernetes/types.inc"
     ;
+// The status fields that rules.cc reads, in the format of types.inc. Other status fields are skipped.
+constexpr std::string_view kStatusTypes = R"(
+status:Condition 1type:s 2status:s 6message:s
+status:batch/v1.Job 1conditions[status:Condition
+status:v1.Namespace 1phase:s 2conditions[status:Condition
+status:v1.PersistentVolume 1phase:s
+status:v1.Pod 1phase:s
+)";
+constexpr std::string_view kStatusPrefix = "status:";
+constexpr std::string_view kCborMagic = "\xd9\xd9\xf7";
 constexpr std::string_view kMagic("k8s\0", 4);
 constexpr std::string_view kMessage = "Kubernetes object";
 constexpr int kDeepestMessage = 40;
 constexpr std::size_t kDeepestSchema = 1000;  // of a custom resource's definition
 
 struct FieldType {
-  std::string_view name;  // "": inlined
+  std::string_view name = {};  // "": inlined
   char kind = ':';
-  std::string_view type;
+  std::string_view type = {};
   bool keeps_zero = false;
 };
 
@@ -29,11 +41,13 @@ struct FieldType {
 std::optional<std::string_view> FieldsOf(std::string_view message) {
   static const auto kLines = [] {
     std::unordered_map<std::string_view, std::string_view> lines;
-    for (std::string_view rest = kTypes.substr(1); !rest.empty();) {
-      const std::string_view line = rest.substr(0, rest.find('\n'));
-      rest.remove_prefix(line.size() + 1);
-      const std::size_t end = std::min(line.find(' '), line.size());
-      lines.emplace(line.substr(0, end), line.substr(end));
+    for (const std::string_view table : {kTypes, kStatusTypes}) {
+      for (std::string_view rest = table.substr(1); !rest.empty();) {
+        const std::string_view line = rest.substr(0, rest.find('\n'));
+        rest.remove_prefix(line.size() + 1);
+        const std::size_t end = std::min(line.find(' '), line.size());
+        lines.emplace(line.substr(0, end), line.substr(end));
+      }
     }
     return lines;
   }();
@@ -41,7 +55,7 @@ std::optional<std::string_view> FieldsOf(std::string_view message) {
   return found == kLines.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<FieldType> FindField(std::string_view fields, std::uint32_t number) {
+std::optional<FieldType> FindFieldType(std::string_view fields, std::uint32_t number) {
   const std::string wanted = fmt::format(" {}", number);
   std::size_t at = fields.find(wanted);
   while (at != std::string_view::npos &&
@@ -65,13 +79,14 @@ bool IsZero(const json& value) {
 
 class Decoder {
  public:
+  explicit Decoder(WithStatus with_status) : with_status_(with_status) {}
+
   Result<json> Decode(std::string_view type, ByteView message) {
     json object;
     if (Read(type, message, object)) return object;
     if (unknown_.empty()) return Fail(MalformedMessage(kMessage));
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
-                fmt::format("{}, which this program does not know", unknown_),
-                "a newer Kubernetes has stored it: get a newer release of etcd-rescue");
+                fmt::format("{}, which this program does not know", unknown_));
   }
 
  private:
@@ -83,7 +98,13 @@ class Decoder {
     into = fields->starts_with(" 1[") ? json::array() : json::object();
     ++depth_;
     const Status read = ReadFields(message, kMessage, [&](ProtoReader& field) {
-      const auto found = FindField(*fields, field.tag());
+      auto found = FindFieldType(*fields, field.tag());
+      if (!found && type.starts_with(kStatusPrefix)) found = FieldType{.type = "-"};
+      std::string status_type;
+      if (found && with_status_ == WithStatus::kYes && depth_ == 1 && found->name == "status") {
+        status_type = fmt::format("{}{}", kStatusPrefix, type);
+        if (FieldsOf(status_type)) found->type = status_type;
+      }
       if (!found) unknown_ = fmt::format("a {} has field {}", type, field.tag());
       return found && ReadField(*found, field, into);
     });
@@ -171,15 +192,18 @@ class Decoder {
     }
   }
 
+  WithStatus with_status_;
   std::string unknown_;
   int depth_ = 0;
 };
 
-Result<json> DecodeStored(ByteView stored) {
+Result<json> DecodeStored(ByteView stored, WithStatus with_status) {
   if (AsText(stored).starts_with('{')) return ParseJson(AsText(stored), kDeepestSchema);
   if (!AsText(stored).starts_with(kMagic)) {
-    return Fail(ErrorKind::kDataDamaged, "object-unknown", "it is neither protobuf nor JSON",
-                "--prefix with its key gives it as it is");
+    return Fail(ErrorKind::kDataDamaged, "object-unknown",
+                AsText(stored).starts_with(kCborMagic)
+                    ? "it is stored as CBOR, which this program cannot decode"
+                    : "it is neither protobuf nor JSON");
   }
   ByteView type;
   ByteView raw;
@@ -188,7 +212,7 @@ Result<json> DecodeStored(ByteView stored) {
   RETURN_IF_ERROR(
       ReadMessage(stored.subspan(kMagic.size()), kMessage, Field{1, type}, Field{2, raw}));
   RETURN_IF_ERROR(ReadMessage(type, kMessage, Field{1, version}, Field{2, kind}));
-  ASSIGN_OR_RETURN(json object, Decoder().Decode(version + "." + kind, raw));
+  ASSIGN_OR_RETURN(json object, Decoder(with_status).Decode(version + "." + kind, raw));
   object["apiVersion"] = version;
   object["kind"] = kind;
   return object;
@@ -200,10 +224,63 @@ bool HasText(const json& object, const char* field) {
          !found->get_ref<const std::string&>().empty();
 }
 
+// Returns whether the message `type` has a field for everything in `value`.
+bool FitsType(const json& value, std::string_view type) {
+  const auto fields = FieldsOf(type);
+  if (!fields) return type.size() == 1;  // a scalar
+  if (!value.is_object()) return fields->starts_with(" 1[");
+  std::vector<FieldType> known;
+  for (std::vector<std::string_view> lines = {*fields}; !lines.empty();) {
+    const std::string_view line = lines.back();
+    lines.pop_back();
+    for (const std::string& word : rescue::WordsOf(line)) {
+      const FieldType field = *FindFieldType(line, static_cast<std::uint32_t>(std::stoul(word)));
+      known.push_back(field);
+      if (field.name.empty() && FieldsOf(field.type)) lines.push_back(*FieldsOf(field.type));
+    }
+  }
+  return std::ranges::all_of(value.get_ref<const json::object_t&>(), [&](const auto& entry) {
+    const auto field = std::ranges::find(known, entry.first, &FieldType::name);
+    if (field == known.end()) return false;
+    const auto fits = [&](const json& item) { return FitsType(item, field->type); };
+    return field->kind == ':' ? fits(entry.second) : std::ranges::all_of(entry.second, fits);
+  });
+}
+
 }  // namespace
 
-Result<json> DecodeObject(ByteView stored) {
-  ASSIGN_OR_RETURN(json object, DecodeStored(stored));
+bool IsBuiltIn(const json& object) {
+  const std::string group = GroupOf(object);
+  return !group.contains('.') || group == "apiextensions.k8s.io" ||
+         group == "apiregistration.k8s.io" ||
+         FieldsOf(TextAt(object, "apiVersion") + "." + TextAt(object, "kind")).has_value();
+}
+
+bool FitsVersion(json object, std::string_view api_version) {
+  const std::string type = fmt::format("{}.{}", api_version, TextAt(object, "kind"));
+  DropFields(object, "", {"apiVersion", "kind"});
+  return FitsType(object, type);
+}
+
+bool MayBeTerminating(ByteView stored) {
+  if (!AsText(stored).starts_with(kMagic)) {
+    constexpr std::string_view kField = "deletionTimestamp";
+    const bool is_text = AsText(stored).starts_with('{') || AsText(stored).starts_with(kCborMagic);
+    return is_text &&
+           ::memmem(stored.data(), stored.size(), kField.data(), kField.size()) != nullptr;
+  }
+  // runtime.Unknown{raw = 2}, any kind{metadata = 1}, ObjectMeta{deletionTimestamp = 9}.
+  ByteView part = stored.subspan(kMagic.size());
+  for (const std::uint32_t number : {2U, 1U, 9U}) {
+    ByteView inner;
+    if (!ReadMessage(part, kMessage, Field{number, inner})) return false;
+    part = inner;
+  }
+  return !part.empty();
+}
+
+Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
+  ASSIGN_OR_RETURN(json object, DecodeStored(stored, with_status));
   // Everybody who gets it may rely on these.
   const auto metadata = object.find("metadata");
   if (!HasText(object, "apiVersion") || !HasText(object, "kind") || metadata == object.end() ||

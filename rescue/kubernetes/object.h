@@ -19,9 +19,21 @@
 
 namespace rescue::kubernetes {
 
+// kYes adds the phase and conditions of Jobs, pods, volumes and namespaces.
+enum class WithStatus { kNo, kYes };
+
 // Without its status where the API server would not take it. Errors (kDataDamaged): "object-unknown"
 // for what no release up to the table's has: to leave a field out would make another object of it;
 // "object-damaged".
-Result<nlohmann::json> DecodeObject(ByteView stored);
+Result<nlohmann::json> DecodeObject(ByteView stored, WithStatus with_status = WithStatus::kNo);
+
+// Returns whether a stored value has a deletionTimestamp, without decoding it. This also works for
+// unknown kinds. It is exact for protobuf; in JSON and CBOR, it finds that name at any depth.
+bool MayBeTerminating(ByteView stored);
+
+// Returns false for a custom resource.
+bool IsBuiltIn(const nlohmann::json& object);
+// Returns whether the object's kind exists in another apiVersion, with all of the object's fields.
+bool FitsVersion(nlohmann::json object, std::string_view api_version);
 
 }  // namespace rescue::kubernetes

@@ -76,6 +76,17 @@ TEST_CASE("WhatTheTableLacksRefusesTheObject") {
   CHECK(Decoded("v1", "Pod", Part(3, Part(999, Text("a status")))) == "{}");
 }
 
+TEST_CASE("TheStatusThatRulesNeedIsDecodedOnRequest") {
+  const Text condition = Part(1, Text("Complete")) + Part(2, Text("True")) + Part(5, Text("why"));
+  const Text job =
+      Stored("batch/v1", "Job", kMetadata + Part(3, Part(1, condition) + Part(999, Text("new"))));
+  CHECK(DecodeObject(AsBytes(job), WithStatus::kYes)->at("status").dump() ==
+        R"({"conditions":[{"status":"True","type":"Complete"}]})");
+  CHECK_FALSE(MayBeTerminating(AsBytes(job)));
+  CHECK(MayBeTerminating(
+      AsBytes(Stored("any/v1", "Kind", Part(1, Part(9, Part(1, std::int64_t{5})))))));
+}
+
 TEST_CASE("DamageNeverReadsBeyondTheEnd") {
   const Text whole =
       Stored("v1", "ConfigMap", kMetadata + Part(2, Part(1, Text("n")) + Part(2, Text("y"))));

@@ -1,11 +1,14 @@
 #include "rescue/undelete/deleted_objects.h"
 
+#include <ranges>
+
 #include "rescue/base/text_encoding.h"
-#include "rescue/kubernetes/creation.h"
-#include "rescue/kubernetes/key.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/kubernetes/content.h"
+#include "rescue/kubernetes/helm.h"
 #include "rescue/kubernetes/object.h"
-#include "rescue/undelete/deleted_values.h"
-#include "rescue/undelete/encryption_config.h"
+#include "rescue/undelete/incidents.h"
 
 namespace rescue::undelete {
 namespace {
@@ -13,390 +16,352 @@ namespace {
 using kubernetes::TextAt;
 using nlohmann::json;
 
-constexpr std::string_view kDefinitions = "customresourcedefinitions.apiextensions.k8s.io";
+constexpr std::size_t kMaxPrefixes = 1000;
 
-// One that is gone, or was.
-struct Lost {
-  const DeletedKey* key = nullptr;
-  kubernetes::ObjectKey name;
-  bool is_back = false;
-  std::optional<PastValue> value;  // the best one that the log has
-  std::uint32_t ending = 0;        // the entry from which on it was being deleted
-  bool is_understood = false;
-  // Of the value, once it is found.
-  std::vector<kubernetes::OwnerReference> owners;
-  std::string uid;     // that it had before it was deleted
-  std::string volume;  // of a claim
-  bool is_volume_gone = false;
-  std::string_view stays_lost;
-  bool is_made_again = false;
-  MissingObject said;
+// A restore depends on the current state of these objects, whether or not they were deleted.
+constexpr std::string_view kWatchedPaths[] = {"namespaces/", "persistentvolumes/",
+                                              "persistentvolumeclaims/", "apiextensions.k8s.io/"};
 
-  bool CanComeBack(bool older) const {
-    return !is_back && !is_made_again &&
-           (said.state == ObjectState::kLast || (older && said.state == ObjectState::kOlder));
-  }
-};
-
-class MissingFinder {
- public:
-  MissingFinder(const datadir::Target& target, const MissingRequest& request)
-      : target_(target), request_(request) {}
-
-  Result<FoundMissing> Run(bool documents);
-
- private:
-  Lost& Add(const DeletedKey& key);
-  Result<json> Load(const Lost& lost);
-  void ChooseValue(Lost& lost);
-  void Understand(Lost& lost, const Result<json>& object);
-  void Judge(Lost& lost);
-  Status SearchElsewhere();
-  void FindMadeAgain();
-  Lost* Find(std::string_view kind, std::string_view space, std::string_view name);
-  Lost* ContainerOf(const Lost& lost);
-  bool IsChosen(const Lost& lost);
-  const Lost* WaitsFor(const Lost& lost);
-  std::optional<std::string> UidOf(const Lost& owned, const kubernetes::OwnerReference& owner);
-  Status AddDocuments(std::span<Lost* const> chosen, FoundMissing& found);
-  void AddClaims(std::span<Lost* const> chosen, FoundMissing& found);
-
-  const datadir::Target& target_;
-  const MissingRequest& request_;
-  kubernetes::StorageKeys keys_;
-  std::unique_ptr<LostValues> values_;
-  KeyCopies copies_;
-  std::vector<DeletedKey> older_keys_;  // that the log no longer has
-  std::vector<Lost> lost_;
-  std::map<std::string, std::size_t, std::less<>> places_;  // in lost_, by kind and place
-};
-
-// As kubectl's users know it.
-std::string ShortKind(const std::string& kind) {
-  return kind == "customresourcedefinition" ? "crd" : kind;
+std::string IndexName(std::string_view type, std::string_view space, std::string_view name) {
+  return fmt::format("{} {}/{}", type, space, name);
 }
 
-std::string PlaceOf(std::string_view kind, std::string_view space, std::string_view name) {
-  return fmt::format("{} {}/{}", kind, space, name);
+bool IsInWal(const PastValue& value) { return value.entry != PastValue::kElsewhere; }
+
+bool IsTerminating(const json& object) {
+  return !TextAt(object, "metadata.deletionTimestamp").empty();
 }
 
-Lost& MissingFinder::Add(const DeletedKey& key) {
-  Lost& lost = lost_.emplace_back();
-  lost.key = &key;
-  lost.name = *kubernetes::ParseKey(key.key);
-  lost.is_back = key.now.has_value();
-  return lost;
-}
-
-// Of what is there again, as it is now.
-Result<json> MissingFinder::Load(const Lost& lost) {
-  Bytes stored;
-  if (lost.value) {
-    ASSIGN_OR_RETURN(stored, values_->Read(*lost.value));
-  } else {
-    stored = copies_[lost.key->key].value;
-  }
-  ASSIGN_OR_RETURN(const Bytes plain, keys_.Open(lost.key->key, stored));
-  return kubernetes::DecodeObject(plain);
-}
-
-// Which value it had: the last one from before somebody asked for its deletion; else the first one
-// after it, which has most of what is taken away then.
-void MissingFinder::ChooseValue(Lost& lost) {
-  lost.ending = lost.key->deleted;
-  for (std::size_t i = lost.key->values.size(); i-- > 0;) {
-    const PastValue& value = lost.key->values[i];
-    if (value.entry == PastValue::kElsewhere) {
-      if (!lost.is_back) copies_[lost.key->key].wanted = value.revision;
-      return;
-    }
-    lost.value = value;
-    const auto object = Load(lost);
-    if (object) lost.uid = TextAt(*object, "metadata.uid");
-    if (!object || !kubernetes::IsEnding(*object)) return Understand(lost, object);
-    lost.ending = value.entry;
-  }
-  if (!lost.value && !lost.is_back) copies_[lost.key->key];
-}
-
-// Takes what the others need to know of it.
-void MissingFinder::Understand(Lost& lost, const Result<json>& object) {
-  MissingObject& said = lost.said;
-  lost.is_understood = true;
-  if (!object) {
-    said.state = ObjectState::kClosed;
-    said.problem = object.error().message;
-    said.mend = object.error().hint;
-    return;
-  }
-  lost.name.kind = LowerCase(TextAt(*object, "kind"));
-  lost.is_made_again = kubernetes::IsMadeAgain(*object);
-  lost.owners = kubernetes::OwnersOf(*object);
-  if (lost.name.kind == "persistentvolumeclaim") lost.volume = TextAt(*object, "spec.volumeName");
-  lost.is_volume_gone = lost.name.kind == "persistentvolume" &&
-                        TextAt(*object, "spec.persistentVolumeReclaimPolicy") == "Delete" &&
-                        !TextAt(*object, "spec.claimRef.name").empty();
-  lost.is_made_again = lost.is_made_again || lost.is_volume_gone;
-  lost.stays_lost = kubernetes::WhatStaysLost(*object);
-  if (!lost.is_back) lost.uid = TextAt(*object, "metadata.uid");
-  said.state = ObjectState::kLast;
-  if (lost.value) return;
-  const KeyCopy& copy = copies_[lost.key->key];
-  if (copy.is_last) return;
-  said.state = ObjectState::kOlder;
-  said.written_at = kubernetes::LastWrite(*object);
-}
-
-// What its value, or the lack of one, means, once it was looked for everywhere.
-void MissingFinder::Judge(Lost& lost) {
-  if (lost.is_back) lost.value = lost.key->now;
-  const auto copy = copies_.find(lost.key->key);
-  const bool has_copy = copy != copies_.end() && copy->second.found != 0;
-  if (has_copy && copy->second.is_last) lost.value.reset();
-  if (!lost.value && !has_copy) {
-    lost.is_made_again = kubernetes::IsKindMadeAgain(lost.name.kind);
-  } else if (!lost.is_understood || lost.is_back) {
-    Understand(lost, Load(lost));
-  }
-  MissingObject& said = lost.said;
-  said.kind = ShortKind(lost.name.kind);
-  said.place = lost.name.Place();
-  said.key = lost.key->key;
-  said.deleted_at = lost.key->deleted_at;
-  if (!lost.key->values.empty()) said.revision = lost.key->values.back().revision;
-}
-
-Status MissingFinder::SearchElsewhere() {
-  RETURN_IF_ERROR(values_->Search(request_.backup, copies_));
-  for (const auto& [key, copy] : copies_) {
-    if (values_->DeletionOf(key) != nullptr) continue;
-    older_keys_.push_back({.key = key, .values = {{copy.found}}, .now = {}});
-  }
-  for (const DeletedKey& key : older_keys_) Add(key);
-  return {};
-}
-
-Lost* MissingFinder::Find(std::string_view kind, std::string_view space, std::string_view name) {
-  auto found = places_.find(PlaceOf(kind, space, name));
-  if (found == places_.end()) found = places_.find(PlaceOf(kind, "", name));
-  return found == places_.end() ? nullptr : &lost_[found->second];
-}
-
-// The namespace or definition with which it was deleted; what was deleted before that was meant to.
-Lost* MissingFinder::ContainerOf(const Lost& lost) {
-  Lost* const definition = Find("customresourcedefinition", "", lost.name.resource);
-  Lost* const space = lost.name.space.empty() ? nullptr : Find("namespace", "", lost.name.space);
-  if (lost.name.kind == "namespace") return Find("namespace", "", lost.name.name);
-  if (lost.name.resource == kDefinitions) {
-    return Find("customresourcedefinition", "", lost.name.name);
-  }
-  for (Lost* const container : {space, definition}) {
-    if (container != nullptr && lost.key->deleted >= container->ending) return container;
-  }
-  return nullptr;
-}
-
-bool MissingFinder::IsChosen(const Lost& lost) {
-  if (request_.names.empty()) return true;
-  const Lost* const container = ContainerOf(lost);
-  const Lost* const definition = Find("customresourcedefinition", "", lost.name.resource);
-  return std::ranges::any_of(request_.names, [&](const std::string& name) {
-    if (name == lost.name.Place()) return true;
-    if (container != nullptr && name == container->name.name) return true;
-    if (definition != nullptr && name == definition->name.name) {
-      return lost.key->deleted >= definition->ending;
-    }
-    return name == lost.name.space && Find("namespace", "", name) == nullptr;
-  });
-}
-
-// What has to be there before it; null when all is. A namespace that is created by the same stream
-// counts; a definition does not: kubectl has looked up all kinds before.
-const Lost* MissingFinder::WaitsFor(const Lost& lost) {
-  const auto is_gone = [](const Lost* it) { return it != nullptr && !it->is_back; };
-  const Lost* const space = Find("namespace", "", lost.name.space);
-  if (is_gone(space) && !(IsChosen(*space) && space->CanComeBack(request_.older))) return space;
-  const Lost* const definition = Find("customresourcedefinition", "", lost.name.resource);
-  if (is_gone(definition)) return definition;
-  for (const auto& owner : lost.owners) {
-    const Lost* const found = Find(LowerCase(owner.kind), lost.name.space, owner.name);
-    if (is_gone(found) && found->CanComeBack(request_.older)) return found;
-  }
-  return nullptr;
-}
-
-std::optional<std::string> MissingFinder::UidOf(const Lost& owned,
-                                                const kubernetes::OwnerReference& owner) {
-  const Lost* const found = Find(LowerCase(owner.kind), owned.name.space, owner.name);
-  if (found == nullptr) return owner.uid;
-  if (!found->is_back) return std::nullopt;
-  const auto object = Load(*found);
-  return object ? std::optional(TextAt(*object, "metadata.uid")) : std::nullopt;
-}
-
-Status MissingFinder::AddDocuments(std::span<Lost* const> chosen, FoundMissing& found) {
-  std::vector<std::pair<int, Document>> ranked;
-  for (Lost* const lost : chosen) {
-    if (!lost->CanComeBack(request_.older)) continue;
-    if (const Lost* const needed = WaitsFor(*lost)) {
-      const std::string text = fmt::format("{} {} needs {} {}", lost->said.kind, lost->said.place,
-                                           needed->said.kind, needed->said.place);
-      if (IsChosen(*needed)) {
-        found.waiting.push_back(text + " first");
-      } else {
-        found.missing.notes.push_back(text + ": name that, too");
-      }
-      continue;
-    }
-    ASSIGN_OR_RETURN(json object, Load(*lost));
-    kubernetes::MakeNew(object, [&](const auto& owner) { return UidOf(*lost, owner); });
-    const Lost* const volume = Find("persistentvolume", "", lost->volume);
-    if (volume != nullptr && volume->is_volume_gone) object["spec"].erase("volumeName");
-    try {
-      ranked.emplace_back(kubernetes::RankOf(object),
-                          Document{TextAt(object, "kind"), object.dump()});
-    } catch (const json::exception&) {
-      return Fail(ErrorKind::kDataDamaged, "object-damaged",
-                  fmt::format("read {}: it has text that is not UTF-8", Printable(lost->key->key)));
+// Returns what a terminating object waits for.
+std::string DescribeWait(const json& object) {
+  std::vector<std::string> reasons;
+  for (const json& condition : kubernetes::ListAt(object, "status.conditions")) {
+    if (object["kind"] == "Namespace" && TextAt(condition, "status") == "True") {
+      reasons.push_back(Printable(TextAt(condition, "message"), 300));
     }
   }
-  std::ranges::stable_sort(ranked, {}, &std::pair<int, Document>::first);
-  for (auto& [rank, document] : ranked) found.documents.push_back(std::move(document));
-  return {};
-}
-
-// A volume that was kept waits for the claim that was deleted, until it is told that this one is
-// gone.
-void MissingFinder::AddClaims(std::span<Lost* const> chosen, FoundMissing& found) {
-  for (Lost* const lost : chosen) {
-    if (lost->volume.empty()) continue;
-    const Lost* const volume = Find("persistentvolume", "", lost->volume);
-    if (volume != nullptr && volume->is_volume_gone) {
-      found.missing.notes.push_back(
-          fmt::format("the data of volume {} were deleted with it: claim {} gets a new, empty one",
-                      lost->volume, lost->name.Place()));
-      continue;
-    }
-    if (volume != nullptr) continue;  // it is made anew, too
-    if (lost->is_back) {
-      const auto now = Load(*lost);
-      const json::json_pointer bound("/metadata/annotations/pv.kubernetes.io~1bind-completed");
-      if (!now || now->contains(bound)) continue;
-    }
-    if (lost->uid.empty()) continue;
-    // Only while it waits for that one: a claim that has it by now would lose it for good.
-    found.missing.then.push_back(
-        fmt::format("kubectl patch pv {} --type=json -p "
-                    R"('[{{"op":"test","path":"/spec/claimRef/uid","value":"{}"}},)"
-                    R"({{"op":"remove","path":"/spec/claimRef/uid"}}]')",
-                    ShellWord(lost->volume), Printable(lost->uid, 40)));
+  for (const std::string& finalizer : kubernetes::FinalizersOf(object)) {
+    reasons.push_back("finalizer " + Printable(finalizer));
   }
-}
-
-// What belongs to an object that controllers make again is theirs, too.
-void MissingFinder::FindMadeAgain() {
-  for (bool changed = true; std::exchange(changed, false);) {
-    for (Lost& lost : lost_) {
-      for (const auto& owner : lost.owners) {
-        const Lost* const found = Find(LowerCase(owner.kind), lost.name.space, owner.name);
-        if (lost.is_made_again || found == nullptr || !found->is_made_again) continue;
-        lost.is_made_again = changed = true;
-      }
-    }
-  }
-}
-
-Result<FoundMissing> MissingFinder::Run(bool documents) {
-  ASSIGN_OR_RETURN(keys_, ReadStorageKeys(target_, request_.encryption));
-  ASSIGN_OR_RETURN(values_, LostValues::Find(target_, kubernetes::IsObjectKey));
-  for (const DeletedKey& key : values_->keys()) {
-    ChooseValue(Add(key));
-  }
-  RETURN_IF_ERROR(SearchElsewhere());
-  for (Lost& lost : lost_) Judge(lost);
-  for (std::size_t i = 0; i < lost_.size(); ++i) {
-    const auto& name = lost_[i].name;
-    places_.emplace(PlaceOf(name.kind, name.space, name.name), i);
-  }
-  FindMadeAgain();
-  FoundMissing found;
-  std::vector<Lost*> chosen;
-  for (Lost& lost : lost_) {
-    if (!IsChosen(lost)) continue;
-    chosen.push_back(&lost);
-    if (lost.is_back) continue;
-    if (lost.is_made_again) {
-      ++found.missing.made_again;
-      continue;
-    }
-    if (const Lost* const container = ContainerOf(lost)) {
-      lost.said.with = ShortKind(container->name.kind) + " " + container->name.name;
-    }
-    found.missing.objects.push_back(lost.said);
-    if (!lost.stays_lost.empty() && !std::ranges::contains(found.missing.notes, lost.stays_lost)) {
-      found.missing.notes.emplace_back(lost.stays_lost);
-    }
-  }
-  if (chosen.empty() && !request_.names.empty()) {
-    return Fail(
-        ErrorKind::kUsage, "nothing-deleted",
-        fmt::format("bring back {}: nothing of that name was deleted, as far back as etcd's "
-                    "data tell",
-                    Printable(fmt::format("{}", fmt::join(request_.names, " ")))),
-        "etcd-rescue deleted lists what was; --from looks into a snapshot, too");
-  }
-  std::ranges::stable_sort(found.missing.objects, std::greater(), &MissingObject::deleted_at);
-  AddClaims(chosen, found);
-  if (documents) RETURN_IF_ERROR(AddDocuments(chosen, found));
-  return found;
+  return fmt::format("{}", fmt::join(reasons, "; "));
 }
 
 }  // namespace
 
-Result<FoundMissing> FindMissing(const datadir::Target& target, const MissingRequest& request,
-                                 bool documents) {
-  return MissingFinder(target, request).Run(documents);
+Result<json> OpenObject(const kubernetes::StorageKeys& keys, std::string_view key,
+                        ByteView stored) {
+  ASSIGN_OR_RETURN(const Bytes plain, keys.Open(key, stored));
+  return kubernetes::DecodeObject(plain, kubernetes::WithStatus::kYes);
 }
 
-Result<Missing> FindMissingKeys(
-    const datadir::Target& target, const std::string& prefix, const session::BackupOptions& backup,
-    const std::function<Status(const MissingObject& key, ByteView value)>& take) {
-  ASSIGN_OR_RETURN(const auto values, LostValues::Find(target, [&](std::string_view key) {
-                     return key.starts_with(prefix);
-                   }));
-  Missing missing;
-  const auto add = [&](const DeletedKey& key, ObjectState state, ByteView value) -> Status {
-    MissingObject& one = missing.objects.emplace_back();
-    one.kind = "key";
-    one.place = one.key = key.key;
-    one.deleted_at = key.deleted_at;
-    one.state = state;
-    if (!key.values.empty()) one.revision = key.values.back().revision;
-    return state == ObjectState::kAbsent ? Status() : take(one, value);
+Result<std::unique_ptr<DeletedObjects>> DeletedObjects::Find(const DataSource& source,
+                                                             const kubernetes::StorageKeys& keys,
+                                                             std::string prefix) {
+  std::unique_ptr<DeletedObjects> found(new DeletedObjects(source, keys));
+  if (!prefix.empty() && !prefix.starts_with('/')) prefix.insert(0, "/");
+  if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
+  found->prefix_ = std::move(prefix);
+  RETURN_IF_ERROR(found->ReadWal());
+  if (found->prefix_.empty()) RETURN_IF_ERROR(found->ChoosePrefix());
+  for (const DeletedKey& key : found->values_->wal().keys) found->AddFromWal(key);
+  RETURN_IF_ERROR(found->values_->Search(found->copies_));
+  found->AddFromCopies();
+  for (DeletedObject& object : found->objects) found->Describe(object);
+  LinkObjects(*found);
+  return found;
+}
+
+Status DeletedObjects::ReadWal() {
+  const auto wants = [this](std::string_view key) { return kubernetes::IsObjectKey(key, prefix_); };
+  const auto watches = [this](std::string_view key, ByteView value) {
+    const std::string_view path = key.substr(kubernetes::PrefixIn(key, prefix_).size());
+    return std::ranges::any_of(kWatchedPaths, [&](auto it) { return path.starts_with(it); }) ||
+           kubernetes::IsReleaseRecordName(path) || kubernetes::MayBeTerminating(value);
   };
-  KeyCopies copies;
-  for (const DeletedKey& key : values->keys()) {
-    if (key.now) continue;
-    const bool is_there = !key.values.empty() && key.values.back().entry != PastValue::kElsewhere;
-    if (is_there) {
-      ASSIGN_OR_RETURN(const Bytes value, values->Read(key.values.back()));
-      RETURN_IF_ERROR(add(key, ObjectState::kLast, value));
-    } else {
-      copies[key.key].wanted = key.values.empty() ? 0 : key.values.back().revision;
+  const auto observe = [this](std::string_view key, std::optional<ByteView> value) {
+    if (value) {
+      const std::string_view prefix = kubernetes::DetectPrefix(key, *value);
+      if (!prefix.empty() && !seen_prefixes_.contains(prefix) &&
+          seen_prefixes_.size() < kMaxPrefixes) {
+        seen_prefixes_.emplace(prefix);
+      }
+    } else if (kubernetes::PrefixIn(key, prefix_).empty()) {
+      ++other_deletions_;
+      other_example_ = key;
+    }
+  };
+  values_.reset();
+  other_deletions_ = 0;
+  ASSIGN_OR_RETURN(values_, LostValues::Find(source_, {wants, watches, observe}));
+  return {};
+}
+
+// Objects of several clusters must never go into one stream, because kubectl sends it to one of them.
+Status DeletedObjects::ChoosePrefix() {
+  if (!source_.has_wal) {
+    ASSIGN_OR_RETURN(const auto file, source_.data.Open(etcd::kBackendPath));
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+    RETURN_IF_ERROR(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
+      seen_prefixes_.emplace(kubernetes::DetectPrefix(AsText(record.key), record.value));
+      return seen_prefixes_.size() < kMaxPrefixes;
+    }));
+    seen_prefixes_.erase("");
+  }
+  const auto is_usual = [](const std::string& it) { return kubernetes::PrefixIn(it) == it; };
+  if (seen_prefixes_.empty() || std::ranges::any_of(seen_prefixes_, is_usual)) return {};
+  if (seen_prefixes_.size() > 1) {
+    return Fail(ErrorKind::kUsage, "several-clusters",
+                fmt::format("this etcd stores {} Kubernetes clusters: {}", seen_prefixes_.size(),
+                            Printable(fmt::format("{}", fmt::join(seen_prefixes_, " ")), 400)),
+                "choose one with --etcd-prefix");
+  }
+  prefix_ = *seen_prefixes_.begin();
+  return ReadWal();
+}
+
+Scope DeletedObjects::DescribeScope() const {
+  Scope scope{.prefix = prefix_, .coverage = values_->coverage()};
+  for (const std::string& seen : seen_prefixes_) {
+    if (scope.prefix.empty() && kubernetes::PrefixIn(seen) == seen) scope.prefix = seen;
+  }
+  if (scope.prefix.empty()) scope.prefix = "/registry/";
+  scope.other_deletions = other_deletions_;
+  scope.other_example = other_example_;
+  return scope;
+}
+
+Result<json> DeletedObjects::Decode(std::string_view key, const PastValue& value) const {
+  ASSIGN_OR_RETURN(const Bytes stored, values_->Read(value));
+  return OpenObject(keys_, key, stored);
+}
+
+bool DeletedObjects::IsBeingDeleted(std::string_view key, const PastValue& value) const {
+  const auto stored = values_->Read(value);
+  const auto plain = stored ? keys_.Open(key, *stored) : stored;
+  if (!plain) return false;
+  const bool may_be_terminating = kubernetes::MayBeTerminating(*plain);
+  if (may_be_terminating && !AsText(*plain).starts_with('{')) return true;
+  if (!may_be_terminating && !kubernetes::IsReleaseRecordName(key)) return false;
+  const auto object = kubernetes::DecodeObject(*plain);
+  return object && (IsTerminating(*object) || kubernetes::IsUninstalledRelease(*object));
+}
+
+// Returns how many of the values were written before the deletion began.
+std::size_t DeletedObjects::CountSettled(std::string_view key,
+                                         std::span<const PastValue> values) const {
+  std::size_t count = values.size();
+  while (count > 0 && IsBeingDeleted(key, values[count - 1])) --count;
+  return count;
+}
+
+// While an application is being deleted, its operator may replace a deleted Secret with a new one,
+// which is then deleted, too. The one to restore is the one from before the incident.
+const KeyLife& DeletedObjects::ChooseLife(const DeletedKey& key,
+                                          const kubernetes::ObjectKey& name) const {
+  const WalClock& clock = values_->wal().clock;
+  std::size_t chosen = key.lives.size() - 1;
+  for (; chosen > 0 && kubernetes::HoldsState(name); --chosen) {
+    const KeyLife& life = key.lives[chosen];
+    if (life.values.empty() ||
+        AreApart(clock.At(key.lives[chosen - 1].deleted), clock.At(life.deleted)))
+      break;
+    const auto first = Decode(key.key, life.values.front());
+    if (!first || kubernetes::OwnersOf(*first).empty()) break;
+  }
+  return key.lives[chosen];
+}
+
+DeletedObject& DeletedObjects::Add(std::string_view key) {
+  DeletedObject& object = objects.emplace_back();
+  object.name = *kubernetes::ParseKey(key, prefix_);
+  object.row.key = key;
+  return object;
+}
+
+void DeletedObjects::AddFromWal(const DeletedKey& key) {
+  const bool is_ending = !key.present.empty() && IsBeingDeleted(key.key, key.present.back());
+  // Another cluster's prefix may lie below this one's.
+  const std::size_t own_length = kubernetes::PrefixIn(key.key, prefix_).size();
+  const bool is_foreign = std::ranges::any_of(seen_prefixes_, [&](const std::string& seen) {
+    return seen.size() > own_length && key.key.starts_with(seen);
+  });
+  if ((key.lives.empty() && !is_ending) || is_foreign) return;
+  const WalClock& clock = values_->wal().clock;
+  DeletedObject& object = Add(key.key);
+  std::span<const PastValue> values = key.present;
+  if (is_ending) {
+    object.presence = Presence::kTerminating;
+    object.ended = clock.At(values.back().entry);
+  } else {
+    const KeyLife& life = ChooseLife(key, object.name);
+    values = life.values;
+    object.presence = key.present.empty() ? Presence::kGone : Presence::kRecreated;
+    object.ended = clock.At(life.deleted);
+    object.row.had_lease = life.had_lease;
+    object.needs_revision = &life != &key.lives.back();
+  }
+  const std::size_t settled = CountSettled(key.key, values);
+  object.began = settled < values.size() ? clock.At(values[settled].entry) : object.ended;
+  object.needs_revision = object.needs_revision || settled < values.size();
+  if (!values.empty()) object.row.revision = values[std::max<std::size_t>(settled, 1) - 1].revision;
+  if (settled > 0 && IsInWal(values[settled - 1])) {
+    object.value = values[settled - 1];
+    return;
+  }
+  // The first value of the deletion has nearly everything, and serves if no copy is found.
+  if (settled < values.size()) object.value = values[settled];
+  const std::uint64_t wanted = settled > 0 ? object.row.revision : 0;
+  const bool is_searchable = wanted != 0 || (!object.value && !object.exists());
+  if (is_searchable && !is_ending) copies_[key.key].wanted = wanted;
+}
+
+void DeletedObjects::AddFromCopies() {
+  for (const auto& [key, copy] : copies_) {
+    if (values_->HistoryOf(key) != nullptr) continue;
+    DeletedObject& object = Add(key);
+    object.row.revision = copy.found;
+    if (const RangeDeletion* const range = values_->RangeThatDeleted(key, copy)) {
+      object.began = object.ended = values_->wal().clock.At(range->entry);
     }
   }
-  RETURN_IF_ERROR(values->Search(backup, copies));
-  for (const auto& [name, copy] : copies) {
-    const DeletedKey* const known = values->DeletionOf(name);
-    const ObjectState state = copy.is_last      ? ObjectState::kLast
-                              : copy.found != 0 ? ObjectState::kOlder
-                                                : ObjectState::kAbsent;
-    RETURN_IF_ERROR(add(
-        known != nullptr ? *known : DeletedKey{.key = name, .values = {{copy.found}}, .now = {}},
-        state, copy.value));
+}
+
+Result<json> DeletedObjects::Load(const DeletedObject& object) const {
+  const std::string& key = object.row.key;
+  const auto copy = copies_.find(key);
+  if (!object.value && (copy == copies_.end() || copy->second.found == 0)) {
+    return Fail(ErrorKind::kOther, "not-found", "its value was not found");
   }
-  std::ranges::stable_sort(missing.objects, std::greater(), &MissingObject::deleted_at);
-  return missing;
+  auto loaded =
+      object.value ? Decode(key, *object.value) : OpenObject(keys_, key, copy->second.value);
+  // If this fails, the restore plan prints a note.
+  if (loaded && kubernetes::IsUninstalledRelease(*loaded)) (void)kubernetes::MarkDeployed(*loaded);
+  return loaded;
+}
+
+std::optional<json> DeletedObjects::LoadCurrent(std::string_view key) const {
+  const DeletedKey* const history = values_->HistoryOf(key);
+  if (history == nullptr || history->present.empty()) return std::nullopt;
+  auto object = Decode(key, history->present.back());
+  return object ? std::optional<json>(std::in_place, *std::move(object)) : std::nullopt;
+}
+
+std::string DeletedObjects::KeyOf(std::string_view neighbor, std::string_view path) const {
+  return fmt::format("{}{}", kubernetes::PrefixIn(neighbor, prefix_), path);
+}
+
+// Fills in everything that follows from the value, once it has been searched for everywhere.
+void DeletedObjects::Describe(DeletedObject& object) {
+  MissingObject& row = object.row;
+  const auto copy = copies_.find(row.key);
+  const bool has_copy = copy != copies_.end() && copy->second.found != 0;
+  if (has_copy && copy->second.is_last) object.value.reset();
+  const auto value = Load(object);
+  if (value) {
+    object.name.kind = LowerCase(TextAt(*value, "kind"));
+    object.omission = kubernetes::FindOmission(*value);
+    object.uid = TextAt(*value, "metadata.uid");
+    object.owners = kubernetes::OwnersOf(*value);
+    object.release = kubernetes::ReleaseOf(*value);
+    if (object.Is(kClaims)) object.volume = TextAt(*value, "spec.volumeName");
+    row.state = object.value || copy->second.is_last ? ObjectState::kLast : ObjectState::kOlder;
+    if (row.state == ObjectState::kOlder) row.written_at = kubernetes::LastWrite(*value);
+  } else {
+    object.omission = kubernetes::FindOmission(object.name);
+    if (object.value || has_copy) {
+      row.state = ObjectState::kClosed;
+      row.problem = value.error().message;
+      const std::string& code = value.error().code;
+      if (code == "object-encrypted") row.hint = value.error().hint;
+      // A copy that is not proven to be the last one needs the operator's consent.
+      object.can_be_put = (code == "object-unknown" || code == "object-encrypted-kms") &&
+                          (object.value || copy->second.is_last);
+    }
+  }
+  row.kind = object.Is(kDefinitions) ? "crd" : object.name.kind;
+  row.group = object.Is(kDefinitions) ? "" : object.name.group;
+  row.place = object.name.Place();
+  row.deleted_at = object.began ? object.began->time : 0;
+  if (object.presence == Presence::kTerminating) {
+    const auto current = LoadCurrent(row.key);
+    if (current && !IsTerminating(*current)) object.presence = Presence::kUninstalled;
+    row.detail = current ? DescribeWait(*current) : "";
+  } else if (object.omission == nullptr) {
+    CompareWithPresent(object, value ? &*value : nullptr);
+  }
+  const kubernetes::ObjectKey& name = object.name;
+  by_resource_.emplace(IndexName(name.resource, name.space, name.name), IndexOf(object));
+  by_kind_.emplace(IndexName(name.kind + "." + name.group, name.space, name.name), IndexOf(object));
+}
+
+// Returns the last settled value of each life before the most recent one, as far as the WAL has it.
+std::vector<json> DeletedObjects::EarlierLives(const DeletedKey& key) const {
+  std::vector<json> objects_before;
+  for (const KeyLife& life : std::span(key.lives).first(key.lives.size() - 1)) {
+    if (life.values.empty()) continue;
+    const std::size_t settled = std::max<std::size_t>(CountSettled(key.key, life.values), 1);
+    auto object = Decode(key.key, life.values[settled - 1]);
+    if (object) objects_before.push_back(*std::move(object));
+  }
+  return objects_before;
+}
+
+// Decides whether a key that exists again was restored. `deleted` is null if that value is unreadable.
+void DeletedObjects::CompareWithPresent(DeletedObject& object, const json* deleted) const {
+  const DeletedKey* const key = values_->HistoryOf(object.row.key);
+  if (key == nullptr) return;
+  const bool holds_state = kubernetes::HoldsState(object.name);
+  const std::vector<json> earlier = holds_state ? EarlierLives(*key) : std::vector<json>();
+  const auto is_like_earlier = [&](const json& it) {
+    return [&](const json& before) { return kubernetes::HasContentOf(it, before); };
+  };
+  object.had_other_content = holds_state && deleted != nullptr &&
+                             (earlier.size() + 1 < key->lives.size() ||
+                              !std::ranges::all_of(earlier, is_like_earlier(*deleted)));
+  if (key->present.empty()) return;
+  const auto copy = copies_.find(key->key);
+  const std::uint64_t digest = object.value            ? object.value->digest
+                               : copy != copies_.end() ? etcd::DigestOf(copy->second.value)
+                                                       : 0;
+  // The first value shows how it was created, and the last whether it has been corrected since.
+  for (const PastValue& value : {key->present.front(), key->present.back()}) {
+    const auto now = Decode(key->key, value);
+    const bool is_managed =
+        now && !holds_state &&
+        std::ranges::any_of(kubernetes::OwnersOf(*now), &kubernetes::OwnerReference::is_controller);
+    if ((IsInWal(value) && value.digest == digest) || is_managed ||
+        (now && deleted != nullptr && kubernetes::HasContentOf(*now, *deleted)) ||
+        (now && std::ranges::any_of(earlier, is_like_earlier(*now)))) {
+      object.presence = Presence::kRestored;
+      return;
+    }
+    if (now && deleted != nullptr) {
+      object.row.detail = DescribeFields(kubernetes::ChangedFields(*deleted, *now));
+    }
+  }
+}
+
+const DeletedObject* DeletedObjects::Lookup(std::string_view resource, std::string_view space,
+                                            std::string_view name) const {
+  const auto found = by_resource_.find(IndexName(resource, space, name));
+  return found == by_resource_.end() ? nullptr : &objects[found->second];
+}
+
+const DeletedObject* DeletedObjects::OwnerOf(const DeletedObject& owned,
+                                             const kubernetes::OwnerReference& owner) const {
+  // The keys of built-in kinds, also those of OpenShift, do not contain the group.
+  const std::string_view group = kubernetes::GroupIn(owner.api_version);
+  const bool may_lack_group =
+      group.ends_with(".openshift.io") ||
+      kubernetes::IsBuiltIn({{"apiVersion", owner.api_version}, {"kind", owner.kind}});
+  for (const std::string_view key_group : {group, may_lack_group ? std::string_view() : group}) {
+    const std::string type = fmt::format("{}.{}", LowerCase(owner.kind), key_group);
+    for (const std::string_view space : {std::string_view(owned.name.space), std::string_view()}) {
+      const auto found = by_kind_.find(IndexName(type, space, owner.name));
+      if (found != by_kind_.end()) return &objects[found->second];
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace rescue::undelete

@@ -31,7 +31,7 @@ Result<Bytes> ReadHere(const std::string& path) {
 
 }  // namespace
 
-Result<kubernetes::StorageKeys> ReadStorageKeys(const datadir::Target& target,
+Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
                                                 const std::string& path) {
   kubernetes::StorageKeys keys;
   if (!path.empty()) {
@@ -43,14 +43,13 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const datadir::Target& target,
   const auto add = [&](const Result<Bytes>& text) {
     if (text) (void)keys.Add(*text);
   };
-  if (target.volume == nullptr) {
+  if (volume == nullptr) {
     for (const pid_t process : host::ProcessesNamed("kube-apiserver")) {
       const auto named = NamedBy(node::ArgumentsOf(process));
       if (named) add(ReadHere(node::SeenBy(process, *named)));
     }
   }
-  const auto files =
-      target.volume == nullptr ? node::MachineFiles() : node::VolumeFiles(*target.volume);
+  const auto files = volume == nullptr ? node::MachineFiles() : node::VolumeFiles(*volume);
   for (const std::string_view pod : kPods) {
     const auto manifest = node::ReadManifest(*files, pod, node::ManifestForm::kApiServer, pod);
     const auto named = manifest ? NamedBy(*manifest) : std::nullopt;

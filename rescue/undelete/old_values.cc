@@ -203,6 +203,7 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
     std::uint64_t revision;
     bool deletes;
     Bytes value;
+    std::uint64_t lease;
   };
   DeletedAt found;
   const auto may_be_deleted = etcd::SieveOf(deleted);
@@ -217,7 +218,7 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
         const bool is_known = deleted.contains(key);
         if (record.tombstone ? is_known || !wants(record) : !is_known) return std::nullopt;
         return Change{std::string(key), record.revision.main, record.tombstone,
-                      ToBytes(record.value)};
+                      ToBytes(record.value), record.lease};
       },
       [&](const Change& it) {
         if (it.deletes && (deleted.size() + found.size() < kMostAdded || found.contains(it.key))) {
@@ -229,7 +230,7 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
           deleted.erase(deletion);
           copies.erase(it.key);
         } else {
-          copies[it.key].Offer(it.revision, it.value);
+          copies[it.key].Offer(it.revision, it.value, it.lease);
         }
       }));
   return found;
@@ -237,11 +238,12 @@ Result<DeletedAt> WalkHistory(const FileView& data, std::string_view path,
 
 }  // namespace
 
-void KeyCopy::Offer(std::uint64_t revision, ByteView newer) {
+void KeyCopy::Offer(std::uint64_t revision, ByteView newer, std::uint64_t lease) {
   if (is_last || revision <= found || (wanted != 0 && revision > wanted)) return;
   found = revision;
   is_last = revision == wanted;
   value = ToBytes(newer);
+  had_lease = lease != 0;
 }
 
 Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path) {
@@ -256,18 +258,43 @@ Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_
   return bounds;
 }
 
-Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
+Status ForEachCopy(const ReadableFile& database, const WantsKey& wants, const VisitRecord& visit) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
-  const auto offer = [&](const etcd::KeyRecord& record) {
-    const auto copy = copies.find(AsText(record.key));
-    if (copy == copies.end() || record.tombstone) return true;
-    copy->second.Offer(record.revision.main, record.value);
+  const auto take = [&](const etcd::KeyRecord& record) {
+    if (!record.tombstone && wants(AsText(record.key))) visit(record);
     return true;
   };
   // A few small records have no page of their own. What is damaged is said elsewhere.
   const auto bucket = opened.FindBucket(AsBytes(etcd::kKeyBucket));
-  if (bucket && *bucket && (*bucket)->is_inline()) (void)etcd::ForEachKeyRecord(opened, offer);
-  return PageReader(database, opened.meta()).ForEach(etcd::SieveOf(copies), offer);
+  if (bucket && *bucket && (*bucket)->is_inline()) (void)etcd::ForEachKeyRecord(opened, take);
+  return PageReader(database, opened.meta()).ForEach(wants, take);
+}
+
+Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
+  return ForEachCopy(database, etcd::SieveOf(copies), [&](const etcd::KeyRecord& record) {
+    const auto copy = copies.find(AsText(record.key));
+    if (copy != copies.end()) copy->second.Offer(record.revision.main, record.value, record.lease);
+  });
+}
+
+Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,
+                                    const WantsKey& wants) {
+  using Change = std::pair<std::string, KeyCopy>;  // a deletion has no copy
+  KeyCopies current;
+  RETURN_IF_ERROR(ForEachRecordBeside(
+      data, path, 0, ~std::uint64_t{0},
+      [&](ByteView, ByteView record) { return etcd::MayBeWanted(record, wants); },
+      [&](const etcd::KeyRecord& record) -> std::optional<Change> {
+        if (!wants(AsText(record.key))) return std::nullopt;
+        Change change(AsText(record.key), KeyCopy());
+        if (!record.tombstone) change.second.Offer(record.revision.main, record.value);
+        return change;
+      },
+      [&](Change change) {
+        current.erase(change.first);
+        if (change.second.found != 0) current.insert(std::move(change));
+      }));
+  return current;
 }
 
 Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
@@ -305,6 +332,7 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
     const auto copy = copies.find(key);
     if (copy != copies.end() && copy->second.found != 0) {
       copy->second.is_last = now.compacted == bounds.compacted;
+      copy->second.deleted = revision;
     }
   }
   return {};
@@ -334,7 +362,7 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
     if (record.tombstone) {
       vanished.erase(key);
     } else {
-      vanished[key].Offer(record.revision.main, record.value);
+      vanished[key].Offer(record.revision.main, record.value, record.lease);
     }
     return true;
   }));

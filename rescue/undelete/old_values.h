@@ -13,7 +13,10 @@ struct KeyCopy {
   Bytes value;               // the copy
   bool is_last = false;      // proven: nothing came between the copy and the deletion
 
-  void Offer(std::uint64_t revision, ByteView newer);
+  bool had_lease = false;
+  std::uint64_t deleted = 0;  // the revision of the deletion, if the database still has it
+
+  void Offer(std::uint64_t revision, ByteView newer, std::uint64_t lease = 0);
 };
 using KeyCopies = std::map<std::string, KeyCopy, std::less<>>;
 using WantsKey = std::function<bool(std::string_view key)>;
@@ -21,6 +24,14 @@ using WantsKey = std::function<bool(std::string_view key)>;
 // On any page of a backend, or of a database from a snapshot, also on those that nothing leads to:
 // nothing of a page is written over before it is used again.
 Status FindCopies(const ReadableFile& database, KeyCopies& copies);
+
+// Visits the puts of wanted keys on the same pages, in no order and possibly more than once.
+Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,
+                   const std::function<void(const etcd::KeyRecord&)>& visit);
+
+// Returns the newest value of each wanted key that exists.
+Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,
+                                    const WantsKey& wants);
 
 // What a log has of a backend, at least.
 struct LogReach {

@@ -5,68 +5,38 @@
 namespace rescue::undelete {
 namespace {
 
-constexpr std::size_t kMostRows = 8;
-constexpr std::size_t kMostAlone = 3;  // of one namespace, that is there; more share a line
+constexpr std::size_t kMaxRows = 8;
+constexpr std::size_t kMaxSingles = 3;  // more objects of one namespace or kind share a row
+constexpr std::size_t kMaxNames = 3;
+constexpr std::size_t kMaxTitleWidth = 44;
 
-// By this machine's clock: somebody remembers when it was.
-std::string TimeOf(std::int64_t seconds, std::int64_t now) {
-  if (seconds == 0) return "-";
+std::string LocalTime(std::int64_t seconds, const char* format) {
   const std::time_t time = seconds;
   std::tm parts{};
-  std::array<char, 32> text{};
-  if (::localtime_r(&time, &parts) == nullptr) return "-";
-  const bool is_recent = std::chrono::seconds(now - seconds) < std::chrono::hours(20);
-  return {text.data(),
-          std::strftime(text.data(), text.size(), is_recent ? "%H:%M" : "%m-%d %H:%M", &parts)};
+  std::array<char, 48> text{};
+  if (seconds == 0 || ::localtime_r(&time, &parts) == nullptr) return "-";
+  return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
 }
 
-struct Group {
-  std::string name;  // "namespace shop"
-  std::string word;  // that brings it back: "shop"
-  std::int64_t deleted_at = 0;
-  std::vector<const MissingObject*> objects;
-
-  // One that is left of many is called by its own name.
-  std::string Title() const {
-    const MissingObject& first = *objects.front();
-    return objects.size() > 1 ? name : fmt::format("{} {}", first.kind, first.place);
-  }
-  std::size_t Count(ObjectState state) const {
-    return static_cast<std::size_t>(std::ranges::count(objects, state, &MissingObject::state));
-  }
+struct Row {
+  const MissingObject* first = nullptr;  // for the time and the incident
+  std::string title;
+  std::string state;
+  std::vector<const MissingObject*> members = {};  // if there are several
 };
 
-std::vector<Group> GroupsOf(const Missing& missing) {
-  std::vector<Group> groups;
-  std::map<std::string, std::size_t> places;
-  std::map<std::string, std::size_t> alone;  // by their namespaces
-  const auto space = [](const MissingObject& object) {
-    return object.kind == "key" ? "" : object.place.substr(0, object.place.find('/'));
-  };
-  for (const MissingObject& it : missing.objects) alone[it.with.empty() ? space(it) : ""] += 1;
-  for (const MissingObject& object : missing.objects) {
-    std::string name = object.with;
-    if (name.empty() && !space(object).empty() && alone[space(object)] > kMostAlone) {
-      name = "in " + space(object);
-    }
-    if (name.empty()) name = fmt::format("{} {}", object.kind, object.place);
-    const auto [place, is_new] = places.try_emplace(name, groups.size());
-    if (is_new) groups.push_back({name, name.substr(name.find(' ') + 1), object.deleted_at, {}});
-    groups[place->second].objects.push_back(&object);
-  }
-  return groups;
-}
-
 std::string Describe(const MissingObject& object) {
+  const std::string_view lease = object.had_lease ? "; it had a lease" : "";
   switch (object.state) {
     case ObjectState::kLast:
-      return "as it last was";
+      return fmt::format("as it last was{}", lease);
     case ObjectState::kOlder:
-      return fmt::format("only as it was {}: --older brings that", object.written_at.empty()
-                                                                       ? "before its last change"
-                                                                       : "at " + object.written_at);
+      return fmt::format("only as it was {}{}: --older restores that",
+                         object.written_at.empty() ? "before its last change"
+                                                   : "at " + Printable(object.written_at),
+                         lease);
     case ObjectState::kClosed:
-      return fmt::format("{}{}{}", object.problem, object.mend.empty() ? "" : ": ", object.mend);
+      return fmt::format("{}{}{}", object.problem, object.hint.empty() ? "" : ": ", object.hint);
     case ObjectState::kAbsent:
       break;
   }
@@ -74,21 +44,137 @@ std::string Describe(const MissingObject& object) {
                      object.revision == 0 ? "" : fmt::format(" (revision {})", object.revision));
 }
 
-std::string Describe(const Group& group) {
-  const std::size_t all = group.objects.size();
-  if (all == 1) return Describe(*group.objects.front());
-  const std::size_t whole = group.Count(ObjectState::kLast);
-  std::string text = fmt::format("{} objects, ", all);
-  if (whole == all) return text + "all as they last were";
-  text += fmt::format("{} as they last were", whole);
+std::string DescribeGroup(std::span<const MissingObject* const> members) {
+  const auto count = [&](ObjectState state) {
+    return std::ranges::count(members, state, &MissingObject::state);
+  };
+  std::string text = fmt::format("{} objects, ", members.size());
+  if (count(ObjectState::kLast) == std::ssize(members)) return text + "all as they last were";
+  text += fmt::format("{} as they last were", count(ObjectState::kLast));
   const std::pair<ObjectState, const char*> others[] = {
-      {ObjectState::kOlder, "older (--older brings them)"},
+      {ObjectState::kOlder, "older (--older restores them)"},
       {ObjectState::kAbsent, "not here (add --from with a snapshot from before)"},
       {ObjectState::kClosed, "unreadable (-v says why)"}};
   for (const auto& [state, words] : others) {
-    if (group.Count(state) > 0) text += fmt::format("; {} {}", group.Count(state), words);
+    if (count(state) > 0) text += fmt::format("; {} {}", count(state), words);
   }
   return text;
+}
+
+// Returns the title of the row that an object may share with others of its incident.
+std::string GroupTitle(const MissingObject& object) {
+  if (object.kind == "key") return object.Title();
+  if (!object.with.empty()) return object.with;
+  const std::size_t slash = object.place.find('/');
+  return slash == std::string::npos ? "of kind " + object.kind
+                                    : "in " + object.place.substr(0, slash);
+}
+
+std::vector<Row> RowsOf(const Missing& missing) {
+  using GroupId = std::pair<std::uint64_t, std::string>;
+  std::map<GroupId, std::vector<const MissingObject*>> groups;
+  for (const MissingObject& it : missing.objects)
+    groups[{it.incident, GroupTitle(it)}].push_back(&it);
+  std::vector<Row> rows;
+  for (const MissingObject& it : missing.terminating) {
+    rows.push_back(
+        {&it, it.Title(), "still terminating" + (it.detail.empty() ? "" : ": " + it.detail)});
+  }
+  for (const MissingObject& it : missing.objects) {
+    const auto& members = groups[{it.incident, GroupTitle(it)}];
+    if (members.size() <= (it.with.empty() ? kMaxSingles : 1)) {
+      rows.push_back({&it, it.Title(), Describe(it)});
+    } else if (members.front() == &it) {
+      rows.push_back({&it, GroupTitle(it), DescribeGroup(members), members});
+    }
+  }
+  for (const MissingObject& it : missing.recreated) {
+    rows.push_back({&it, it.Title(),
+                    it.detail.empty()
+                        ? "deleted and recreated; the old content is not available for comparison"
+                        : "deleted and recreated with other content: " + it.detail});
+  }
+  std::ranges::stable_sort(rows, std::greater(),
+                           [](const Row& row) { return row.first->incident; });
+  return rows;
+}
+
+void AddRows(report::TextLines& lines, const Missing& missing, bool verbose) {
+  std::vector<Row> rows = RowsOf(missing);
+  const std::size_t count = rows.size();
+  if (!verbose) rows.resize(std::min(count, kMaxRows));
+  const auto label = [](const Row& row) {
+    const std::string time = ShortTime(row.first->deleted_at);
+    return row.first->incident == 0 ? time
+                                    : fmt::format("{}  incident {}", time, row.first->incident);
+  };
+  std::size_t title_width = 0;
+  std::size_t label_width = 0;
+  for (const Row& row : rows) {
+    title_width = std::max(title_width, std::min(row.title.size(), kMaxTitleWidth));
+    label_width = std::max(label_width, label(row).size());
+  }
+  for (const Row& row : rows) {
+    lines.push_back(fmt::format("{:<{}}  {:<{}}  {}", label(row), label_width,
+                                Printable(row.title, 400), title_width, row.state));
+    if (!verbose) continue;
+    for (const MissingObject* const member : row.members) {
+      lines.push_back(
+          fmt::format("{:<{}}    {}: {}", "", label_width, member->Title(), Describe(*member)));
+    }
+  }
+  if (count > rows.size())
+    lines.push_back(fmt::format("and {} more: -v lists them", count - rows.size()));
+}
+
+void AddLeftOut(report::TextLines& lines, const Missing& missing, bool verbose) {
+  std::map<std::string_view, std::pair<const kubernetes::Omission*, std::vector<std::string>>>
+      by_code;
+  for (const LeftOut& it : missing.left_out) {
+    by_code[it.omission->code].first = it.omission;
+    by_code[it.omission->code].second.push_back(it.title);
+  }
+  report::TextLines items;
+  for (const auto& [code, group] : by_code) {
+    const auto& [omission, titles] = group;
+    const bool can_be_named = omission->unless != kubernetes::Omission::Unless::kNever;
+    if (verbose) {
+      for (const std::string& title : titles)
+        items.push_back(fmt::format("{}: {}", title, omission->reason));
+    } else if (can_be_named) {
+      items.push_back(
+          fmt::format("{}: {} (restored only if named)", DescribeFields(titles), omission->reason));
+    } else {
+      items.push_back(fmt::format("{} {} (-v lists them)", titles.size(), omission->reason));
+    }
+  }
+  report::List(lines, "left out", items);
+}
+
+nlohmann::json RowsToJson(std::span<const MissingObject> rows) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const MissingObject& it : rows) {
+    list.push_back({{"kind", it.kind},
+                    {"group", it.group},
+                    {"name", it.place},
+                    {"with", it.with},
+                    {"key", it.key},
+                    {"deleted_at", it.deleted_at},
+                    {"incident", it.incident},
+                    {"state", Name(it.state)},
+                    {"revision", it.revision},
+                    {"had_lease", it.had_lease},
+                    {"written_at", it.written_at},
+                    {"problem", it.problem},
+                    {"detail", it.detail}});
+  }
+  return list;
+}
+
+bool Overlaps(const RangeDeletion& range, std::string_view prefix) {
+  const bool is_open_ended = range.end == std::string_view("\0", 1);
+  return range.from.starts_with(prefix) ||
+         (range.from < prefix && (is_open_ended || prefix < range.end));
 }
 
 }  // namespace
@@ -97,62 +183,103 @@ std::string_view Name(ObjectState state) {
   return WordFor(state, {"last", "older", "absent", "closed"});
 }
 
-report::TextLines ToText(const Missing& missing, bool all) {
-  const std::int64_t now = std::time(nullptr);
-  const std::vector<Group> groups = GroupsOf(missing);
-  std::size_t width = 0;
-  std::size_t time_width = 0;
-  for (const Group& group : groups) {
-    width = std::max(width, std::min<std::size_t>(group.Title().size(), 44));
-    time_width = std::max(time_width, TimeOf(group.deleted_at, now).size());
+std::string MissingObject::Title() const {
+  return Printable(fmt::format("{}{}{} {}", kind, group.empty() ? "" : ".", group, place), 400);
+}
+
+std::string ShortTime(std::int64_t seconds) {
+  const bool is_recent = seconds > std::time(nullptr) - std::int64_t{20} * 3600;
+  return LocalTime(seconds, is_recent ? "%H:%M:%S" : "%Y-%m-%d %H:%M");
+}
+
+std::string DescribeFields(std::span<const std::string> fields) {
+  const std::size_t shown = std::min(fields.size(), kMaxNames);
+  const std::string text = Printable(fmt::format("{}", fmt::join(fields.first(shown), ", ")), 400);
+  return shown == fields.size() ? text : fmt::format("{} and {} more", text, fields.size() - shown);
+}
+
+void FinishListing(Missing& missing, const LostValues& values, std::string_view key_prefix) {
+  for (auto* const rows : {&missing.objects, &missing.recreated, &missing.terminating}) {
+    std::ranges::stable_sort(*rows, std::greater(), &MissingObject::deleted_at);
   }
+  std::set<std::pair<std::string_view, std::string_view>> reported;
+  for (const RangeDeletion& range : values.wal().ranges) {
+    if (!Overlaps(range, key_prefix) || !values.MayHideKeys(range)) continue;
+    if (!reported.emplace(range.from, range.end).second) continue;
+    const std::int64_t time = values.wal().clock.At(range.entry).time;
+    missing.gaps.push_back(fmt::format(
+        "all keys from {} up to {} were deleted{}; those older than the WAL may have been "
+        "compacted, "
+        "and only --from with an earlier snapshot can list them",
+        Printable(range.from), Printable(range.end), time == 0 ? "" : " at " + ShortTime(time)));
+  }
+  if (missing.scope.coverage.is_wal_corrupt) {
+    missing.gaps.emplace_back(
+        "the WAL is corrupt, so its later deletions are unknown: see etcd-rescue check");
+  }
+  if (missing.scope.other_deletions > 0 && !missing.scope.is_selection) {
+    missing.notes.push_back(
+        fmt::format("{} deletions outside {} are not listed, such as {}: use --etcd-prefix for "
+                    "another cluster, or "
+                    "--prefix for plain keys",
+                    missing.scope.other_deletions, Printable(missing.scope.prefix),
+                    Printable(missing.scope.other_example)));
+  }
+}
+
+std::string NothingMissing(const Missing& missing) {
+  const Scope& scope = missing.scope;
+  const Coverage& coverage = scope.coverage;
+  const std::string since =
+      coverage.first_index == 0
+          ? fmt::format("revision {}, the snapshot's last compaction", coverage.compacted)
+      : coverage.since == 0
+          ? fmt::format("Raft index {}, where the WAL begins", coverage.first_index)
+          : LocalTime(coverage.since, "%Y-%m-%d %H:%M") + ", where the WAL begins";
+  const bool has_exceptions = std::ranges::any_of(missing.left_out, [](const LeftOut& it) {
+    return it.omission->unless != kubernetes::Omission::Unless::kNever;
+  });
+  const std::string_view claim =
+      scope.is_selection          ? "Nothing that was deleted is missing from this selection"
+      : scope.other_deletions > 0 ? "No deleted object is missing"
+                                  : "Nothing that was deleted is missing";
+  return fmt::format("{} below {} since {}{}.", claim,
+                     scope.prefix.empty() ? "any prefix" : Printable(scope.prefix), since,
+                     has_exceptions ? ", except what is left out" : "");
+}
+
+report::TextLines ToText(const Missing& missing, bool verbose) {
   report::TextLines lines;
-  for (const Group& group : groups) {
-    if (!all && lines.size() == kMostRows) {
-      lines.push_back(fmt::format("and {} more: -v lists them", groups.size() - kMostRows));
-      break;
-    }
-    lines.push_back(fmt::format("{:<{}}  {:<{}}  {}", TimeOf(group.deleted_at, now), time_width,
-                                Printable(group.Title()), width, Describe(group)));
-    if (!all || group.objects.size() == 1) continue;
-    for (const MissingObject* const object : group.objects) {
-      lines.push_back(fmt::format("{:<{}}    {} {}: {}", "", time_width, object->kind,
-                                  Printable(object->place), Describe(*object)));
-    }
+  AddRows(lines, missing, verbose);
+  AddLeftOut(lines, missing, verbose);
+  for (const auto& [label, items] :
+       {std::pair("incomplete", &missing.gaps), std::pair("note", &missing.notes)}) {
+    const std::size_t shown = verbose ? items->size() : std::min(items->size(), kMaxRows);
+    for (const std::string& item : std::span(*items).first(shown))
+      report::Row(lines, label, "{}", item);
+    if (shown < items->size())
+      report::Row(lines, label, "and {} more: -v lists them", items->size() - shown);
   }
-  if (missing.made_again > 0) {
-    lines.push_back(fmt::format("left out: {} that controllers make again", missing.made_again));
-  }
-  for (const std::string& note : missing.notes) lines.push_back("note: " + note);
-  report::List(lines, "then", missing.then);
   return lines;
 }
 
-std::string NamesToType(const Missing& missing) {
-  std::string names;
-  std::size_t rows = 0;
-  for (const Group& group : GroupsOf(missing)) {
-    if (rows++ == kMostRows) break;
-    if (group.Count(ObjectState::kLast) > 0) names += " " + ShellWord(group.word);
-  }
-  return names;
-}
-
 nlohmann::json ToJson(const Missing& missing) {
-  nlohmann::json objects = nlohmann::json::array();
-  for (const MissingObject& it : missing.objects) {
-    objects.push_back({{"kind", it.kind},
-                       {"name", it.place},
-                       {"with", it.with},
-                       {"key", it.key},
-                       {"deleted_at", it.deleted_at},
-                       {"state", Name(it.state)},
-                       {"revision", it.revision},
-                       {"written_at", it.written_at},
-                       {"problem", it.problem}});
+  nlohmann::json left_out = nlohmann::json::array();
+  for (const LeftOut& it : missing.left_out) {
+    left_out.push_back({{"object", it.title}, {"reason", it.omission->code}});
   }
-  return {{"objects", std::move(objects)},
-          {"made_again", missing.made_again},
+  const Scope& scope = missing.scope;
+  return {{"objects", RowsToJson(missing.objects)},
+          {"recreated", RowsToJson(missing.recreated)},
+          {"terminating", RowsToJson(missing.terminating)},
+          {"left_out", std::move(left_out)},
+          {"made_again",
+           std::ranges::count(missing.left_out, &kubernetes::kRecreated, &LeftOut::omission)},
+          {"scope",
+           {{"prefix", scope.prefix},
+            {"since", scope.coverage.since},
+            {"first_index", scope.coverage.first_index}}},
+          {"gaps", missing.gaps},
           {"notes", missing.notes},
           {"then", missing.then}};
 }

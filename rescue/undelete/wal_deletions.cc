@@ -4,14 +4,14 @@
 #include <unordered_set>
 
 #include "rescue/base/proto.h"
-#include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::undelete {
 namespace {
 
-using Wants = std::function<bool(std::string_view key)>;
+// Some keys, such as locks, are deleted and created again all the time.
+constexpr std::size_t kMaxLives = 8;
 
 // The highest revision that a request compares with; 0: none.
 std::uint64_t RevisionNamedBy(const etcd::KeyRequest& request) {
@@ -24,9 +24,8 @@ std::uint64_t RevisionNamedBy(const etcd::KeyRequest& request) {
 
 // Of one key, while the log goes by.
 struct Course {
-  DeletedKey result;
+  std::vector<KeyLife> lives;
   bool is_there = false;
-  bool was_deleted = false;
   std::vector<PastValue> values;  // of the present life
   std::uint64_t lease = 0;
   std::uint64_t replaced = 0;  // the revision that its last write has named
@@ -35,8 +34,8 @@ struct Course {
 
 class DeletionFinder {
  public:
-  DeletionFinder(const FileView& data, const raftlog::Log& log, const Wants& wants)
-      : log_(log), reader_(data, log), wants_(wants) {}
+  DeletionFinder(const FileView& data, const raftlog::Log& log, const WalFilter& filter)
+      : log_(log), reader_(data, log), filter_(filter) {}
 
   Result<Deletions> Run() {
     RETURN_IF_ERROR(LookThrough());
@@ -57,17 +56,16 @@ class DeletionFinder {
                        etcd::ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
       if (request) Follow(mention, *request);
     }
-    Deletions found;
-    found.writes = writes_;
     for (auto& [key, course] : courses_) {
-      if (!course.was_deleted) continue;
-      DeletedKey& one = found.keys.emplace_back(std::move(course.result));
-      one.key = key;
-      one.deleted_at = TimeOf(one.deleted);
-      if (course.is_there) one.now = course.values.back();
+      const bool is_watched = course.is_there && watched_.contains(etcd::QuickHash(key));
+      if (course.lives.empty() && !is_watched) continue;
+      found_.keys.push_back({key, std::move(course.lives), {}});
+      if (course.is_there) found_.keys.back().present = std::move(course.values);
     }
-    std::ranges::stable_sort(found.keys, {}, &DeletedKey::deleted);
-    return found;
+    std::ranges::stable_sort(found_.keys, {}, [](const DeletedKey& key) {
+      return key.lives.empty() ? 0 : key.lives.back().deleted;
+    });
+    return std::move(found_);
   }
 
  private:
@@ -99,22 +97,28 @@ class DeletionFinder {
 
   void Mark(std::uint32_t entry, const etcd::KeyRequest& request) {
     named_ = std::max(named_, RevisionNamedBy(request));
-    if (request.MayWrite()) ++writes_;
+    if (request.MayWrite()) ++found_.writes;
     if (request.alarm) mentions_.push_back({named_, 0, entry});
     if (request.kind == etcd::RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
       mentions_.push_back({named_, 0, entry});
       revoked_.insert(request.lease);
     }
     etcd::ForEachWrite(request, [&](const etcd::Operation& write) {
-      const std::int64_t time = etcd::RenewedAt(write.key, write.value);
-      if (time != 0) clock_.emplace_back(entry, time);
+      const bool is_put = write.kind == etcd::Operation::Kind::kPut;
+      if (is_put) found_.clock.Observe(entry, write.key, write.value);
+      if (filter_.observe)
+        filter_.observe(write.key, is_put ? std::optional(write.value) : std::nullopt);
       if (!write.range_end.empty()) {
-        ranges_.emplace_back(write.key, write.range_end);
-      } else if (!wants_(write.key)) {
+        ranges_.emplace(write.key, write.range_end);
+        found_.ranges.push_back(
+            {std::string(write.key), std::string(write.range_end), entry, found_.writes});
+      } else if (!filter_.wants(write.key)) {
         return;
       }
       mentioned_.push_back(etcd::QuickHash(write.key));
-      if (write.kind == etcd::Operation::Kind::kDeletion) deleted_.insert(mentioned_.back());
+      const bool is_watched = is_put && filter_.watches && filter_.watches(write.key, write.value);
+      if (is_watched) watched_.insert(mentioned_.back());
+      if (is_watched || !is_put) deleted_.insert(mentioned_.back());
       if (write.lease != 0) leases_.insert(write.lease);
     });
   }
@@ -125,7 +129,7 @@ class DeletionFinder {
     };
     return (deleted_.contains(etcd::QuickHash(key)) || (lease != 0 && revoked_.contains(lease)) ||
             std::ranges::any_of(ranges_, holds)) &&
-           wants_(key);
+           filter_.wants(key);
   }
 
   void Follow(const Mention& mention, const etcd::KeyRequest& request) {
@@ -192,7 +196,7 @@ class DeletionFinder {
       if (!is_new && seen < course.since) {
         // The last write was not carried out: what it named had been replaced before the log begins.
         if (!course.values.empty()) course.values.pop_back();
-        course.was_deleted = course.was_deleted && course.is_there;
+        if (!course.is_there && !course.lives.empty()) course.lives.pop_back();
         course.is_there = false;
       }
       state.modified = seen;
@@ -229,34 +233,29 @@ class DeletionFinder {
   }
 
   void Delete(Course& course, const Mention& mention, const etcd::KeyRequest& request) {
-    course.result.deleted = mention.entry;
-    course.result.values = std::exchange(course.values, {});
-    course.was_deleted = true;
+    // A second deletion of a key that is already gone changes nothing.
+    if (course.is_there || course.lives.empty()) {
+      if (course.lives.size() == kMaxLives) course.lives.erase(course.lives.begin());
+      course.lives.push_back({std::exchange(course.values, {}), mention.entry, course.lease != 0});
+    }
     course.is_there = false;
     course.replaced = std::max(course.replaced, RevisionNamedBy(request));
     course.since = mention.named + 1;
   }
 
-  // Somebody renews a lease every two seconds; the next one after the entry is close.
-  std::int64_t TimeOf(std::uint32_t entry) const {
-    const auto next =
-        std::ranges::lower_bound(clock_, entry, {}, &std::pair<std::uint32_t, std::int64_t>::first);
-    return next == clock_.end() ? clock_.empty() ? 0 : clock_.back().second : next->second;
-  }
-
   const raftlog::Log& log_;
   raftlog::EntryReader reader_;
-  const Wants& wants_;
+  const WalFilter& filter_;
 
-  std::uint64_t writes_ = 0;
+  Deletions found_;
   std::uint64_t named_ = 0;
   std::vector<Mention> mentions_;
-  std::deque<std::uint32_t> mentioned_;                        // hashes of their keys
-  std::unordered_set<std::uint32_t> deleted_;                  // hashes of keys
-  std::vector<std::pair<std::string, std::string>> ranges_;    // that were deleted at once
-  std::unordered_set<std::uint64_t> leases_;                   // of wanted keys
-  std::unordered_set<std::uint64_t> revoked_;                  // of these
-  std::vector<std::pair<std::uint32_t, std::int64_t>> clock_;  // entries and their times
+  std::deque<std::uint32_t> mentioned_;        // hashes of their keys
+  std::unordered_set<std::uint32_t> deleted_;  // hashes of deleted and watched keys
+  std::unordered_set<std::uint32_t> watched_;
+  std::set<std::pair<std::string, std::string>> ranges_;  // that were deleted at once
+  std::unordered_set<std::uint64_t> leases_;              // of wanted keys
+  std::unordered_set<std::uint64_t> revoked_;             // of these
 
   etcd::KeySpace space_{[](std::string_view) { return std::nullopt; }, etcd::Users()};
   std::map<std::string, Course, std::less<>> courses_;
@@ -264,8 +263,9 @@ class DeletionFinder {
 
 }  // namespace
 
-Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log, const Wants& wants) {
-  return DeletionFinder(data, log, wants).Run();
+Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
+                                const WalFilter& filter) {
+  return DeletionFinder(data, log, filter).Run();
 }
 
 Result<PastValueReader> PastValueReader::Open(const FileView& data, const raftlog::Log& log) {

@@ -8,6 +8,7 @@
 
 #include "rescue/base/file.h"
 #include "rescue/raftlog/log.h"
+#include "rescue/undelete/wal_clock.h"
 
 namespace rescue::undelete {
 
@@ -19,25 +20,46 @@ struct PastValue {
   std::uint64_t digest = 0;          // as DigestOf gives it
 };
 
+// A key from its creation to its deletion.
+struct KeyLife {
+  // Oldest first. Only the first can be elsewhere. It is empty if the WAL refers to no value.
+  std::vector<PastValue> values;
+  std::uint32_t deleted = 0;  // in Log::entries
+  bool had_lease = false;
+};
+
 struct DeletedKey {
   std::string key;
-  std::uint32_t deleted = 0;    // in Log::entries
-  std::int64_t deleted_at = 0;  // seconds since 1970; 0: nothing tells
-  // Those of the life that ended so, oldest first. Only the first one can be elsewhere; there are
-  // none when the log has and names none.
-  std::vector<PastValue> values;
-  std::optional<PastValue> now;  // it is there again, with this value
+  std::vector<KeyLife> lives;      // the most recent ones, oldest first; none if it is only watched
+  std::vector<PastValue> present;  // the values since the last deletion, if the key exists now
+};
+
+struct RangeDeletion {
+  std::string from;
+  std::string end;
+  std::uint32_t entry = 0;
+  std::uint64_t writes_before = 0;  // as Deletions::writes, up to and including this request
 };
 
 struct Deletions {
-  std::vector<DeletedKey> keys;  // in the order in which they were deleted
-  std::uint64_t writes = 0;      // requests in the log that may have taken a revision
+  std::vector<DeletedKey> keys;  // in the order of their last deletions
+  std::vector<RangeDeletion> ranges;
+  WalClock clock;
+  std::uint64_t writes = 0;  // requests in the log that may have taken a revision
 };
 
-// `wants` chooses the keys. An etcd may write to the log meanwhile. Fails when something could not be
-// read.
+struct WalFilter {
+  std::function<bool(std::string_view key)> wants;
+  // Optional: a wanted key with such a put is reported even if it was never deleted.
+  std::function<bool(std::string_view key, ByteView value)> watches = {};
+  // Optional: is called for puts and deletions of any key. A deletion has no value.
+  std::function<void(std::string_view key, std::optional<ByteView> value)> observe = {};
+  bool includes_leased_keys = false;  // whether wanted keys may expire with a lease
+};
+
+// An etcd may write to the log meanwhile. Fails when something could not be read.
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
-                                const std::function<bool(std::string_view key)>& wants);
+                                const WalFilter& filter);
 
 // Reads values that the log has, each by itself: its entry may hold 10,000 others.
 class PastValueReader {

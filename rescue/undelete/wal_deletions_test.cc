@@ -4,64 +4,29 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/proto.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_request.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/undelete/cluster_testing.h"
 #include "tests/support/memory_file_system.h"
 
 namespace rescue::undelete {
 namespace {
 
-using Text = std::string;
-Text FieldOf(std::uint32_t number, const Text& text) {
-  Text encoded;
-  ProtoWriter(encoded).add_bytes(number, text);
-  return encoded;
-}
-Text FieldOf(std::uint32_t number, std::uint64_t value) {
-  Text encoded;
-  ProtoWriter(encoded).add_uint64(number, value);
-  return encoded;
-}
-
-// As Kubernetes asks: only if the key was last changed at that revision; 0: if it is not there.
-Text OnlyIf(std::uint64_t seen, const Text& key, const Text& then) {
-  return FieldOf(6,
-                 FieldOf(1, FieldOf(2, 2) + FieldOf(3, key) + FieldOf(6, seen)) + FieldOf(2, then));
-}
-Text PutInBranch(const Text& key, const Text& value) {
-  return FieldOf(2, FieldOf(1, key) + FieldOf(2, value));
-}
-Text WriteIf(std::uint64_t seen, const Text& key, const Text& value) {
-  return OnlyIf(seen, key, PutInBranch(key, value));
-}
-Text DeleteIf(std::uint64_t seen, const Text& key) {
-  return OnlyIf(seen, key, FieldOf(3, FieldOf(1, key)));
-}
-// As people ask, and programs that know no revisions.
-Text PutAlways(const Text& key, const Text& value, std::uint64_t lease = 0) {
-  return FieldOf(4, FieldOf(1, key) + FieldOf(2, value) + FieldOf(3, lease));
-}
-Text DeleteRange(const Text& from, const Text& end) {
-  return FieldOf(5, FieldOf(1, from) + FieldOf(2, end));
-}
+using testing::DeleteIf;
+using testing::DeleteRange;
+using testing::FieldOf;
+using testing::PutAlways;
+using testing::PutInBranch;
+using testing::Text;
+using testing::WriteIf;
 
 struct Logged {
   explicit Logged(const std::vector<Text>& requests) {
-    raftlog::FreshLog made;
-    for (const Text& request : requests) {
-      raftlog::Entry& entry = made.entries.emplace_back();
-      entry.term = 1;
-      entry.index = made.entries.size();
-      entry.data = ToBytes(AsBytes(request));
-    }
-    made.last_state = raftlog::HardState{1, 0, made.entries.size()};
-    files.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
-                  raftlog::EncodeFreshLog(made).value());
+    testing::AddWal(files, requests);
     log = raftlog::ReadLog(files, etcd::kLogDirectory).value();
-    keys =
-        FindDeletions(files, log, [](std::string_view key) { return key != "other"; }).value().keys;
+    keys = FindDeletions(files, log, {[](std::string_view key) { return key != "other"; }})
+               .value()
+               .keys;
   }
   // "key: its values with their revisions; what is there now".
   Text Said() {
@@ -74,10 +39,10 @@ struct Logged {
     };
     for (const DeletedKey& key : keys) {
       said += key.key + ":";
-      for (const PastValue& value : key.values) add(value);
-      if (key.now) {
+      for (const PastValue& value : key.lives.back().values) add(value);
+      if (!key.present.empty()) {
         said += " now";
-        add(*key.now);
+        add(key.present.back());
       }
       said += "\n";
     }
@@ -181,7 +146,7 @@ TEST_CASE("PutsThatDoNotMatterAreLeftOutButForTheFirstOfEachBranch") {
 
 TEST_CASE("AValueThatWasWrittenOverIsNotGiven") {
   Logged logged({PutAlways("a", "1"), DeleteRange("a", "")});
-  const PastValue value = logged.keys.at(0).values.at(0);
+  const PastValue value = logged.keys.at(0).lives.at(0).values.at(0);
   REQUIRE(logged.files.WriteAt(logged.log.segments[0].path,
                                logged.log.entries[0].data_offset + value.offset, AsBytes("2")));
   const auto read = PastValueReader::Open(logged.files, logged.log)->Read(value);

@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import subprocess
+import threading
 
 import hosts
 import take_over
@@ -140,7 +141,7 @@ def delete(cluster):
 def bring_back(cluster, command, before):
     """Pastes what is printed until nothing is missing; says how often."""
     for times in range(1, 8):
-        said = cluster.type(command() + " 2>&1")
+        said = cluster.type(command() + " -v 2>&1")
         printed = re.search("^bring back +(.*)$", said, re.MULTILINE)
         if not printed:
             break
@@ -195,4 +196,49 @@ def from_snapshot(bench):
     return "%d objects are what they were, after %d pastes" % (len(before), times)
 
 
-CASES = {"deleted": from_log, "deleted-last-night": from_snapshot}
+def run_operator(cluster, stop):
+    """Gives each Widget a Secret with a new password as soon as it has none."""
+    while not stop.wait(0.1):
+        status, widgets = cluster.api.ask("/apis/example.com/v1/namespaces/shop/widgets")
+        for widget in widgets["items"] if status == 200 else []:
+            owner = {"apiVersion": "example.com/v1", "kind": "Widget", **{name: widget["metadata"][name] for name in ("name", "uid")}}
+            secret = {"metadata": {"name": owner["name"] + "-password", "ownerReferences": [owner]}, "stringData": {"password": os.urandom(8).hex()}}
+            if cluster.api.ask("/api/v1/namespaces/shop/secrets/" + secret["metadata"]["name"])[0] == 404:
+                cluster.api.ask("/api/v1/namespaces/shop/secrets", "POST", secret)
+
+
+def with_controllers(bench):
+    """One paste restores a namespace with its old data, while an operator and the StatefulSet controller are ready to create new data."""
+    cluster = Cluster(bench)
+    fill(cluster)
+    cluster.type("kubectl create -f " + os.path.join(HERE, "deleted_stateful.yaml"))
+    stop = threading.Event()
+    operator = threading.Thread(target=run_operator, args=(cluster, stop), daemon=True)
+    operator.start()
+
+    def state():
+        objects = cluster.objects()
+        claims = {name: (item["spec"].get("volumeName"), item["status"]["phase"], len(item["metadata"].get("ownerReferences", [])))
+                  for (kind, name), item in objects.items() if kind == "PersistentVolumeClaim"}
+        secrets = {name: (item["data"], item["metadata"].get("labels"), len(item["metadata"].get("ownerReferences", [])))
+                   for (kind, name), item in objects.items() if kind == "Secret" and name != "worker-token"}
+        return claims, secrets
+
+    def is_settled():
+        claims, secrets = state()
+        return [claims.get("data-store-%d" % number, ())[1:] for number in (0, 1)] == [("Bound", 1)] * 2 and "gear-password" in secrets
+
+    wait_until("the claims and the operator's Secret", is_settled)
+    before = state()
+    cluster.type("kubectl -n shop label secret sh.helm.release.v1.store.v1 status=uninstalling --overwrite")
+    cluster.type("kubectl delete namespace shop --timeout=100s")
+    said = cluster.type("etcd-rescue deleted -v --data-dir " + bench.path("m0"))
+    for line in re.findall("^(?:bring back|then|) +((?:etcd-rescue deleted|kubectl patch) .*)$", said, re.MULTILINE):
+        cluster.type(line)
+    wait_until("the old data", lambda: state() == before, 90)
+    stop.set()
+    operator.join()
+    return "%d claims and %d Secrets have their old data" % tuple(map(len, before))
+
+
+CASES = {"deleted": from_log, "deleted-last-night": from_snapshot, "deleted-with-controllers": with_controllers}

@@ -1,11 +1,16 @@
 """`deleted` beside an etcd that serves: what clients have deleted is there as it last was, and nothing else is."""
 
+import base64
 import contextlib
 import functools
+import gzip
 import hashlib
 import json
 import os
+import pty
 import random
+import re
+import subprocess
 import threading
 
 from bench import check, versions
@@ -81,14 +86,20 @@ def plain_keys(bench, version):
     for key, value in values.items():
         server.client.put(key, b"before")
         server.client.put(key, value)
+    lease = server.client.call("/v3/lease/grant", {"TTL": "600"})["ID"]
+    values[b"/service/lock"] = b"held"
+    server.client.call("/v3/kv/put", {"key": b64(b"/service/lock"), "value": b64(b"held"), "lease": lease})
     server.client.call("/v3/kv/deleterange", {"key": b64(b"/service/"), "range_end": b64(b"/service0")})
     server.client.delete(b"/other")
     look = functools.partial(bench.tool, bench.program, "deleted", "--data-dir", server.data_dir, "--prefix", "/service/")
     said = look()
-    check(said.count("as it last was") == 3 and "/other" not in said, said)
-    folder = bench.path("values")
-    bench.tool("mkdir", folder)
-    for line in look("--to", folder).splitlines():
+    check(said.count("as it last was") == 4 and "/other" not in said, said)
+    folder = bench.path("new", "values")
+    commands = look("--to", folder)
+    check(look("--to", folder) == commands, "the same directory gives other commands")
+    check(re.findall(r"put -- (\S+) .*had a lease", commands) == ["/service/lock"], commands)
+    check(said.count("had a lease") == 1, said)
+    for line in commands.splitlines():
         bench.tool("bash", "-c", line.replace("etcdctl", versions.program(version, "etcdctl"), 1))
     there = {key: state["value"] for key, state in server.client.range_all()[1].items()}
     check(there == {key: value for key, value in values.items() if key != b"/other"}, "the values differ: %s" % there)
@@ -123,6 +134,76 @@ def from_store(bench, version):
     return "the value of revision %d comes from a store" % revision
 
 
+class Secrets:
+    """Writes Secrets in the namespace shop as an API server does."""
+
+    def __init__(self, server):
+        self.client, self.revisions = server.client, {}
+
+    def write(self, name, data, labels=None):
+        item = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "shop", "labels": labels or {}},
+                "data": {field: b64(value) for field, value in data.items()}}
+        self.change(name, "request_put", value=b64(json.dumps(item).encode()))
+
+    def change(self, name, request, **fields):
+        key = b"/registry/secrets/shop/" + name.encode()
+        answer = self.client.txn(compare(key, self.revisions.get(name, 0)), [{request: {"key": b64(key), **fields}}])
+        self.revisions[name] = revision_of(answer)
+
+
+def on_terminal(*command):
+    """Returns the short output of a command whose standard output is a terminal."""
+    ours, theirs = pty.openpty()
+    with os.fdopen(ours, "rb", buffering=0) as screen, os.fdopen(theirs, "wb") as terminal:
+        subprocess.run(command, stdin=subprocess.DEVNULL, stdout=terminal, stderr=terminal, check=True)
+        return screen.read(65536).decode()
+
+
+def check_overwritten(bench, server, secrets):
+    """The printed command gives the previous value, from the data directory and from a snapshot alone."""
+    for password in (b"first", b"second", b"wrong"):
+        secrets.write("db", {"password": password})
+    snapshot = bench.path("snapshot.db")
+    with open(snapshot, "wb") as file:
+        file.write(server.client.snapshot())
+    for place in (server.data_dir, snapshot):
+        said = bench.tool(bench.program, "deleted", "shop/db", "--older", place)
+        offered = re.search(r"^bring back +etcd-rescue (.*) \| kubectl replace -f -$", said, re.MULTILINE)
+        check(offered and said.count("differs in data.password") == 2, said)
+        command = [bench.program, *offered[1].split()]
+        check(json.loads(bench.tool(*command))["data"] == {"password": b64(b"second")}, "it is not the previous version")
+        check(b64(b"second") not in said + on_terminal(*command), "a Secret is on the terminal")
+    secrets.change("db", "request_delete_range")
+    command = [bench.program, "deleted", server.data_dir, "--prefix", "/registry/secrets/shop/db", "--value"]
+    check(b64(b"wrong") not in on_terminal(*command), "--value shows a Secret on a terminal")
+    check(b64(b"wrong") in on_terminal(*command, "--show-secrets"), "--show-secrets shows nothing")
+
+
+def check_helm_record(bench, server, secrets):
+    """Only the value from during the uninstall is left, so both copies of the status must be rewritten."""
+    name = "sh.helm.release.v1.store.v1"
+    release = {"name": "store", "config": {"size": 3}, "info": {"status": "uninstalling", "deleted": "2026-01-01T00:00:00Z"}}
+    secrets.write(name, {"release": base64.b64encode(gzip.compress(json.dumps(release).encode()))},
+                  {"owner": "helm", "name": "store", "status": "uninstalling"})
+    secrets.change(name, "request_delete_range")
+    record = json.loads(bench.tool(bench.program, "deleted", server.data_dir, "shop/" + name))
+    found = json.loads(gzip.decompress(base64.b64decode(base64.b64decode(record["data"]["release"]))))
+    check(record["metadata"]["labels"]["status"] == found["info"]["status"] == "deployed", "the release is not deployed")
+    check(found["config"] == release["config"] and "deleted" not in found["info"], "the release has changed")
+
+
+def earlier_secrets(bench, version):
+    """Earlier versions of Secrets can be printed, but not on a terminal."""
+    server = Member(bench, version, "server")
+    server.start()
+    secrets = Secrets(server)
+    check_overwritten(bench, server, secrets)
+    check_helm_record(bench, server, secrets)
+    return "an overwritten Secret and a Helm release record are back"
+
+
 def groups():
+    cases = {"deleted-beside-writes": beside_writes, "deleted-keys": plain_keys, "deleted-from-store": from_store,
+             "deleted-secrets": earlier_secrets}
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("deleted-beside-writes", beside_writes), ("deleted-keys", plain_keys), ("deleted-from-store", from_store))]
+            for name, case in cases.items()]
