@@ -1,5 +1,6 @@
 #include "rescue/report/next_steps.h"
 
+#include "rescue/report/compaction_text.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::report {
@@ -44,6 +45,7 @@ std::string FirstStart(const Outcome& outcome) {
 }  // namespace
 
 bool IsFull(const Outcome& outcome) {
+  if (outcome.plan->compaction) return false;  // QuotaStep covers a compaction that is not enough.
   const etcd::Findings* const found = outcome.result();
   return outcome.plan->refuses_writes ||
          (found != nullptr && found->backend &&
@@ -84,6 +86,7 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   }
   if (auto change = ChangeVersion(outcome); !change.empty()) steps.push_back(std::move(change));
   if (!outcome.full_disk.empty()) steps.push_back(outcome.full_disk);
+  if (auto quota = QuotaStep(outcome); !quota.empty()) steps.push_back(std::move(quota));
   const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
   std::vector<Member> started = lost;  // the others have no data
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
@@ -133,6 +136,9 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
         fmt::format("restart the API servers, controllers and kubelets: they may remember objects "
                     "as they were{}{}",
                     kind.restart.empty() ? "" : "\n", kind.restart));
+  }
+  if (auto remove = RemoveOldDatabaseStep(outcome); !remove.empty()) {
+    steps.push_back(std::move(remove));
   }
   // Who reads this sits at neither of them.
   for (std::string& step : steps) {
