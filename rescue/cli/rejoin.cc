@@ -1,0 +1,187 @@
+#include "rescue/rejoin/rejoin.h"
+
+#include <unistd.h>
+
+#include "rescue/base/json.h"
+#include "rescue/cli/output.h"
+#include "rescue/cli/words.h"
+#include "rescue/rejoin/answer.h"
+#include "rescue/secret/prompt.h"
+#include "rescue/secret/supply.h"
+
+namespace rescue::cli {
+namespace {
+
+// Without a file, the password is asked for on the terminal, or read from standard input.
+Result<SecretBytes> ReadEtcdPassword(const std::string& user, const std::string& file) {
+  if (user.empty()) return SecretBytes();
+  if (user.contains(':')) {
+    return Fail(ErrorKind::kUsage, "password-in-arguments",
+                "--user contains a password, which every user of this machine can see",
+                "give only the name: the password is asked for, or read from --password-file");
+  }
+  GuardSecrets();
+  const bool is_stdin = file.empty() || file == "-";
+  auto password = !is_stdin ? secret::ReadSecretFile(file)
+                  : ::isatty(STDIN_FILENO) == 1
+                      ? secret::AskOnTerminals(
+                            {"/dev/tty"}, "\r\nPassword (not shown): ", secret::AnswerForm::kLine)
+                      : secret::ReadSecretFd(STDIN_FILENO, "standard input");
+  if (password) password = secret::FirstLine(*std::move(password));
+  if (password && !password->empty()) return password;
+  return Fail(ErrorKind::kUsage, "no-password",
+              fmt::format("read the password of {}: {}", Printable(user, 40),
+                          password ? "it is empty" : password.error().message),
+              "put it in the first line of a file, and name that with --password-file");
+}
+
+struct RejoinCommand {
+  rejoin::Request request;
+  std::string password_file;
+  unsigned timeout = 600;
+  bool accept_loss = false;
+  bool dry_run = false;
+  bool yes = false;
+  bool json = false;
+
+  void Declare(CLI::App& command);
+  int Run(const Typed& typed) const;
+
+ private:
+  Status Confirm(const rejoin::Plan& plan) const;
+  std::string Repeated(const Typed& typed, const rejoin::Plan& plan) const;
+  bool asks() const {
+    return !yes && !json && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
+  }
+};
+
+void RejoinCommand::Declare(CLI::App& command) {
+  const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
+    return command.add_option(name, value, help)->type_name(type);
+  };
+  const auto add_urls = [&](const char* name, auto& value, const char* help) {
+    add(name, value, "URL", help)->delimiter(',')->allow_extra_args(false);
+  };
+  Group(command, "This member");
+  add("--data-dir,DIRECTORY", request.data_directory, "DIR", "etcd's data directory");
+  add("--name", request.name, "NAME", "etcd's --name, if nothing here says it");
+  add_urls("--peer-url", request.peer_urls, "etcd's --initial-advertise-peer-urls, likewise");
+  Group(command, "This member", /*for_experts=*/true);
+  add("--wal-dir", request.wal_directory, "DIR", "etcd's --wal-dir, if nothing here says it");
+  Group(command, "The cluster");
+  add_urls("--endpoints", request.endpoints, "client URLs of running members");
+  add("--cacert", request.tls.cacert, "FILE", "the CA of the members' certificates");
+  CLI::Option* const cert = add("--cert", request.tls.cert, "FILE", "a client certificate");
+  add("--key", request.tls.key, "FILE", "its private key")->needs(cert);
+  cert->needs("--key");
+  CLI::Option* const user =
+      add("--user", request.user, "NAME", "a user with the root role; asks for the password");
+  Group(command, "The cluster", /*for_experts=*/true);
+  add("--password-file", password_file, "FILE", "read the password from its first line")
+      ->needs(user);
+  command.add_flag("--insecure-skip-tls-verify", request.tls.insecure_skip_tls_verify,
+                   "accept any server certificate; at worst, an impostor gets the password");
+  add("--timeout", timeout, "SECONDS", "give up after this long without progress (600)");
+  Group(command, "What to change");
+  command.add_flag("--dry-run", dry_run, "show the plan, and change nothing");
+  command.add_flag("--accept-loss", accept_loss,
+                   "go on although the cluster lacks some writes; at worst, they exist only in "
+                   "the old data");
+  command.add_flag("--yes", yes,
+                   "do not ask; at worst, a member that was only stopped copies all data again");
+  Group(command, kOutput);
+  command.add_flag("--json", json, "one JSON document on standard output");
+}
+
+Status RejoinCommand::Confirm(const rejoin::Plan& plan) const {
+  if (plan.lost.any() && !accept_loss) {
+    return Fail(ErrorKind::kRefused, "would-lose-writes",
+                "rejoin: " + rejoin::DescribeLoss(plan.lost),
+                "make sure that this is the member to replace, and copy what you need with "
+                "`etcd-rescue keys`. Then add --accept-loss; the old data is kept");
+  }
+  if (yes) return {};
+  if (!asks()) {
+    return Fail(
+        ErrorKind::kRefused, "not-confirmed",
+        json ? "nothing was changed" : "nothing was changed: there is no terminal to ask on",
+        "add --yes to rejoin without being asked");
+  }
+  std::vector<std::string> words = {"rejoin"};
+  if (!plan.name.empty() && plan.name == Printable(plan.name, 64)) {
+    words.insert(words.begin(), plan.name);
+  }
+  const std::string question = fmt::format(
+      "\r\nType {} to write to the cluster and the data directory, anything else to leave: ",
+      words.front());
+  if (secret::IsTyped(question, words)) return {};
+  return Fail(ErrorKind::kRefused, "declined", "nothing was changed");
+}
+
+// Returns the typed command with what it needs to be carried out.
+std::string RejoinCommand::Repeated(const Typed& typed, const rejoin::Plan& plan) const {
+  std::string line = "etcd-rescue";
+  for (const std::string& word : typed.words) {
+    if (word != "--dry-run") line += " " + ShellWord(word);
+  }
+  if (plan.lost.any() && !accept_loss) line += " --accept-loss";
+  return yes || asks() || dry_run ? line : line + " --yes";
+}
+
+int RejoinCommand::Run(const Typed& typed) const {
+  rejoin::Request complete = request;
+  complete.timeout = std::chrono::seconds(timeout);
+  // Like etcdctl, take HOST:PORT.
+  const bool has_tls = !request.tls.cacert.empty() || !request.tls.cert.empty() ||
+                       request.tls.insecure_skip_tls_verify;
+  for (std::string& url : complete.endpoints) {
+    if (!url.contains("://")) url.insert(0, has_tls ? "https://" : "http://");
+  }
+  rejoin::Outcome outcome;
+  rejoin::Rejoin rejoin(std::move(complete), outcome);
+  Console out(json ? -1 : STDOUT_FILENO);
+  Console talk(STDERR_FILENO);
+  const Status status = [&]() -> Status {
+    ASSIGN_OR_RETURN(SecretBytes password, ReadEtcdPassword(request.user, password_file));
+    RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
+    out.Lines(report::ToText(rejoin::DescribePlan(outcome), out.emphasis()));
+    if (dry_run) return {};
+    RETURN_IF_ERROR(Confirm(*outcome.plan));
+    return rejoin.Execute([&](const std::string& line) { talk.Line(line); });
+  }();
+
+  std::vector<report::AnswerLine> last;
+  if (outcome.is_verified) {
+    last = rejoin::DescribeResult(outcome);
+  } else if (!outcome.own_way.empty()) {
+    report::SayStep("next", outcome.own_way, last);
+  } else if (outcome.plan && !outcome.has_begun) {
+    // Scripts run the command behind `next`, so one that accepts a loss has another label.
+    const bool overrides = outcome.plan->lost.any() && !accept_loss;
+    if (status || overrides || status.error().code == "not-confirmed") {
+      last.push_back({overrides ? "override" : "next", Repeated(typed, *outcome.plan), true});
+    }
+  }
+  const int code = Finish(status, outcome.has_begun, [&](Console& console) {
+    if (json) {
+      console.Line(JsonText(rejoin::ToJson(outcome, status)));
+    } else if (status) {
+      console.Lines(report::ToText(last, console.emphasis()));
+    }
+  });
+  if (!status && !json) talk.Lines(report::ToText(last));
+  return code;
+}
+
+}  // namespace
+
+const Command kRejoinCommand = {.name = "rejoin",
+                                .help = "make this machine a healthy member of its cluster again",
+                                .examples = R"(
+  etcd-rescue rejoin
+  etcd-rescue rejoin /var/lib/etcd --endpoints https://10.0.0.1:2379 --dry-run
+Run it on the broken member while the others have a leader. The old data is kept,
+and etcd needs no other flags. After an interruption, run the same command again.)",
+                                .declare = Own<RejoinCommand>};
+
+}  // namespace rescue::cli

@@ -1,0 +1,1 @@
+rescue_library(rejoin DEPENDS lib_live)

@@ -1,0 +1,18 @@
+// The plan and the result of `rejoin`, for people and as JSON.
+#pragma once
+
+#include "rescue/rejoin/rejoin.h"
+#include "rescue/report/answer.h"
+
+namespace rescue::rejoin {
+
+// Both need Outcome::plan.
+std::vector<report::AnswerLine> DescribePlan(const Outcome& outcome);
+std::vector<report::AnswerLine> DescribeResult(const Outcome& outcome);
+
+// Returns a sentence for lost writes that exist.
+std::string DescribeLoss(const LostWrites& lost);
+
+nlohmann::json ToJson(const Outcome& outcome, const Status& status);
+
+}  // namespace rescue::rejoin

@@ -1,0 +1,83 @@
+// The calls of etcd's v3 API that `rejoin` makes (api/etcdserverpb/rpc.proto, etcd 3.4 to 3.7).
+// Each call is sent once to the given endpoint; retrying is up to the caller.
+#pragma once
+
+#include <mutex>
+
+#include "rescue/base/secret_bytes.h"
+#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/raftlog/member.h"
+#include "rescue/rejoin/grpc.h"
+
+namespace rescue::rejoin {
+
+struct MemberStatus {
+  std::uint64_t cluster_id = 0;
+  std::uint64_t member_id = 0;
+  std::uint64_t revision = 0;
+  std::string version = {};
+  std::uint64_t db_size = 0;
+  std::uint64_t leader = 0;  // 0: it has none
+  std::uint64_t commit_index = 0;
+  std::uint64_t term = 0;
+  std::uint64_t applied_index = 0;
+};
+
+struct KeyHash {
+  std::uint64_t current_revision = 0;
+  std::uint32_t hash = 0;
+  std::int64_t compact_revision = 0;
+};
+
+struct Credentials {
+  http::TlsContext tls;
+  std::string user;
+  SecretBytes password;
+};
+
+// Returns whether etcd answered with an error that contains `text`.
+bool EtcdSaid(const Error& error, std::string_view text);
+// Returns whether other credentials are needed, so that a retry is useless.
+bool IsAccessError(const Error& error);
+
+// Thread-safe. It logs in when an endpoint asks for a user, and again when a token expires.
+class EtcdClient {
+ public:
+  explicit EtcdClient(Credentials credentials);
+
+  // A learner cannot issue tokens, so they are requested from this voter instead.
+  void SetLoginEndpoint(std::string endpoint);
+
+  Result<MemberStatus> GetStatus(const std::string& endpoint);
+  Result<std::vector<raftlog::Member>> ListMembers(const std::string& endpoint);
+  Result<std::vector<etcd::Alarm>> ListAlarms(const std::string& endpoint);
+  // Revision 0 is the current one. A key that does not exist has `created` 0.
+  Result<etcd::KeyState> GetKey(const std::string& endpoint, std::string_view key,
+                                std::uint64_t revision);
+  Result<KeyHash> HashKeys(const std::string& endpoint, std::uint64_t revision);
+  // Fails if the credentials do not allow membership changes. It changes nothing.
+  Status CheckAdministrator(const std::string& endpoint);
+
+  Status AddLearner(const std::string& endpoint, const std::vector<std::string>& peer_urls);
+  Status RemoveMember(const std::string& endpoint, std::uint64_t id);
+  Status PromoteMember(const std::string& endpoint, std::uint64_t id);
+  Status MoveLeader(const std::string& endpoint, std::uint64_t to);
+  Status Disarm(const std::string& endpoint, const etcd::Alarm& alarm);
+
+ private:
+  using Timeout = std::chrono::milliseconds;
+
+  Result<std::string> Call(const std::string& endpoint, std::string_view method,
+                           std::string_view message, Timeout timeout);
+  Status Change(const std::string& endpoint, std::string_view method, std::string_view message);
+  Result<std::string> Send(const std::string& endpoint, const GrpcRequest& request,
+                           Timeout timeout) const;
+  Result<std::string> LogIn(const std::string& endpoint) const;
+
+  const Credentials credentials_;
+  std::mutex mutex_;
+  std::string login_endpoint_;
+  std::map<std::string, std::string> tokens_;  // by endpoint, which may be of different clusters
+};
+
+}  // namespace rescue::rejoin

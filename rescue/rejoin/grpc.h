@@ -1,0 +1,30 @@
+// Unary gRPC calls on a connection of the http library, one connection for each call.
+//
+// etcd's JSON gateway is not enough for `rejoin`. With authentication on, it rejects every client
+// certificate that has a common name, and etcd 3.4 has no gateway if it uses --config-file.
+#pragma once
+
+#include "rescue/http/stream.h"
+
+namespace rescue::rejoin {
+
+// The code of an error that etcd returned. The message ends with etcd's own text.
+inline constexpr std::string_view kEtcdError = "etcd-error";
+
+struct GrpcRequest {
+  std::string_view method;  // "Cluster/MemberList", in the package etcdserverpb
+  std::string_view message;
+  std::string_view token = {};
+};
+
+// Prepares a TLS context for CallGrpc. It is then unsuitable for HTTP/1.1.
+void OfferHttp2(const http::TlsContext& tls);
+
+// Returns the response message. Errors: kEtcdError, and those in http/failure.h.
+Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,
+                             const GrpcRequest& request, std::chrono::milliseconds timeout);
+
+// Reads the frames of the response to a request that has been sent on stream 1.
+Result<std::string> ReadGrpcResponse(http::Stream& stream, const http::Timer& timer);
+
+}  // namespace rescue::rejoin

@@ -1,0 +1,76 @@
+#include "rescue/rejoin/local_etcd.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/file.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "rescue/live/stop_etcd.h"
+
+namespace rescue::rejoin {
+namespace {
+
+bool RunQuietly(std::vector<std::string> words) {
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  ::posix_spawn_file_actions_init(&actions);
+  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    ::posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
+  }
+  pid_t child = 0;
+  const int error =
+      ::posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
+  ::posix_spawn_file_actions_destroy(&actions);
+  int status = 0;
+  return error == 0 && ::waitpid(child, &status, 0) == child && status == 0;
+}
+
+}  // namespace
+
+bool IsDatabaseLocked(const datadir::Target& target, const std::string& database) {
+  const auto fd = target.places.directory->OpenDescriptor(database, O_RDONLY);
+  return fd && ::flock(fd->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+void KillEtcd(const datadir::Target& target) {
+  const live::StuckEtcd holder = live::HolderOf(target);
+  if (holder.process && live::IsEtcd(target, holder)) {
+    (void)::syscall(SYS_pidfd_send_signal, holder.process.get(), SIGKILL, nullptr, 0);
+  }
+  live::KillWaitingEtcd(target.places);
+}
+
+std::string SystemdUnitOf(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  // The test of sd_booted(3).
+  const bool has_systemd = ::access("/run/systemd/system", F_OK) == 0;
+  const bool is_unit = target.manifest() != nullptr && kind.start.starts_with("systemctl start ");
+  return has_systemd && is_unit ? std::string(kind.unit) : "";
+}
+
+bool StartUnit(const std::string& unit) {
+  (void)RunQuietly({"systemctl", "reset-failed", "--", unit});
+  // With Type=notify, the job only ends when the member has caught up.
+  return RunQuietly({"systemctl", "start", "--no-block", "--", unit});
+}
+
+std::string HowToStart(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  if (datadir::StartsPod(target)) {
+    return "kubelet starts it within 5 minutes; `systemctl restart kubelet` ends the back-off";
+  }
+  if (kind.stop.starts_with("kubectl scale")) {
+    return "kubelet starts it within 5 minutes; deleting etcd's pod ends the back-off";
+  }
+  if (kind.start.empty()) return "unless a supervisor does, start it with its usual flags";
+  return fmt::format("unless a supervisor does, start it: {}", kind.start);
+}
+
+}  // namespace rescue::rejoin

@@ -1,0 +1,229 @@
+#include "rescue/rejoin/machine.h"
+
+#include <filesystem>
+
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/node/machine.h"
+#include "rescue/rejoin/cluster.h"
+#include "rescue/rejoin/local_etcd.h"
+#include "rescue/rejoin/member_files.h"
+
+namespace rescue::rejoin {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxConfiguredMembers = 32;
+
+Result<std::string> FindDirectory() {
+  const auto found = datadir::LocalDataDirectories();
+  if (!found && found.error().code == "permission") return Fail(found.error());
+  if (found && found->size() == 1) return found->front();
+  if (found && !found->empty()) {
+    return Fail(ErrorKind::kUsage, "no-target",
+                fmt::format("rejoin: this machine has several data directories: {}",
+                            fmt::join(*found, ", ")),
+                "name one: etcd-rescue rejoin DIR");
+  }
+  const auto place = node::FindPlaceForData(*node::MachineFiles());
+  if (place) return "/" + place->data_directory;
+  return Fail(ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
+              "name etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
+              "next` on a running member prints the steps");
+}
+
+Result<datadir::Target> OpenTarget(const Request& request) {
+  ASSIGN_OR_RETURN(const std::string path, request.data_directory.empty()
+                                               ? FindDirectory()
+                                               : Result<std::string>(request.data_directory));
+  std::error_code error;
+  if (fs::exists(path, error) || error) {
+    return datadir::OpenDirectory(path, {}, request.wal_directory);
+  }
+  datadir::Target target;
+  target.name = path;
+  target.words = ShellWord(path);
+  node::Layout& layout = target.node.emplace().layout;
+  layout = node::LayoutOnMachine(*node::MachineFiles(), fs::absolute(path, error).string());
+  target.places.kind = layout.kind;
+  if (layout.etcd || !request.peer_urls.empty()) return target;
+  return Fail(ErrorKind::kUsage, "not-found",
+              fmt::format("rejoin: {} does not exist, and no etcd is configured to use it", path),
+              "name etcd's --data-dir. To have it created, add --peer-url");
+}
+
+// The new member would never start on this directory, or would leave the cluster at once.
+Status CheckNode(const datadir::Target& target) {
+  if (!target.node) return {};
+  const node::Layout& layout = target.node->layout;
+  const auto refuse = [&](std::string_view reason, std::string_view hint) {
+    return Fail(ErrorKind::kRefused, "other-directory",
+                fmt::format("rejoin {}: {}", target.name, reason), hint);
+  };
+  if (layout.is_mounted) {
+    return refuse("this is the disk of another node", "boot that node, and run rejoin there");
+  }
+  if (!layout.covered_by.empty()) {
+    return refuse(fmt::format("{} is not mounted over it", Printable(layout.covered_by)),
+                  "mount etcd's volume, then run this again");
+  }
+  if (!layout.instead.empty()) {
+    return refuse(fmt::format("the node's etcd uses /{}", Printable(layout.instead)),
+                  "etcd-rescue rejoin " + ShellWord("/" + layout.instead));
+  }
+  if (!layout.etcd || !layout.etcd->force_new_cluster) return {};
+  const auto where = layout.etcd->where.find("force-new-cluster");
+  return Fail(
+      ErrorKind::kRefused, "force-new-cluster",
+      "rejoin: etcd is started with --force-new-cluster, so it would leave the cluster",
+      fmt::format("remove {}, restart etcd, and run this again",
+                  where == layout.etcd->where.end() ? "that flag" : Printable(where->second, 200)));
+}
+
+void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
+  local.revision = findings.backend ? findings.backend->latest.main : 0;
+  // An etcd that fails to start leaves an empty database behind.
+  const bool has_bad_database =
+      findings.backend_error && findings.backend_error->code != "backend-missing";
+  const bool has_bad_wal = findings.log_error && findings.log_error->code != "log-missing";
+  local.has_data = findings.log || local.revision > 1 || has_bad_database || has_bad_wal;
+  local.is_damaged = !local.is_running && (has_bad_database || !findings.log ||
+                                           findings.log->end.kind == raftlog::LogEndKind::kDamaged);
+  if (findings.log) {
+    local.id = findings.log->metadata.node_id;
+    local.cluster_id = findings.log->metadata.cluster_id;
+    local.commit_index = findings.CommitIndex();
+    local.term = findings.log->last_term();
+  }
+  const auto identity = etcd::Identify(findings, local.name);
+  if (!identity) {
+    if (findings.backend) local.others = findings.backend->members;
+    return;
+  }
+  local.others = identity->others;
+  if (local.id == 0) local.id = identity->self.id;
+  if (local.is_configured || (!local.name.empty() && local.name != identity->self.name)) return;
+  local.name = identity->self.name;
+  if (local.peer_urls.empty()) local.peer_urls = identity->self.peer_urls;
+}
+
+Status ReadData(Machine& machine) {
+  const FileView& data = *machine.target.data;
+  LocalMember& local = machine.local;
+  local.is_running = IsDatabaseLocked(machine.target, std::string(etcd::kBackendPath));
+  if (const auto unfinished = ReadUnfinished(data)) {
+    if (local.name.empty()) local.name = unfinished->marker.name;
+    if (!local.is_configured) local.peer_urls = unfinished->marker.peer_urls;
+    local.is_configured = !local.peer_urls.empty();
+    machine.recorded_endpoints = unfinished->marker.endpoints;
+    local.is_new = unfinished->is_seeded;
+    // The old data has been compared with the cluster, and may be partly moved.
+    local.has_data = unfinished->is_guarded;
+    if (unfinished->is_guarded) return {};
+  } else {
+    RETURN_IF_ERROR(datadir::RefuseUnfinished(machine.target));
+  }
+  auto findings = etcd::Inspect(data, {.check_backend = false, .progress = {}, .partial = true});
+  if (!findings && findings.error().code == "no-data-directory") return {};
+  if (!findings) return Fail(findings.error());
+  if (const Error* const unknown = findings->Unknown(); unknown && unknown->code == "permission") {
+    return Fail(*unknown);
+  }
+  TakeFindings(*findings, local);
+  machine.findings = *std::move(findings);
+  return {};
+}
+
+// Returns the entries of --initial-cluster that are not this member's and not in its data.
+std::vector<raftlog::Member> ConfiguredOthers(const Machine& machine) {
+  std::vector<raftlog::Member> others;
+  const node::Manifest* const etcd = machine.target.manifest();
+  if (etcd == nullptr) return others;
+  for (const std::string& entry : etcd->initial_cluster) {
+    const std::size_t equals = entry.find('=');
+    if (equals == std::string::npos || others.size() == kMaxConfiguredMembers) continue;
+    raftlog::Member member;
+    member.name = entry.substr(0, equals);
+    member.peer_urls = {entry.substr(equals + 1)};
+    const auto is_it = [&](const raftlog::Member& other) {
+      return SharesUrl(other.peer_urls, member.peer_urls);
+    };
+    if (member.name != machine.local.name && std::ranges::none_of(machine.local.others, is_it)) {
+      others.push_back(std::move(member));
+    }
+  }
+  return others;
+}
+
+std::unexpected<Error> NoEndpoints(std::string_view reason) {
+  return Fail(ErrorKind::kUsage, "no-endpoints", fmt::format("rejoin: {}", reason),
+              "name the client URL of a running member with --endpoints");
+}
+
+}  // namespace
+
+Result<Machine> ReadMachine(const Request& request) {
+  Machine machine;
+  ASSIGN_OR_RETURN(machine.target, OpenTarget(request));
+  RETURN_IF_ERROR(CheckNode(machine.target));
+  LocalMember& local = machine.local;
+  local.name = request.name;
+  if (!request.peer_urls.empty()) {
+    ASSIGN_OR_RETURN(local.peer_urls, etcd::CheckPeerUrls(request.peer_urls));
+  }
+  if (const node::Manifest* const etcd = machine.target.manifest()) {
+    if (local.name.empty()) local.name = etcd->name;
+    if (local.peer_urls.empty()) local.peer_urls = etcd->initial_advertise_peer_urls;
+    local.listen_client_urls = etcd->listen_client_urls;
+    local.version = etcd->version;
+  }
+  local.is_configured = !local.peer_urls.empty();
+  if (machine.target.data) RETURN_IF_ERROR(ReadData(machine));
+  return machine;
+}
+
+Result<std::vector<std::string>> FindEndpoints(const Request& request, const Machine& machine) {
+  if (!request.endpoints.empty()) return request.endpoints;
+  const LocalMember& local = machine.local;
+  std::vector<raftlog::Member> others = ConfiguredOthers(machine);
+  std::ranges::copy(local.others, std::back_inserter(others));
+  std::erase_if(others,
+                [&](const auto& each) { return SharesUrl(each.peer_urls, local.peer_urls); });
+  std::set<std::string> endpoints(machine.recorded_endpoints.begin(),
+                                  machine.recorded_endpoints.end());
+  if (others.empty() && endpoints.empty()) {
+    if (local.has_data && !local.peer_urls.empty()) return OnlyMember();
+    return NoEndpoints("neither the data nor the node's configuration lists another member");
+  }
+  const std::string why_not = live::WhyNotProbed(machine.target, local.peer_urls);
+  if (!why_not.empty()) return NoEndpoints("the other members were not contacted: " + why_not);
+  // The configuration has only peer URLs. The peer port lists the client URLs.
+  std::vector<std::string> problems;
+  for (const live::Peer& peer : live::ProbePeers(machine.target, {}, 0, others)) {
+    const auto listed = std::ranges::find_if(peer.members, [&](const raftlog::Member& member) {
+      return SharesUrl(member.peer_urls, peer.member.peer_urls);
+    });
+    const auto found = EndpointsOf(listed != peer.members.end() ? *listed : peer.member);
+    endpoints.insert(found.begin(), found.end());
+    if (peer.problem.empty()) continue;
+    problems.push_back(fmt::format("{}: {}", Printable(peer.member.name, 40), peer.problem));
+  }
+  if (!endpoints.empty()) return std::vector(endpoints.begin(), endpoints.end());
+  return NoCluster("no-cluster", problems);
+}
+
+Result<http::TlsContext> LoadClientTls(const Request& request, const Machine& machine) {
+  live::TlsFiles files = request.tls;
+  if (machine.target.node) {
+    const live::TlsFiles own = live::ClientTlsFiles(machine.target.node->layout);
+    if (files.cacert.empty()) files.cacert = own.cacert;
+    if (files.cert.empty()) {
+      files.cert = own.cert;
+      files.key = own.key;
+    }
+  }
+  return live::LoadTls(files);
+}
+
+}  // namespace rescue::rejoin

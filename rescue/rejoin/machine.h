@@ -1,0 +1,31 @@
+// Reads what this machine knows about its member and its cluster. Nothing is written.
+#pragma once
+
+#include "rescue/datadir/data_dir.h"
+#include "rescue/rejoin/observations.h"
+#include "rescue/rejoin/request.h"
+
+namespace rescue::rejoin {
+
+struct Machine {
+  // `target.data` is null if the data directory does not exist. `target.name` is its path.
+  datadir::Target target;
+  std::optional<etcd::Findings> findings;
+  LocalMember local;
+  // The client URLs that an interrupted run has recorded.
+  std::vector<std::string> recorded_endpoints;
+};
+
+// Errors: kUsage "no-target", "not-found", "bad-peer-url"; kRefused "other-directory",
+// "force-new-cluster"; those of datadir::OpenDirectory and datadir::RefuseUnfinished.
+Result<Machine> ReadMachine(const Request& request);
+
+// Returns the client URLs at which to look for the cluster: those of --endpoints, or else those of
+// the members that the data and the node's configuration list. Errors: kUsage "no-endpoints";
+// kRefused "only-member".
+Result<std::vector<std::string>> FindEndpoints(const Request& request, const Machine& machine);
+
+// Returns the options' certificates, completed from the node's configuration.
+Result<http::TlsContext> LoadClientTls(const Request& request, const Machine& machine);
+
+}  // namespace rescue::rejoin

@@ -1,0 +1,66 @@
+// What `rejoin` knows about this machine and about the cluster, as plain values.
+#pragma once
+
+#include "rescue/rejoin/etcd_client.h"
+
+namespace rescue::rejoin {
+
+// The member that this machine is to run.
+struct LocalMember {
+  std::string name;
+  std::vector<std::string> peer_urls;
+  // The URLs come from an option or the node's configuration. They then take precedence over the
+  // data, which may have been copied from another member.
+  bool is_configured = false;
+  std::vector<std::string> listen_client_urls;
+  std::string version;  // of the etcd that the node starts; may be empty
+
+  // From the data directory. IDs are 0 if the WAL cannot be read.
+  bool has_data = false;
+  bool is_damaged = false;
+  std::uint64_t id = 0;
+  std::uint64_t cluster_id = 0;
+  std::vector<raftlog::Member> others;
+  std::uint64_t commit_index = 0;
+  std::uint64_t term = 0;
+  std::uint64_t revision = 0;
+
+  bool is_running = false;
+  bool is_new = false;  // an unfinished rejoin has created this data
+};
+
+struct ClusterMember {
+  raftlog::Member member;
+  // The client URL at which it responded, and its status there.
+  std::string endpoint = {};
+  std::optional<MemberStatus> status = {};
+  std::optional<Error> error = {};  // why it has no status
+};
+
+// The membership as the leader has it.
+struct Cluster {
+  std::uint64_t id = 0;
+  std::uint64_t leader_id = 0;
+  std::vector<ClusterMember> members;
+  std::vector<etcd::Alarm> alarms;
+
+  const ClusterMember* Find(std::uint64_t member_id) const {
+    const auto found =
+        std::ranges::find(members, member_id, [](const auto& each) { return each.member.id; });
+    return found == members.end() ? nullptr : &*found;
+  }
+  // The leader is always listed, and has a status.
+  const ClusterMember& leader() const { return *Find(leader_id); }
+  bool FollowsLeader(const ClusterMember& each) const {
+    return each.status && each.status->leader == leader_id;
+  }
+  bool IsCorrupt(std::uint64_t member_id) const {
+    return std::ranges::contains(alarms, etcd::Alarm{member_id, etcd::AlarmType::kCorrupt});
+  }
+};
+
+inline bool SharesUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
+  return std::ranges::find_first_of(a, b) != a.end();
+}
+
+}  // namespace rescue::rejoin
