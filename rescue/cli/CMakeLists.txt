@@ -1,4 +1,4 @@
-rescue_library(cli DEPENDS lib_rpc lib_diagnose lib_undelete lib_unattended lib_tui CLI11::CLI11)
+rescue_library(cli DEPENDS lib_rpc lib_diagnose lib_rejoin lib_undelete lib_unattended lib_tui CLI11::CLI11)
 target_compile_definitions(lib_cli PRIVATE RESCUE_VERSION="${PROJECT_VERSION}")
 add_executable(etcd-rescue main/main.cc)
 target_link_libraries(etcd-rescue PRIVATE lib_cli)

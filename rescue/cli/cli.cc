@@ -159,7 +159,7 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
   app.require_subcommand(1);
   const std::pair<const char*, std::vector<Command>> groups[] = {
       {"Rescue", {kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand}},
-      {"Afterwards", {kNextCommand, kReportCommand}},
+      {"Afterwards", {kRejoinCommand, kNextCommand, kReportCommand}},
       {"Look",
        {kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
         kCompareCommand}},

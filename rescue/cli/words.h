@@ -33,11 +33,11 @@ std::function<int(const Typed&)> Own(CLI::App& command) {
 
 // Each stands in the file of its name; those that nobody types in internal.cc.
 extern const Command kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand,
-    kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand,
-    kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand, kSnapshotSaveCommand,
-    kInitializeCommand, kWizardCommand, kDisksCommand, kWatchButtonsCommand, kPowerOffCommand,
-    kReadStoreCommand, kFetchJobCommand, kRunCommand, kServeCommand, kSealSecretCommand,
-    kDeriveKeyCommand;
+    kRejoinCommand, kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand, kHashCommand,
+    kStatusCommand, kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand,
+    kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kWatchButtonsCommand,
+    kPowerOffCommand, kReadStoreCommand, kFetchJobCommand, kRunCommand, kServeCommand,
+    kSealSecretCommand, kDeriveKeyCommand;
 
 inline constexpr const char* kOutput = "Output";
 // The group of the options that are declared after this; those for experts only --help-all shows.

@@ -18,7 +18,7 @@ COMMANDS = [
     ["keys", "--usage"], ["plan", "--compact"],
     ["check"], ["deleted"], ["compare", "etcd"], ["snapshot", "save", "--out", "snapshot.db"], ["backups", "--from", "snapshot.db"],
     ["apply"], ["apply", "--yes"], ["inspect"], ["report"], ["next"], ["undo", "--yes"], ["undo", "--yes"], ["apply", "--yes", "--strategy", "restore"],
-    ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"],
+    ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
 ]
 NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others"}  # they take a disk, or an etcd that runs
 
@@ -40,7 +40,7 @@ def documents(program):
             for words in [*([*command, "etcd"] for command in COMMANDS), ["initialize", "new", "--from", "snapshot.db", *NEW],
                           ["initialize", "new", "--from", "snapshot.db", *NEW, "--yes"], ["disks"], ["run", "--job", "nowhere"],
                           *([command, "snapshot.db"] for command in ("keys", "hash", "status"))]:
-                progress = [] if words[0] == "disks" else ["--progress", "json"]
+                progress = [] if words[0] in ("disks", "rejoin") else ["--progress", "json"]
                 done = subprocess.run([program, *words, "--json", *progress], cwd=work, stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
                 yield f"{survivor}: {' '.join(words)}", done.returncode, done.stdout, done.stderr
 
