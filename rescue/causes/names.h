@@ -1,0 +1,15 @@
+// How members are named in text for people. Names come from disk, so they are made printable.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/raftlog/member.h"
+
+namespace rescue::causes {
+
+// Returns the name, or the peer URL of a member that was added and never started.
+std::string NameOf(const raftlog::Member& member);
+// Returns "a, b and c" if `between` is " and ", and "the others" for an empty list.
+std::string NamesOf(const std::vector<raftlog::Member>& members,
+                    std::string_view between = " and ");
+
+}  // namespace rescue::causes

@@ -1,0 +1,240 @@
+// Causes on the node: it keeps etcd from its data, or from its peers.
+#include "rescue/causes/detectors.h"
+
+namespace rescue::causes {
+namespace {
+
+using Kind = CertificateProblem::Kind;
+
+std::string InConfiguration(const Situation& s) {
+  return s.configuration.file.empty() ? "in etcd's configuration"
+                                      : "in " + Printable(s.configuration.file, 200);
+}
+
+// Returns the problem of one of these kinds that matters most: that of a peer certificate.
+const CertificateProblem* FindProblem(const Situation& s, std::initializer_list<Kind> kinds) {
+  const CertificateProblem* found = nullptr;
+  for (const CertificateProblem& problem : s.certificates) {
+    if (!std::ranges::contains(kinds, problem.kind)) continue;
+    if (found == nullptr || (problem.is_for_peers && !found->is_for_peers)) found = &problem;
+  }
+  return found;
+}
+
+}  // namespace
+
+Detected DataUnreadable(const Situation& s) {
+  if (!s.access.unreadable.empty()) {
+    return Cause{
+        .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),
+        .evidence = s.access.unreadable,
+        .next =
+            s.access.needs_root
+                ? "sudo " + s.Command("diagnose")
+                : "look for disk errors; copy a failing disk with ddrescue:\ndmesg | tail -n 50"};
+  }
+  if (s.responds() || (s.access.unusable.empty() && !s.Logs("data-unreadable"))) return {};
+  const std::string& user = s.access.etcd_user;
+  const bool is_owner_wrong = !s.access.unusable.empty() && !user.empty();
+  return Cause{
+      .summary = s.Failing("") + ": its data directory is not readable and writable for it.",
+      .evidence = s.access.unusable,
+      .next = is_owner_wrong ? fmt::format("chown -R {0}: {1} && chmod -R u+rwX {1}",
+                                           ShellWord(user), s.commands.directory)
+                             : fmt::format("correct the owner, the mode or the mount options:\n"
+                                           "ls -lR {0}; findmnt -T {0}",
+                                           s.commands.directory)};
+}
+
+Detected FilesDeleted(const Situation& s) {
+  if (!s.access.deleted_files) return {};
+  std::string step = s.access.deleted_files->hint;
+  if (const std::size_t colon = step.find(": "); colon != std::string::npos) step[colon + 1] = '\n';
+  return Cause{
+      .summary = fmt::format("The database of {} was deleted while etcd is running.", s.name),
+      .evidence = s.access.deleted_files->message,
+      .next = std::move(step)};
+}
+
+Detected Sqlite(const Situation& s) {
+  if (s.access.sqlite.empty()) return {};
+  if (s.data.state == DataState::kEmpty) {
+    return Cause{.summary = "This node keeps its data in SQLite: there is no etcd here.",
+                 .evidence = s.access.sqlite + " exists, and etcd's data directory is empty",
+                 .next = fmt::format("check the SQLite database, and the server's own log:\n"
+                                     "sqlite3 -readonly {} 'PRAGMA integrity_check'",
+                                     ShellWord(s.access.sqlite))};
+  }
+  // A server that joined other servers may still have the file from before.
+  if (s.serves || s.voters > 1) return {};
+  return Cause{.summary = "The migration from SQLite to etcd on this node did not finish.",
+               .evidence = s.access.sqlite + " is renamed when it finishes, and still has all data",
+               .next = fmt::format("stop the server, move etcd's data away, and start it again:\n"
+                                   "{0}; mv {1} {1}.unfinished\n{2}",
+                                   s.commands.stop, s.commands.directory, s.commands.start)};
+}
+
+Detected NoVolume(const Situation& s) {
+  if (!s.access.no_volume.empty()) {
+    return Cause{
+        .summary = fmt::format("etcd on {} loses its data with its container: the data directory "
+                               "is in no volume.",
+                               s.name),
+        .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
+                                s.access.no_volume),
+        .note = "if the container is running, save a snapshot before you change anything",
+        .next =
+            fmt::format("make --data-dir and the volume's mountPath agree {}", InConfiguration(s))};
+  }
+  if (s.access.unmounted.empty() || s.responds()) return {};
+  return Cause{
+      .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
+      .evidence = fmt::format("the node is configured to mount {} there", s.access.unmounted),
+      .next = s.is_copy ? "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted)
+                        : "stop etcd, mount the volume, and start etcd again:\nmount -a"};
+}
+
+Detected OtherDirectory(const Situation& s) {
+  if (s.access.other_directory.empty()) return {};
+  return Cause{.summary = "The etcd of this node does not use this data directory.",
+               .evidence = "it uses " + Printable(s.access.other_directory, 200),
+               .next = s.is_copy ? "name that directory with --data-dir"
+                                 : "etcd-rescue diagnose " + ShellWord(s.access.other_directory)};
+}
+
+Detected DataLocked(const Situation& s) {
+  if (s.process.lock_holder.empty()) return {};
+  return Cause{.summary = s.Failing("") + ": another process has locked its database.",
+               .evidence = s.process.lock_holder + " holds the lock on member/snap/db",
+               .note = "etcd continues by itself when that process exits",
+               .next = fmt::format("kill {}", s.process.lock_holder_id)};
+}
+
+Detected DiskFull(const Situation& s) {
+  if (!s.access.free_bytes) return {};
+  return Cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+               .summary = s.serves
+                              ? fmt::format("etcd on {} will exit soon: its disk is full.", s.name)
+                              : fmt::format("etcd on {} cannot run: its disk is full.", s.name),
+               .evidence = FormatSize(*s.access.free_bytes) + " are free",
+               .next = s.commands.free_disk};
+}
+
+Detected WrongVersion(const Situation& s) {
+  if (s.responds()) return {};
+  const unsigned installed = s.configuration.version;
+  const bool are_known = installed != 0 && s.data.version != 0;
+  const bool is_too_old = are_known && installed < s.data.oldest_version;
+  // etcd supports upgrades by one minor version only, but does not always refuse others.
+  const bool is_too_new = are_known && installed > s.data.version + 1 &&
+                          !s.log.last_fatal.empty() && !s.data.corruption.any();
+  if (!is_too_old && !is_too_new && !s.Logs("wrong-version")) return {};
+  Cause cause{.summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
+              .next = "install the etcd version that the other members run, and start it"};
+  if (s.data.version == 0 || installed == s.data.version) return cause;
+  cause.evidence = "the data is from " + Release(s.data.version);
+  if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
+  cause.note = is_too_new ? "upgrade by one minor version at a time"
+                          : "a downgrade has to be enabled first, with etcdctl downgrade";
+  cause.next = fmt::format("install {} again, or set it {}; then start etcd",
+                           Release(s.data.version), InConfiguration(s));
+  return cause;
+}
+
+Detected AddressChanged(const Situation& s) {
+  const Configuration& configuration = s.configuration;
+  if (!s.responds() && (!configuration.foreign_address.empty() || s.Logs("address-changed"))) {
+    return Cause{
+        .summary = s.Failing("") + ": the address of this machine has changed.",
+        .evidence = configuration.foreign_address.empty()
+                        ? ""
+                        : fmt::format("etcd is to listen on {}, which this machine does not have",
+                                      Printable(configuration.foreign_address)),
+        .next = fmt::format("give the machine its old address again, or write the new one {}; "
+                            "then run this command again",
+                            InConfiguration(s))};
+  }
+  if (configuration.new_peer_urls.empty() || !s.has_data()) return {};
+  const std::string now =
+      Printable(fmt::format("{}", fmt::join(configuration.new_peer_urls, ",")), 400);
+  // A member connects to the others by itself, so it may serve although they cannot reach it.
+  const bool has_leader = s.serves || s.others_lead;
+  Cause cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+              .summary = fmt::format("The address of {} has changed, and its cluster still has the "
+                                     "old one.",
+                                     s.name),
+              .evidence = fmt::format(
+                  "etcd advertises {}, and the member list has {}", now,
+                  Printable(fmt::format("{}", fmt::join(s.self.member.peer_urls, ",")), 400))};
+  if (!has_leader) return s.WithRepair(std::move(cause));
+  const std::string update = fmt::format("member update {} --peer-urls={}",
+                                         raftlog::FormatMemberId(s.self.member.id), ShellWord(now));
+  cause.next = s.serves ? fmt::format("{} {}", s.commands.etcdctl, update)
+                        : fmt::format("on a member that has a leader:\n{} {}",
+                                      s.commands.etcdctl_of_others, update);
+  return cause;
+}
+
+Detected CertificateMissing(const Situation& s) {
+  const CertificateProblem* const problem = FindProblem(s, {Kind::kMissing});
+  if (problem == nullptr) return {};
+  // etcd reads its certificate and key again for each connection.
+  return Cause{
+      .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+      .summary = s.Failing("fails new TLS connections") + ": a certificate file is missing.",
+      .evidence = problem->text,
+      .next =
+          fmt::format("restore or reissue that file, or correct its path {}", InConfiguration(s))};
+}
+
+Detected CertificateExpired(const Situation& s) {
+  const CertificateProblem* const problem = FindProblem(s, {Kind::kExpired});
+  if (problem == nullptr) return {};
+  // Established connections outlive the certificate, and the files on a disk may be old.
+  const bool is_cut_off = problem->is_for_peers && !s.serves && !s.is_copy && s.voters > 1;
+  return Cause{
+      .severity = is_cut_off ? Severity::kOutage : Severity::kDegraded,
+      .summary = is_cut_off
+                     ? "The members cannot reach each other: a certificate has expired."
+                     : fmt::format("A certificate of etcd on {} has expired: {} reject it.", s.name,
+                                   problem->is_for_peers ? "new members" : "clients"),
+      .evidence = problem->text,
+      .next = "renew the certificates:\n" + s.commands.renew};
+}
+
+Detected CertificateMismatch(const Situation& s) {
+  if (const CertificateProblem* const problem = FindProblem(s, {Kind::kWrongKey})) {
+    return Cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+                 .summary = s.Failing("fails new TLS connections") +
+                            ": a certificate and its key do not match.",
+                 .evidence = problem->text,
+                 .next = "restore the matching pair of files, or reissue both; then start etcd"};
+  }
+  const bool has_peer = !s.waiting.empty() || !s.leading.empty();
+  if (const auto* const problem = FindProblem(s, {Kind::kNotReloaded});
+      problem && has_peer && !s.serves) {
+    return Cause{.summary = fmt::format("etcd on {} still uses its old CA certificate.", s.name),
+                 .evidence = problem->text + ", and etcd reads it only at startup",
+                 .next = "restart etcd on every member" +
+                         (s.commands.restart.empty() ? "" : ":\n" + s.commands.restart)};
+  }
+  const CertificateProblem* const problem = FindProblem(s, {Kind::kUntrusted});
+  if (problem == nullptr) return {};
+  // It explains an outage only if there is a running member to reject it.
+  const bool is_cut_off = problem->is_for_peers && !s.serves && has_peer;
+  return Cause{
+      .severity = is_cut_off ? Severity::kOutage : Severity::kWarning,
+      .summary =
+          is_cut_off
+              ? fmt::format("etcd on {} cannot reach the other members: certificates do "
+                            "not match.",
+                            s.name)
+              : fmt::format("A certificate of etcd on {} does not match its address or its CA.",
+                            s.name),
+      .evidence = problem->text,
+      .next =
+          "reissue that certificate from the cluster's CA, for this member's addresses; then "
+          "restart etcd"};
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,152 @@
+// Everything that a diagnosis is made from, as plain values. rescue/observe collects them.
+//
+// An observation that could not be made is listed in Observations::unchecked. It never counts as
+// healthy, or as absent.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/raftlog/member.h"
+
+namespace rescue::causes {
+
+// What the probe of a member's peer port showed, from least to most.
+enum class Reach {
+  kNotProbed,
+  kUnreachable,  // no connection: a timeout, no route, or a name that does not resolve
+  kDown,         // the connection was refused, so no etcd listens there
+  kNoAnswer,     // the connection was accepted, but no answer came in time
+  kAlive,        // an etcd responded, but whether it has a leader is unknown
+  kNoLeader,
+  kHasLeader,
+};
+
+struct MemberState {
+  raftlog::Member member;  // with ID 0 if only the node's configuration lists it
+  Reach reach = Reach::kNotProbed;
+  std::string reason = {};                    // for the reach: "no answer within 2 s"
+  std::uint64_t cluster_id = 0;               // in its answer; 0 without one
+  std::vector<raftlog::Member> members = {};  // its own member list
+};
+
+enum class DataState {
+  kUnknown,  // it could not be read
+  kEmpty,    // there is neither a WAL nor a database with keys
+  kPresent,
+};
+
+// A corruption that is proven. Each text is one line for the operator.
+struct Corruption {
+  std::string database;
+  std::string wal;
+  std::string behind_snapshot;
+
+  bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
+};
+
+struct Alarms {
+  bool no_space = false;
+  std::vector<std::uint64_t> corrupt;  // the members that it names; 0 if etcd could not tell
+};
+
+// What etcd 3.6 would reject or misread in data of etcd 3.5.
+struct UpgradeObstacles {
+  std::string v2_data;                    // where it is
+  std::vector<raftlog::Member> revived;   // in the database, but not in the Raft configuration
+  std::vector<raftlog::Member> learners;  // voters that the database records as learners
+};
+
+struct Data {
+  DataState state = DataState::kUnknown;
+  std::uint64_t cluster_id = 0;
+  unsigned version = 0;         // of the cluster: 3005 for etcd 3.5; 0 if unknown
+  unsigned oldest_version = 0;  // the oldest etcd that starts on it
+  std::uint64_t size = 0;       // of the database, as etcd compares it with the quota
+  bool is_removed = false;      // the data records the removal of this member
+  std::string newer_history;    // a sign that newer data was here before
+  Corruption corruption;
+  Alarms alarms;
+  UpgradeObstacles upgrade;
+  std::vector<std::string> usage;  // what fills the database, at most two lines
+  std::string beyond_compaction;   // what else it takes, if the live data alone exceed the quota
+};
+
+// Obstacles between etcd and its files. Each text is one line, and empty if there is none.
+struct Access {
+  std::string unreadable;   // by this program
+  bool needs_root = false;  // and the reason is a missing permission
+  std::string unusable;     // by the user that etcd runs as
+  std::string etcd_user;
+  std::optional<Error> deleted_files;     // under a running etcd; the hint is the cure
+  std::optional<Error> unfinished_apply;  // the same for an interrupted apply
+  bool unfinished_rejoin = false;
+  std::string no_volume;        // the path in the container
+  std::string unmounted;        // the device that the node should have mounted over the directory
+  std::string other_directory;  // the data directory that the node's etcd uses instead
+  std::string sqlite;           // the file in which the distribution keeps its data instead
+  std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
+};
+
+struct Process {
+  bool is_running = false;
+  std::optional<std::chrono::seconds> age = {};
+  // Another program that has locked the database: "process 812 (restic)", and its ID.
+  std::string lock_holder = {};
+  int lock_holder_id = 0;
+  bool commits = false;  // its commit index advanced during the observation, which takes a quorum
+};
+
+struct Configuration {
+  std::string file;      // that etcd's flags are in; empty if unknown
+  unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
+  std::uint64_t quota = 2 * kGiB;
+  std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
+  std::string foreign_address;             // one to listen on that this machine does not have
+};
+
+struct CertificateProblem {
+  enum class Kind { kExpired, kMissing, kWrongKey, kUntrusted, kNotReloaded };
+  Kind kind = Kind::kExpired;
+  bool is_for_peers = false;  // members use the file with each other
+  std::string text;           // names the file
+};
+
+// The lines of etcd's newest start. They are untrusted, but free of control characters.
+struct Log {
+  std::string command;  // that shows the log; empty if no log was found
+  std::vector<std::string> lines;
+  std::string last_fatal;
+};
+
+// Commands as they are typed on this node. Every value in them is quoted for a shell.
+struct Commands {
+  std::string target;     // the arguments that name this data for etcd-rescue
+  std::string directory;  // the data directory
+  std::string start;      // a step: its first line describes it
+  std::string stop;       // empty if unknown, like the following
+  std::string restart;
+  std::string etcdctl;            // up to the verb
+  std::string etcdctl_of_others;  // the same for a member that has a leader
+  std::string renew;              // the certificates; a command in each line
+  std::string rejoin;             // replaces this member in a cluster that has a leader; a step
+  std::string free_disk;          // a step
+  std::string free_quota;         // a step, for a cluster that has a leader
+  // The options with which apply works on this data; nullopt if no strategy does.
+  std::optional<std::string> apply_options = "";
+};
+
+struct Observations {
+  bool is_copy = false;  // another node's disk, where nothing runs and nothing is probed
+  MemberState self;
+  std::vector<MemberState> others;
+  Data data;
+  Access access;
+  Process process;
+  Configuration configuration;
+  std::vector<CertificateProblem> certificates;
+  Log log;
+  Commands commands;
+  std::vector<std::string> checked;    // "database", "WAL", "certificates"
+  std::vector<std::string> unchecked;  // the same, each with the reason
+};
+
+}  // namespace rescue::causes
