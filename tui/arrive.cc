@@ -1,5 +1,6 @@
 // Where the wizard goes when a task has ended.
 
+#include "rescue/report/diagnosis_text.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -93,7 +94,15 @@ Effects ArriveAtLook(Model& model, Finished finished) {
   }
   // Without findings there is nothing to show: the disk did not open, or etcd still runs.
   if (!finished.status && !finished.outcome.findings) {
-    return Refused(model, finished.status.error());
+    Effects effects = Refused(model, finished.status.error());
+    if (const auto& diagnosis = finished.outcome.diagnosis) {
+      std::vector<report::AnswerLine> lines = report::CauseLines(*diagnosis);
+      report::SayCure(diagnosis->first(), lines);
+      std::vector<Line> notice = FromAnswer(lines);
+      if (!diagnosis->serves) std::ranges::move(model.notice, std::back_inserter(notice));
+      model.notice = std::move(notice);
+    }
+    return effects;
   }
   model.look = std::move(finished.outcome);
   model.look_status = std::move(finished.status);

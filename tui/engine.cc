@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "rescue/base/exception.h"
 #include "rescue/report/report.h"
 #include "rescue/session/disk/choose_disk.h"
 
@@ -23,18 +24,16 @@ constexpr std::chrono::minutes kToStart(2);
 }  // namespace
 
 void Engine::Start(Task task) {
-  worker_.Start([this,
-                 task = std::make_shared<Task>(std::move(task))](session::Observer& observer) {
-    StepBack();
-    finished_ = Finished{};
-    try {
-      finished_.status = std::visit([&](auto& t) { return Do(t, observer); }, *task);
-    } catch (const std::exception& error) {
-      // Only the language itself throws here (memory); whatever was open closed on the way.
-      finished_.status =
-          Fail(ErrorKind::kOther, "no-memory", fmt::format("run the pipeline: {}", error.what()));
-    }
-  });
+  worker_.Start(
+      [this, task = std::make_shared<Task>(std::move(task))](session::Observer& observer) {
+        StepBack();
+        finished_ = Finished{};
+        try {
+          finished_.status = std::visit([&](auto& t) { return Do(t, observer); }, *task);
+        } catch (const std::exception& error) {
+          finished_.status = Fail(ErrorFromException(error));
+        }
+      });
 }
 
 std::vector<Report> Engine::Take() {
@@ -74,6 +73,7 @@ Status Engine::Do(const RunTask& task, session::Observer& observer) {
     session::Request& request = requests.emplace_back();
     request.command = task.command;
     request.change = task.change;
+    request.diagnose = task.diagnose && task.places.size() == 1;
     request.journal_directory = journal_directory_;
     request.data_directory = place.data_directory;
     if (!place.is_disk()) continue;

@@ -42,6 +42,7 @@ struct RunTask {
   std::vector<Place> places;
   session::ChangeRequest change;
   std::optional<SecretFrom> secret;  // nothing: what opened the disks before opens them again
+  bool diagnose = false;
 };
 // The report as PATH.txt and PATH.json, on this machine or on another disk.
 struct SaveTask {

@@ -147,6 +147,7 @@ Finished Story::Run(const Task& task) {
   session::Request request;
   request.data_directory = Directory();
   request.command = run->command;
+  request.diagnose = run->diagnose && run->places.size() == 1;
   request.change = run->change;
   Silent silent;
   if (run->places.size() > 1) {

@@ -391,6 +391,10 @@ void ChooseAlternative(Model& model, std::size_t alternative) {
   model.spots.erase(Screen::kSettings);
   model.form = {};
   etcd::PlanOptions& options = model.form.request.change.options = Chosen(model).options;
+  const auto& diagnosis = model.look.diagnosis;
+  if (diagnosis && alternative == model.look.advice->recommended) {
+    options.compact = diagnosis->first().next.ends_with(" --compact");
+  }
   if (!Chosen(model).needs_acceptance) return;
   options.accept_loss = false;
   options.accept_cut_tail = false;

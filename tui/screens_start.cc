@@ -173,6 +173,7 @@ Effects LookAt(Model& model, std::vector<Place> places, std::optional<SecretFrom
       places.size() > 1 ? "Comparing the survivors" : "Looking at the survivor";
   RunTask task{session::Command::kPlan, std::move(places), {}, std::move(secret)};
   task.change.recommend = true;
+  task.diagnose = true;
   return Start(model, TaskKind::kLook, what, std::move(task));
 }
 

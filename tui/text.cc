@@ -34,7 +34,8 @@ Style StyleOf(std::string_view label, std::string_view text) {
       {"DIVERGENCE", Style::kBad}, {"error", Style::kBad},        {"alarm", Style::kWarn},
       {"BUT", Style::kBad},        {"warning", Style::kWarn},     {"lost", Style::kWarn},
       {"remove", Style::kStrong},  {"RECOMMENDED", Style::kGood}, {"recommended", Style::kGood},
-      {"verified", Style::kGood},  {"outlook", Style::kGood},     {"boot", Style::kWarn}};
+      {"verified", Style::kGood},  {"outlook", Style::kGood},     {"boot", Style::kWarn},
+      {"cause", Style::kStrong}};
   if (text.starts_with("nothing") || text.starts_with("safe to boot: yes")) return Style::kGood;
   const auto* const found =
       std::ranges::find(kStyles, label, [](const auto& s) { return s.first; });

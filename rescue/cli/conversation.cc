@@ -11,6 +11,8 @@
 #include "rescue/cli/output.h"
 #include "rescue/cli/whole_command.h"
 #include "rescue/live/live_members.h"
+#include "rescue/observe/observe.h"
+#include "rescue/report/diagnosis_text.h"
 #include "rescue/report/report.h"
 #include "rescue/secret/prompt.h"
 
@@ -192,8 +194,12 @@ class Conversation {
                    [&](Console& out) { out.Line(status.error().message + "."); });
       return static_cast<int>(status.error().kind);
     }
+    if (!status && !json_ && status.error().code == "in-use" && outcome_.diagnosis &&
+        outcome_.diagnosis->serves) {
+      return SayNoRescueIsNeeded(status.error());
+    }
     const int code = Finish(status, may_write_, [&](Console& out) { Say(status, out); });
-    if (!status && !json_) talk_.Lines(report::ToText(WhatNext(status.error())));
+    if (!status && !json_) talk_.Lines(report::ToText(WhatNextOrCure(status.error())));
     return code;
   }
 
@@ -201,7 +207,9 @@ class Conversation {
   Status Work();
   Status RunPipeline();
   void Say(const Status& status, Console& out) const;
+  int SayNoRescueIsNeeded(const Error& refusal) const;
   std::vector<report::AnswerLine> WhatNext(const Error& error) const;
+  std::vector<report::AnswerLine> WhatNextOrCure(const Error& error) const;
 
   const session::Command command_;
   const RescueWords& words_;
@@ -220,7 +228,17 @@ class Conversation {
 };
 
 Status Conversation::Work() {
-  ASSIGN_OR_RETURN(request_, RequestFor(only_shows_ ? Unconfirmed(command_) : command_, words_));
+  auto request = RequestFor(only_shows_ ? Unconfirmed(command_) : command_, words_);
+  if (!request) {
+    const bool is_unnamed = words_.places.directories.empty() && words_.places.disks.empty();
+    const bool explains = command_ == session::Command::kInspect || NeedsPlan(command_);
+    if (is_unnamed && explains && words_.places.request.change.backup.from.empty()) {
+      outcome_.diagnosis = observe::DiagnoseMissingDirectory();
+    }
+    return Fail(std::move(request).error());
+  }
+  request_ = *std::move(request);
+  request_->diagnose = command_ != session::Command::kUndo;
   request_->before_undo = command_ == session::Command::kUndo && only_shows_;
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   session::ChangeRequest& change = request_->change;
@@ -248,6 +266,7 @@ Status Conversation::Work() {
 Status Conversation::RunPipeline() {
   StageLines lines(talk_, /*brief=*/!words_.places.verbose, !words_.places.progress.empty());
   Status status = session::Run(*request_, lines, outcome_);
+  if (outcome_.diagnosis && request_->disk) report::NameDisk(words_.next, *outcome_.diagnosis);
   if (is_person_ && LacksNames(status, words_)) own_ = NamesOfThisMachine();
   if (!own_) return status;
   request_->change.options.name = own_->name;
@@ -278,11 +297,48 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
   }
   // Other options lead to another plan than the one that was approved.
   if (!request_ || !NeedsPlan(command_) || !request_->change.confirmed_plan.empty()) return {};
-  auto commands = FindWholeCommands(*request_, outcome_, error);
+  session::Request request = *request_;
+  request.diagnose = false;
+  auto commands = FindWholeCommands(std::move(request), outcome_, error);
   for (WholeCommand& command : commands) {
     if (own_) command.options.insert(command.options.begin(), Options(*own_));
   }
   return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_);
+}
+
+// Returns WhatNext, with the cause before it, and with the cure if no command goes on with this one.
+std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error) const {
+  std::vector<report::AnswerLine> next = WhatNext(error);
+  if (!outcome_.diagnosis || outcome_.plan) return next;
+  const causes::Cause& cause = outcome_.diagnosis->first();
+  const bool is_about_cluster =
+      error.code == "members-answer" || error.code == "certificates-ended";
+  // That etcd is stopped explains no other refusal.
+  if (!is_about_cluster && (cause.code == "stopped" || outcome_.diagnosis->is_healthy()))
+    return next;
+  std::vector<report::AnswerLine> lines = report::CauseLines(*outcome_.diagnosis);
+  lines.front().label = "cause";
+  const bool has_command = std::ranges::contains(next, "next", &report::AnswerLine::label) ||
+                           (!next.empty() && !is_about_cluster);
+  std::ranges::move(next, std::back_inserter(lines));
+  // These two cures would lead back to the command that has just failed.
+  const bool repeats =
+      cause.cure == causes::Cure::kApply || cause.next.contains("etcd-rescue plan");
+  if (!has_command && !repeats) report::SayCure(cause, lines);
+  return lines;
+}
+
+// A cluster that has a leader is no error for people. Scripts get the exit code of the refusal.
+int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
+  const causes::Diagnosis& diagnosis = *outcome_.diagnosis;
+  std::vector<report::AnswerLine> lines = {{"", "The cluster is healthy and needs no rescue."}};
+  if (!diagnosis.is_healthy()) {
+    lines = report::CauseLines(diagnosis);
+    lines.push_back({"plan", "none: " + refusal.message});
+    report::SayCure(diagnosis.first(), lines);
+  }
+  (void)Finish({}, /*has_written=*/false, [&](Console& out) { out.Lines(report::ToText(lines)); });
+  return static_cast<int>(refusal.kind);
 }
 
 void Conversation::Say(const Status& status, Console& out) const {
@@ -311,6 +367,11 @@ void Conversation::Say(const Status& status, Console& out) const {
 
 }  // namespace
 
+report::NextCommands CommandsForSameData(const Typed& typed, const std::vector<std::string>& line) {
+  return {Repeat(typed, line, "plan"), Repeat(typed, line, "apply"), Repeat(typed, line, "undo"),
+          Repeat(typed, line, "report"), Repeat(typed, line, "next")};
+}
+
 int Converse(session::Command command, RescueWords words, const Typed& typed) {
   std::vector<std::string> line = typed.words;
   const std::vector<std::string> named = words.places.directories;
@@ -320,9 +381,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
   const CLI::Option* const strategy =
       typed.program.get_subcommand(line.front())->get_option_no_throw("--strategy");
   words.has_strategy = strategy != nullptr && strategy->count() > 0;
-  words.next = {Repeat(typed, line, "plan"), Repeat(typed, line, "apply"),
-                Repeat(typed, line, "undo"), Repeat(typed, line, "report"),
-                Repeat(typed, line, "next")};
+  words.next = CommandsForSameData(typed, line);
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
   words.otherwise = [&](const char* verb, std::span<const std::string> way) {
     return Repeat(typed, line, verb, way);

@@ -34,6 +34,9 @@ struct RescueWords {
 inline constexpr unsigned kPlanOptions =
     session::Option::kReading | session::Option::kOfPlan | session::Option::kBackup;
 
+// Returns the other commands for the data that `line`, the words of a command, names.
+report::NextCommands CommandsForSameData(const Typed& typed, const std::vector<std::string>& line);
+
 int Converse(session::Command command, RescueWords words, const Typed& typed);
 
 }  // namespace rescue::cli

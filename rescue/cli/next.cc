@@ -1,14 +1,58 @@
+#include <unistd.h>
+
+#include "rescue/base/json.h"
+#include "rescue/cli/conversation.h"
 #include "rescue/cli/look.h"
 #include "rescue/live/rejoin_status.h"
+#include "rescue/observe/observe.h"
+#include "rescue/report/diagnosis_text.h"
+#include "rescue/report/disk.h"
 
 namespace rescue::cli {
 namespace {
 
-Result<std::string> TakeNext(const datadir::Target& target, Found& found) {
-  ASSIGN_OR_RETURN(const auto way, live::FindWayBack(target));
-  found.document = report::ToJson(way);
-  found.lines = report::ToText(report::Answer(way));
-  return found.lines.front();
+// What `next` has found. Without a member list there is no way back, but there may be a diagnosis.
+struct Progress {
+  std::optional<causes::Diagnosis> diagnosis;
+  std::optional<report::WayBack> way;
+};
+
+Status FindProgress(const datadir::Target& target, const report::NextCommands& commands,
+                    Progress& progress) {
+  observe::Observed observed = observe::Observe(target);
+  if (target.volume != nullptr) report::NameDisk(commands, observed.diagnosis);
+  progress.diagnosis = observed.diagnosis;
+  if (observed.error) return Fail(*observed.error);
+  progress.way = live::FindWayBack(target, *observed.findings, observed.observations,
+                                   std::move(observed.diagnosis));
+  return {};
+}
+
+Status FindProgressHere(PlaceWords words, Progress& progress) {
+  if (words.directories.empty()) {
+    progress.diagnosis = observe::DiagnoseMissingDirectory();
+    ASSIGN_OR_RETURN(words.directories, datadir::LocalDataDirectories());
+    if (words.directories.empty()) {
+      return Fail(ErrorKind::kUsage, "no-target", "no etcd has data on this machine",
+                  "on the node of a member that votes, `etcd-rescue next` says how this one "
+                  "comes back");
+    }
+  }
+  ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
+  const auto target = datadir::OpenDirectory(request.data_directory, request.journal_directory,
+                                             request.log_directory);
+  if (target) return FindProgress(*target, {}, progress);
+  auto observed = observe::ObserveUnopened(request.data_directory, target.error());
+  if (observed) progress.diagnosis = std::move(observed->diagnosis);
+  return Fail(target.error());
+}
+
+std::vector<report::AnswerLine> AnswerOf(const Progress& progress) {
+  if (progress.way) return report::Answer(*progress.way);
+  if (!progress.diagnosis) return {};
+  std::vector<report::AnswerLine> lines = report::CauseLines(*progress.diagnosis);
+  report::SayCure(progress.diagnosis->first(), lines);
+  return lines;
 }
 
 struct NextCommand {
@@ -18,7 +62,28 @@ struct NextCommand {
     places.Declare(command);
     places.Add(command, session::Option::kJournal);
   }
-  int Run(const Typed&) const { return ShowAfterwards(places, "next", TakeNext); }
+
+  int Run(const Typed& typed) const {
+    Console talk(places.json ? -1 : STDERR_FILENO);
+    StageLines lines(talk, /*brief=*/!places.verbose, !places.progress.empty());
+    Looking looking{lines};
+    Progress progress;
+    const auto on_disk = [&](const datadir::Target& target) -> Result<std::string> {
+      RETURN_IF_ERROR(FindProgress(target, CommandsForSameData(typed, typed.words), progress));
+      return progress.diagnosis->first().summary;
+    };
+    const Status status =
+        places.disks.empty() ? FindProgressHere(places, progress) : looking.Into(places, on_disk);
+    return Finish(status, /*has_written=*/false, [&](Console& out) {
+      if (!places.json) return out.Lines(report::ToText(AnswerOf(progress)));
+      nlohmann::json document = report::FrameJson("next", status);
+      if (const auto& disk = looking.outcomes.front().disk)
+        document["disks"].push_back(report::ToJson(disk->found));
+      if (progress.diagnosis) document["diagnosis"] = causes::ToJson(*progress.diagnosis);
+      if (progress.way) document["next"] = report::ToJson(*progress.way);
+      out.Line(JsonText(document));
+    });
+  }
 };
 
 }  // namespace

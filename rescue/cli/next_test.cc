@@ -14,8 +14,8 @@ TEST_CASE("NextKnowsWhereSomebodyElseHasLeftTheRescue") {
   const std::string data = survivor.data();
   const auto before = RunProgram({"next", data});
   CHECK(before.status == 0);
-  CHECK_THAT(before.output, ContainsSubstring("etcd does not run here.\n") &&
-                                ContainsSubstring("etcd-rescue plan " + data));
+  CHECK_THAT(before.output, ContainsSubstring("is not running, and would have no quorum") &&
+                                ContainsSubstring("etcd-rescue apply " + data));
   REQUIRE(RunProgram({"apply", data, "--yes"}).status == 0);
   const auto after = Parsed(RunProgram({"next", data, "--json"}))["next"];
   CHECK(after["members"].size() == 1);

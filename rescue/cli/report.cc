@@ -1,5 +1,6 @@
 #include "rescue/cli/look.h"
 #include "rescue/live/rejoin_status.h"
+#include "rescue/observe/observe.h"
 #include "rescue/report/markdown.h"
 
 namespace rescue::cli {
@@ -9,7 +10,11 @@ namespace {
 Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   const datadir::JournalPlace& journal = target.journal;
   ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
-  const auto way = live::FindWayBack(target);
+  const observe::Observed observed = observe::Observe(target, {.check_database = false});
+  std::optional<report::WayBack> way;
+  if (!observed.error) {
+    way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
+  }
   std::string page = kept ? report::Page(*kept, way && way->runs) : "";
   if (page.empty()) {
     return Fail(ErrorKind::kRefused, "no-report",

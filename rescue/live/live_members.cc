@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
 
@@ -22,6 +23,7 @@ bool ShareUrl(const std::vector<std::string>& a, const std::vector<std::string>&
 // too, and is returned as `self`.
 etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
   etcd::Identity cluster;
+  cluster.self.name = etcd.name;
   cluster.self.peer_urls = etcd.initial_advertise_peer_urls;
   for (const std::string& entry : etcd.initial_cluster) {
     const std::size_t equals = entry.find('=');
@@ -34,21 +36,39 @@ etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
       member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
     }
     member->name = name;
-    member->peer_urls.push_back(std::move(url));
+    if (!std::ranges::contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
   }
   return cluster;
 }
 
 // Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
 etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
-                             const etcd::PlanOptions& options) {
+                             const std::string& name) {
   const node::Manifest* const etcd = target.manifest();
-  const bool uses_node_name = options.name.empty() && etcd != nullptr;
-  auto identity = etcd::Identify(findings, uses_node_name ? etcd->name : options.name);
-  if (identity) return *std::move(identity);
-  etcd::Identity cluster;
-  if (findings.backend) cluster.others = findings.backend->members;
-  return cluster;
+  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
+  if (!identity) {
+    etcd::Identity cluster;
+    if (findings.backend) cluster.others = findings.backend->members;
+    return cluster;
+  }
+  const std::vector<Member> revived = FindRevivedMembers(findings);
+  std::erase_if(identity->others, [&](const Member& member) {
+    return std::ranges::contains(revived, member.id, &Member::id);
+  });
+  return *std::move(identity);
+}
+
+// Probes the members, and the local etcd with them so that the time limit applies once.
+void ProbeWithLocal(const datadir::Target& target, std::vector<Member> members,
+                    MemberSurvey& survey) {
+  const Member local = AtLocalUrls(target, survey.self);
+  const bool has_local = WhyNotProbed(target, local.peer_urls).empty();
+  if (has_local) members.push_back(local);
+  // Only the client port proves that a member whose peers hang has no leader.
+  survey.others = ProbePeers(target, survey.self, survey.cluster_id, members, Detail::kFull);
+  if (!has_local) return;
+  survey.local = std::move(survey.others.back());
+  survey.others.pop_back();
 }
 
 // Returns the URLs of which one must be local before the members in the data are probed.
@@ -67,53 +87,31 @@ bool HasWal(const etcd::Findings* findings) {
 
 Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
               const etcd::Findings* findings) {
-  const bool has_wal = HasWal(findings);
-  // An override could only start an empty second cluster, so none is offered.
-  const bool is_empty = !has_wal && (findings == nullptr || !findings->backend ||
-                                     findings->backend->latest.main <= 1);
   Presence most = Presence::kNobody;
   for (const Peer& peer : peers) most = std::max(most, peer.presence);
   if (most == Presence::kNobody) return {};
   std::vector<Member> members;
-  bool is_known = false;
   for (const Peer& peer : peers) {
-    if (peer.presence != most) continue;
-    members.push_back(peer.member);
-    is_known = is_known || peer.knows_survivor;
+    if (peer.presence == most) members.push_back(peer.member);
   }
   const std::string names = report::NamesOf(members, " and ");
   const bool one = members.size() == 1;
-  const auto refuse = [&](std::string_view message, std::string_view hint) {
-    return Fail(
-        ErrorKind::kRefused, "members-answer", fmt::format("plan: {}", message),
-        fmt::format("{}{}", hint,
-                    is_empty
-                        ? ""
-                        : ". To discard the writes that only they have: --accept members-answer"));
-  };
-  if (most == Presence::kServes) {
-    return refuse(fmt::format("the cluster is alive: {} {} a leader{}", names, one ? "has" : "have",
-                              is_known ? " without this member" : ", and removed this member"),
-                  has_wal
-                      ? fmt::format("replace this member: `etcd-rescue next {}` has the commands",
-                                    target.words)
-                      : fmt::format("this member has no WAL and must rejoin the cluster: run "
-                                    "`etcd-rescue next` on {} for the commands",
-                                    report::NameOf(members.front())));
-  }
-  if (most == Presence::kAnswers) {
-    return refuse(fmt::format("{} {} alive, without a leader, and may have newer data", names,
-                              one ? "is" : "are"),
-                  has_wal ? "start etcd here to restore quorum. If that fails, stop all members "
-                            "and rescue the one that `etcd-rescue compare` recommends"
-                          : fmt::format("this member has no WAL: run `etcd-rescue next` "
-                                        "on {}",
-                                        report::NameOf(members.front())));
-  }
-  return refuse(fmt::format("{} {} connections, and {} not answer", names, one ? "takes" : "take",
-                            one ? "does" : "do"),
-                "check these hosts: a hung member may have newer data. Power off members that are "
-                "lost for good");
+  const std::string reason =
+      most == Presence::kServes
+          ? fmt::format("the cluster is alive: {} {} a leader", names, one ? "has" : "have")
+      : most == Presence::kAnswers
+          ? fmt::format("{} {} running and may have newer data", names, one ? "is" : "are")
+          : fmt::format("{} {} connections but {} not answer, and may have newer data", names,
+                        one ? "accepts" : "accept", one ? "does" : "do");
+  // Without data, an override could only start an empty second cluster, so none is offered.
+  const bool is_empty = !HasWal(findings) && (findings == nullptr || !findings->backend ||
+                                              findings->backend->latest.main <= 1);
+  return Fail(ErrorKind::kRefused, "members-answer", "plan: " + reason,
+              fmt::format("`etcd-rescue diagnose{}` names the cause and the cure{}",
+                          target.data ? " " + target.words : "",
+                          is_empty ? ""
+                                   : ". To discard the writes that only they have: --accept "
+                                     "members-answer"));
 }
 
 std::string DescribeUnchecked(const std::vector<Peer>& peers) {
@@ -132,16 +130,25 @@ std::string DescribeUnchecked(const std::vector<Peer>& peers) {
 
 }  // namespace
 
-LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings* findings,
-                            const etcd::PlanOptions& options) {
+std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
+  std::vector<Member> revived;
+  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+  if (!state || state->voters.empty() || etcd::LogIsForeign(findings)) return revived;
+  for (const auto& [id, member] : state->backend_store.members) {
+    if (!state->voters.contains(id) && !state->learners.contains(id)) revived.push_back(member);
+  }
+  return revived;
+}
+
+MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
+                           const SurveyOptions& options) {
   const etcd::Identity stored =
-      findings != nullptr ? StoredMembers(target, *findings, options) : etcd::Identity();
+      findings != nullptr ? StoredMembers(target, *findings, options.name) : etcd::Identity();
   const etcd::Identity configured =
       target.manifest() != nullptr ? ConfiguredMembers(*target.manifest()) : etcd::Identity();
   const auto why_not = [&](const etcd::Identity& cluster, const std::vector<std::string>& own) {
     if (cluster.others.empty()) return std::string();
-    return options.accepted.contains("members-answer") ? "--accept members-answer skips the check"
-                                                       : WhyNotProbed(target, own);
+    return options.why_not.empty() ? WhyNotProbed(target, own) : options.why_not;
   };
   // The two sources are judged separately: the data may be a copy from another cluster, and the
   // node may have a new address.
@@ -170,12 +177,36 @@ LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings*
     if (!stored_skipped.empty() && !lists(to_probe, member)) skip(member, stored_skipped);
   }
 
-  std::vector<Peer> peers = ProbePeers(target, stored.self, stored.cluster_id, to_probe);
-  std::ranges::move(skipped, std::back_inserter(peers));
+  MemberSurvey survey;
+  survey.self = stored.self;
+  if (survey.self.name.empty()) survey.self.name = configured.self.name;
+  if (survey.self.peer_urls.empty()) survey.self.peer_urls = configured.self.peer_urls;
+  survey.cluster_id = stored.cluster_id;
+  survey.is_removed = stored.self_removed;
+  survey.is_alone = HasWal(findings) && stored.others.empty() && !stored.self.peer_urls.empty();
+  survey.skipped = std::move(skipped);
+  if (options.includes_local && options.why_not.empty()) {
+    ProbeWithLocal(target, std::move(to_probe), survey);
+  } else {
+    survey.others = ProbePeers(target, stored.self, stored.cluster_id, to_probe);
+  }
+  return survey;
+}
+
+LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings* findings,
+                            const etcd::PlanOptions& options) {
+  const bool is_skipped = options.accepted.contains("members-answer");
+  MemberSurvey survey =
+      SurveyMembers(target, findings,
+                    {.name = options.name,
+                     .why_not = is_skipped ? "--accept members-answer skips the check" : ""});
+  std::vector<Peer> peers = survey.others;
+  std::ranges::copy(survey.skipped, std::back_inserter(peers));
   return {.refusal = Refuse(target, peers, findings),
-          .is_alone = HasWal(findings) && stored.others.empty() && !stored.self.peer_urls.empty(),
+          .is_alone = survey.is_alone,
           .unchecked = DescribeUnchecked(peers),
-          .knows_members = !peers.empty()};
+          .knows_members = !peers.empty(),
+          .survey = std::move(survey)};
 }
 
 std::string DescribeMembersOfBackup(const std::vector<Member>& members) {

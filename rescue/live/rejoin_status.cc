@@ -1,15 +1,8 @@
 #include "rescue/live/rejoin_status.h"
 
-#include <ctime>
-#include <ranges>
-
-#include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/membership.h"
-#include "rescue/etcd/inspect/startup_simulator.h"
-#include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
-#include "rescue/node/certificates.h"
-#include "rescue/node/machine.h"
+#include "rescue/live/api_server.h"
+#include "rescue/report/etcdctl_steps.h"
 
 namespace rescue::live {
 namespace {
@@ -17,28 +10,32 @@ namespace {
 using raftlog::Member;
 using report::MemberNow;
 
-// The etcd here is asked, too: whether writes get through is what it knows best.
-void SeeWhoIsThere(const datadir::Target& target, const etcd::Findings& findings,
-                   report::WayBack& way) {
-  const auto identity = etcd::Identify(findings, "");
-  if (!identity) return;
-  std::vector<Member> members;
-  for (const MemberNow& each : way.members) {
-    if (way.runs || !each.here) members.push_back(each.member);
+std::optional<report::Presence> PresenceOf(causes::Reach reach) {
+  using enum causes::Reach;
+  if (reach == kNotProbed) return std::nullopt;
+  return reach == kHasLeader  ? report::Presence::kServes
+         : reach >= kAlive    ? report::Presence::kAnswers
+         : reach == kNoAnswer ? report::Presence::kAccepts
+                              : report::Presence::kNobody;
+}
+
+// Returns the members that the data lists, in the order of their IDs.
+std::vector<MemberNow> MembersOf(const causes::Observations& observations) {
+  std::vector<MemberNow> members;
+  if (observations.self.member.id != 0 && !observations.data.is_removed) {
+    members.push_back({observations.self.member, true, true, {}});
   }
-  bool is_known = false;
-  bool is_served = false;
-  for (const Peer& peer :
-       AskPeers(target, identity->self, identity->cluster_id, std::move(members))) {
-    const auto each = std::ranges::find(way.members, peer.member.id,
-                                        [](const MemberNow& one) { return one.member.id; });
-    each->presence = peer.presence;
-    each->other_cluster = peer.other_cluster;
-    if (peer.presence != Presence::kServes) continue;
-    is_served = true;
-    is_known = is_known || peer.knows_survivor;
+  for (const causes::MemberState& other : observations.others) {
+    if (other.member.id == 0) continue;
+    const std::uint64_t own_cluster = observations.data.cluster_id;
+    const bool is_foreign =
+        other.cluster_id != 0 && own_cluster != 0 && other.cluster_id != own_cluster;
+    members.push_back({other.member, !other.member.name.empty(), false,
+                       is_foreign ? report::Presence::kNobody : PresenceOf(other.reach), "",
+                       is_foreign});
   }
-  if (is_served && !is_known) way.removed = identity->self;
+  std::ranges::sort(members, {}, [](const MemberNow& each) { return each.member.id; });
+  return members;
 }
 
 // Who was removed by the last rescue. What is none of ToJson's is passed over.
@@ -103,50 +100,6 @@ void FindMissing(const std::vector<Member>& removed, report::WayBack& way) {
   if (there + way.missing.size() == 2) way.missing.emplace_back();
 }
 
-// As the log has it up to this entry.
-Status FindMembers(const etcd::Findings& findings, std::uint64_t up_to, report::WayBack& way) {
-  way.members.clear();
-  ASSIGN_OR_RETURN(const auto state, etcd::Replay(findings, etcd::RuleFor(findings), up_to));
-  for (const auto& [id, member] : state.store.members) {
-    MemberNow& now = way.members.emplace_back();
-    now.member = member;
-    now.member.is_learner = state.learners.contains(id);
-    now.here = id == findings.log->metadata.node_id;
-    now.started = now.here || !member.name.empty();
-  }
-  return {};
-}
-
-// The same from the log alone: an etcd that writes all the time changes the backend while it is
-// read, and only continues its log. Names may be missing.
-void FindMembersInLog(const etcd::Findings& findings, report::WayBack& way) {
-  way.members.clear();
-  const auto audit = etcd::AuditMembership(findings);
-  const auto log =
-      std::ranges::find(audit.places, etcd::MembershipPlace::kLog, &etcd::PlaceView::place);
-  for (const auto& row : audit.rows) {
-    const etcd::MemberRole role = log->RoleOf(row.id);
-    if (role != etcd::MemberRole::kVoter && role != etcd::MemberRole::kLearner) continue;
-    MemberNow& now = way.members.emplace_back();
-    now.member.id = row.id;
-    now.member.name = row.name;
-    now.member.peer_urls = row.peer_urls;
-    now.member.is_learner = role == etcd::MemberRole::kLearner;
-    now.here = row.survivor;
-  }
-}
-
-// That it was set, or ended, may stand only in the log.
-bool HasSpaceAlarm(const etcd::Findings& findings) {
-  if (!findings.backend) return false;
-  auto alarms = findings.backend->alarms;
-  for (const etcd::AlarmAt& at : findings.alarm_requests) {
-    if (at.request.deactivate) std::erase(alarms, at.request.alarm);
-    if (at.request.activate) alarms.push_back(at.request.alarm);
-  }
-  return std::ranges::contains(alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type);
-}
-
 }  // namespace
 
 std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& journal,
@@ -161,61 +114,24 @@ std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& jo
       MissingBefore(journal, (*report)->journal).value_or(std::vector<Member>()));
 }
 
-Result<report::WayBack> FindWayBack(const datadir::Target& target) {
+report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
+                            const causes::Observations& observations, causes::Diagnosis diagnosis) {
   report::WayBack way;
-  way.kind = target.places.kind;
+  way.kind = &report::WithUser(*target.places.kind,
+                               findings.backend ? findings.backend->users : etcd::Users());
+  way.diagnosis = std::move(diagnosis);
   way.plan = "etcd-rescue plan " + target.words;
-  way.directory = ShellWord(target.name);
-  if (target.volume == nullptr) {
-    const auto faults = FindCertificateFaults(target);
-    way.broken = faults.refused;
-    way.renew = node::RenewStep(*way.kind, faults);
+  way.runs = observations.process.is_running;
+  way.members = MembersOf(observations);
+  way.etcdctl = observations.commands.etcdctl;
+  for (const causes::CertificateProblem& problem : observations.certificates) {
+    if (problem.kind == causes::CertificateProblem::Kind::kExpired)
+      way.expired.push_back(problem.text);
   }
-  const bool is_elsewhere =
-      target.volume != nullptr || (target.node && target.node->layout.is_mounted);
-  way.start = is_elsewhere ? report::StartNodeStep(*way.kind)
-                           : report::StartStep(*way.kind, datadir::StartsPod(target));
-  const StuckEtcd etcd = HolderOf(target);
-  way.runs = etcd.number != 0;
-  Result<etcd::Findings> findings;
-  Status read;
-  const auto look = [&] {
-    findings = etcd::Inspect(*target.data, {false, {}});
-    // An etcd that runs has applied more since its log was read.
-    if (way.runs && findings && findings->backend) {
-      auto& applied = findings->backend->consistent_index;
-      applied = std::min(applied, std::max<std::uint64_t>(findings->LastIndex(), 1));
-    }
-    read = findings ? FindMembers(*findings, findings->CommitIndex(), way) : Fail(findings.error());
-    return read.has_value() && !way.members.empty();
-  };
-  // An etcd in a crash loop may start at any time, so this also applies if none is running now.
-  if (!LookBeside(target, etcd, look)) {
-    if (findings) FindMembersInLog(*findings, way);
-    if (way.members.empty()) return WritesTooMuch(target, etcd);
-    read = {};
-  }
-  RETURN_IF_ERROR(read);
-  if (way.members.empty() && findings->backend_error) return Fail(*findings->backend_error);
-  if (findings) SeeWhoIsThere(target, *findings, way);
-  // With a majority the rest is committed, too: etcd writes that down only with the next entry.
-  if (way.runs && findings && report::HasMajority(way)) {
-    auto members = way.members;
-    if (!FindMembers(*findings, findings->LastIndex(), way)) way.members = std::move(members);
-    SeeWhoIsThere(target, *findings, way);
-  }
-  const auto self = std::ranges::find(way.members, true, &MemberNow::here);
-  if (self != way.members.end()) {
-    self->member = report::AsItListens(std::move(self->member), target.manifest());
-    way.start = report::WithNumber(std::move(way.start), self->member.name);
-  }
-  if (HasSpaceAlarm(*findings)) {
-    way.free_space =
-        report::FreeSpaceStep(*way.kind, self != way.members.end() ? self->member : Member(),
-                              *findings->backend, findings->backend->latest.main);
-  }
+  if (FindApiServer(target) == ApiServer::kBackOff)
+    way.api_server = BackOffStep(ApiServer::kBackOff);
   const auto reported = MissingBefore(target.journal);
-  FindMissing(reported ? *reported : RemovedInLog(*findings), way);
+  FindMissing(reported ? *reported : RemovedInLog(findings), way);
   return way;
 }
 

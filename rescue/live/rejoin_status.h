@@ -1,5 +1,5 @@
-// Where the way back to three members stands, seen from one node. Nothing is locked, written or
-// asked over the network: an etcd that runs there goes on.
+// Where the way back to three members stands, seen from one node. It adds to the diagnosis
+// which members an earlier rescue has removed, and have not come back yet.
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
@@ -7,7 +7,8 @@
 
 namespace rescue::live {
 
-Result<report::WayBack> FindWayBack(const datadir::Target& target);
+report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
+                            const causes::Observations& observations, causes::Diagnosis diagnosis);
 // Who was to come back after the rescues that have their journals there, before the one that is named;
 // nothing where the last one has no report.
 std::optional<std::vector<raftlog::Member>> MissingBefore(const datadir::JournalPlace& journal,

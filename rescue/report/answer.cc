@@ -5,6 +5,8 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/report/compaction_text.h"
+#include "rescue/report/diagnosis_text.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/report/steps.h"
@@ -50,6 +52,12 @@ void SayBoot(const Outcome& outcome, Lines& lines) {
 }
 
 void SayRefusal(const Outcome& outcome, Lines& lines) {
+  if (const auto& compaction = outcome.plan->compaction) {
+    lines.push_back({"database", DescribeCompaction(*compaction)});
+    // After an apply, this is one of the numbered steps.
+    const std::string step = outcome.applied ? "" : QuotaStep(outcome);
+    if (!step.empty()) SayStep("BUT", step, lines);
+  }
   if (!IsFull(outcome)) return;
   lines.push_back(
       {"BUT", outcome.plan->refuses_writes
@@ -88,22 +96,76 @@ void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   SaySteps(steps, lines);
 }
 
+// Says what apply does with the etcd that is running.
+void SayRunning(const Outcome& outcome, Lines& lines) {
+  if (outcome.running.empty()) return;
+  const auto say = [&](std::string_view text) {
+    lines.push_back({"running", fmt::format("{}: {}", outcome.running, text)});
+  };
+  const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
+  if (layout != nullptr && !layout->moved_manifest.empty()) {
+    return say(fmt::format(
+        "its manifest is already moved to {}, but kubelet has not stopped it; apply kills it",
+        Printable(layout->moved_manifest, 200)));
+  }
+  const std::string stop(outcome.kind->stop);
+  if (!CanTakeOver(*outcome.plan)) {
+    say("stop it first, for it would not notice the new log");
+    if (!stop.empty()) lines.push_back({"", stop, true});
+  } else if (layout != nullptr && layout->stays_stopped) {
+    say("apply kills it, and nothing restarts it: start it afterwards");
+  } else {
+    say("apply ends it; what started it starts it again");
+    lines.push_back(
+        {"", stop.empty() ? "to be able to undo, stop it first" : "to undo later, first: " + stop,
+         true});
+  }
+}
+
+void SayCause(const Outcome& outcome, Lines& lines) {
+  if (!outcome.diagnosis) return;
+  lines.push_back(
+      {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
+}
+
+// Whether the diagnosis has found trouble that this plan does not cure.
+bool HasAnotherCure(const Outcome& outcome) {
+  if (!outcome.diagnosis) return false;
+  const causes::Cause& cause = outcome.diagnosis->first();
+  if (!outcome.plan->nothing_to_do()) return cause.cure == causes::Cure::kRejoin;
+  // After a rescue etcd is stopped, and the steps of that rescue say how to go on.
+  return cause.severity < causes::Severity::kWarning && cause.code != "stopped" &&
+         !cause.next.contains("etcd-rescue plan");
+}
+
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   const std::string survivor = SurvivorOf(outcome);
+  if (HasAnotherCure(outcome)) {
+    lines = CauseLines(*outcome.diagnosis);
+    lines.push_back(
+        {"plan", plan.nothing_to_do()
+                     ? survivor + " already leads alone, so a rescue has nothing to do"
+                     : "a rescue would start a second cluster beside the one that has a leader"});
+    Say(lines, "warning", plan.warnings);
+    return SayCure(outcome.diagnosis->first(), lines);
+  }
   if (plan.nothing_to_do()) {
     lines.push_back({"", survivor + " already leads alone: there is nothing to do."});
     Say(lines, "lost", plan.lost);
     Say(lines, "warning", plan.warnings);
+    SayCause(outcome, lines);
     SayRefusal(outcome, lines);
     return SayFormer(outcome, next, lines);
   }
-  lines.push_back({"", fmt::format("{} can lead alone{}.", survivor,
+  lines.push_back({"", fmt::format("{} can {}lead alone{}.", survivor,
+                                   plan.compaction ? "be compacted and " : "",
                                    plan.loss.none() ? "" : ", but something is lost")});
   std::vector<std::string> warnings = plan.warnings;
   if (std::erase(warnings, outcome.members_warning) > 0) {
     lines.push_back({"warning", outcome.members_warning});
   }
+  SayCause(outcome, lines);
   SayRefusal(outcome, lines);
   if (!outcome.full_disk.empty()) SayStep("BUT", outcome.full_disk, lines);
   SayBackup(outcome, lines);
@@ -132,19 +194,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   Say(lines, "warning", warnings);
   SayBoot(outcome, lines);
   SayWhoUndoesIt(outcome, lines);
-  if (!outcome.running.empty()) {
-    const std::string_view stop = outcome.kind->stop;
-    const bool may_run = CanTakeOver(plan);
-    lines.push_back(
-        {"running", fmt::format("{}: {}", outcome.running,
-                                may_run ? "apply ends it; what started it starts it again"
-                                        : "stop it first, for it would not notice the new log")});
-    if (may_run && stop.empty()) lines.push_back({"", "to be able to undo, stop it first", true});
-    if (!stop.empty()) {
-      lines.push_back(
-          {"", fmt::format("{}{}", may_run ? "to undo later, first: " : "", stop), true});
-    }
-  }
+  SayRunning(outcome, lines);
   if (outcome.disk && outcome.disk->found.unwritable) {
     lines.push_back({"BUT", outcome.disk->found.unwritable->message});
     lines.push_back({"first", outcome.disk->found.unwritable->hint});
@@ -208,7 +258,9 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
                         findings.backend->latest.main);
   }
   what += ", " + findings.Release();
-  lines.push_back({"", fmt::format("{}; {}.", what, damage.empty() ? "no damage" : "DAMAGED")});
+  if (outcome.diagnosis) lines = CauseLines(*outcome.diagnosis);
+  lines.push_back({lines.empty() ? "" : "data",
+                   fmt::format("{}; {}.", what, damage.empty() ? "no damage" : "DAMAGED")});
   Say(lines, "damage", damage);
   lines.push_back({"changed", fmt::format("last on {}, by the files' times (when they were copied, "
                                           "perhaps that of the copy)",
@@ -217,7 +269,15 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   if (NewestToUndo(outcome.journals) != nullptr && !next.undo.empty()) {
     lines.push_back({"undo", next.undo, true});
   }
-  if (!next.plan.empty()) lines.push_back({"next", next.plan, true});
+  // Whether the members of a copy or a disk are lost is for the operator to say.
+  const bool is_for_plan =
+      !outcome.diagnosis || (outcome.diagnosis->first().code == "stopped" &&
+                             std::ranges::contains(outcome.diagnosis->unchecked, "other members"));
+  if (!is_for_plan) {
+    SayCure(outcome.diagnosis->first(), lines);
+  } else if (!next.plan.empty()) {
+    lines.push_back({"next", next.plan, true});
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include "rescue/backup/restore_builder.h"
 #include "rescue/base/base.h"
+#include "rescue/causes/diagnosis.h"
 #include "rescue/disk/volume.h"
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/inspect/compare_members.h"
@@ -16,9 +17,10 @@ namespace rescue::report {
 // kReadOnlyTask opens the data directory, calls Request::look and closes it again: for everything
 // that only reads (session/survivors.h). kRehearse is kApply up to the first byte that it would write:
 // on a disk the plan is carried out, verified and taken back on a view.
-enum class Command { kInspect, kPlan, kRehearse, kApply, kVerify, kUndo, kReadOnlyTask };
+enum class Command { kInspect, kPlan, kRehearse, kApply, kVerify, kUndo, kReadOnlyTask, kDiagnose };
 inline std::string_view Name(Command command) {
-  return WordFor(command, {"inspect", "plan", "rehearse", "apply", "verify", "undo", "look"});
+  return WordFor(command,
+                 {"inspect", "plan", "rehearse", "apply", "verify", "undo", "look", "diagnose"});
 }
 // It needs a plan, whether it carries it out or not.
 inline bool NeedsPlan(Command command) {
@@ -84,6 +86,7 @@ struct Outcome {
   bool starts_itself = false;  // what starts it here tries again and again, as kubelet does
   bool new_machine = false;    // nothing that would start etcd is there yet
   std::string full_disk;       // the step that makes room for etcd; "": there is enough
+  std::string api_server;      // the step that ends kube-apiserver's back-off; empty without one
   std::optional<bool> leads;   // whether an etcd was started again since, and leads
   // Between the two no etcd ran here; seconds since 1970, 0: not known.
   std::int64_t ended_at = 0;
@@ -93,6 +96,7 @@ struct Outcome {
   std::vector<std::string> other_directories;    // beside this one, each of an etcd of its own
   std::vector<edit::JournalInfo> journals;       // that are there at the end
   std::optional<etcd::Findings> findings;        // as found
+  std::optional<causes::Diagnosis> diagnosis;    // of kDiagnose, and where it was asked for
   std::optional<etcd::Findings> restored;        // what comes from a backup, as far as it was read
   std::optional<etcd::SurvivorSummary> summary;  // of kInspect
   std::optional<etcd::Advice> advice;  // when it was asked for, or the plan could not be made

@@ -248,6 +248,10 @@ json PlanJson(const Outcome& outcome) {
 
 json ToJson(const Command& command, const Outcome& outcome, const Status& status) {
   json document = FrameJson(Name(command), status);
+  if (command == Command::kDiagnose && status && outcome.diagnosis &&
+      !outcome.diagnosis->is_healthy()) {
+    document["exit"] = document["exit_code"] = 1;
+  }
   json stages = json::array();
   for (const auto& stage : outcome.stages) {
     stages.push_back({{"stage", Name(stage.stage)},
@@ -266,6 +270,7 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   document["journal"] = outcome.journal_path;
   if (!outcome.log_path.empty()) document["log"] = outcome.log_path;
   document["journals"] = JournalsJson(outcome);
+  if (outcome.diagnosis) document["diagnosis"] = causes::ToJson(*outcome.diagnosis);
   if (outcome.findings) document["findings"] = etcd::ToJson(*outcome.findings);
   if (outcome.summary) document["survivor"] = etcd::ToJson(*outcome.summary);
   if (outcome.advice) document["advice"] = etcd::ToJson(*outcome.advice);

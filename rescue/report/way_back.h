@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/causes/diagnosis.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/steps.h"
 
@@ -35,19 +36,14 @@ struct WayBack {
   // Were there before the last rescue, and have not come back. One without a URL: nobody here knows
   // who that is.
   std::vector<raftlog::Member> missing;
-  bool runs = false;  // an etcd, on this data
-  // The member that is here, where the cluster has removed it and goes on.
-  std::optional<raftlog::Member> removed;
-  std::vector<std::string> broken;  // certificates that have ended, a sentence each
-  std::string renew;                // and what gives new ones
-  std::string start;                // how it starts; a step
-  std::string plan;                 // "etcd-rescue plan /var/lib/etcd"
-  std::string directory;            // of the data, for commands
-  std::string free_space;           // a step, where the database is full
+  bool runs = false;                 // an etcd, on this data
+  causes::Diagnosis diagnosis;       // if it names an outage, its cure comes before the way back
+  std::vector<std::string> expired;  // certificates, a sentence each
+  std::string api_server;            // the step that ends its back-off, if it is in one
+  std::string etcdctl;               // for the local etcd, up to the verb
+  std::string plan;                  // "etcd-rescue plan /var/lib/etcd"
 };
 
-// Whether writes get through, as far as that can be seen.
-bool HasMajority(const WayBack& way);
 // The next step, in the form of NextSteps; empty when nothing is left to do.
 std::string NextStep(const WayBack& way);
 std::vector<AnswerLine> Answer(const WayBack& way);

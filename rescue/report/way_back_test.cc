@@ -4,6 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "rescue/report/etcdctl_steps.h"
+
 namespace rescue::report {
 namespace {
 
@@ -24,7 +26,10 @@ WayBack Rescued(std::string_view kind = "bare") {
   way.members = {{Numbered(1), true, true, {}}};
   way.missing = {Numbered(2), Numbered(3)};
   way.runs = true;
-  way.start = StartStep(*way.kind, false);
+  way.diagnosis.causes = {
+      {.code = "healthy", .severity = causes::Severity::kNone, .cure = causes::Cure::kNone}};
+  way.diagnosis.serves = true;
+  way.etcdctl = "etcdctl";
   way.plan = "etcd-rescue plan /var/lib/etcd";
   return way;
 }
@@ -42,27 +47,22 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
 
 TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
   WayBack way = Rescued();
-  CHECK(Said(way) ==
-        "1 of 3 members votes.\n"
-        "votes     m1 (here)\n"
-        "missing   m2, m3\n"
-        "next      bring m2 back:\n"
-        "          here:  etcdctl member add m2 --learner --peer-urls=http://10.0.0.2:2380");
+  CHECK(Said(way).starts_with(
+      "1 of 3 members votes.\n"
+      "votes     m1 (here)\n"
+      "missing   m2, m3\n"
+      "next      bring m2 back:\n"
+      "          on m2: etcd-rescue rejoin DIR --peer-url=http://10.0.0.2:2380"));
   way.missing.erase(way.missing.begin());
   MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, Presence::kNobody);
   m2.member.is_learner = true;
-  CHECK(
-      NextStep(way) ==
-      "m2 was added, and has to be started:\n"
-      "there: start etcd (same version) with an empty data directory and ETCD_NAME=m2 "
-      "ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380 "
-      "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.2:2380 ETCD_INITIAL_CLUSTER_STATE=existing");
+  CHECK(NextStep(way).starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
   m2.started = true;
   m2.presence = Presence::kServes;
   CHECK(NextStep(way) == "let m2 vote:\nhere:  etcdctl member promote a2");
   m2.member.is_learner = false;
   CHECK_THAT(Said(way), ContainsSubstring("2 of 3 members vote.\n") &&
-                            ContainsSubstring("etcdctl member add m3 "));
+                            ContainsSubstring("on m3: etcd-rescue rejoin "));
   way.missing.clear();
   way.members.push_back({Numbered(3), true, false, Presence::kServes});
   CHECK(Said(way) == "Three members vote: nothing is left to do.\nvote      m1 (here), m2, m3");
@@ -71,7 +71,8 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
 TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   const std::string step = NextStep(Rescued("kubeadm"));
   CHECK(step.starts_with(
-      "bring m2 back:\nthere: kubeadm reset -f\nhere:  kubectl "
+      "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
+      "there: kubeadm reset -f\nhere:  kubectl "
       "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
   CHECK(!step.contains("etcdctl"));
   WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was
@@ -82,20 +83,14 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
 
 TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
   WayBack way = Rescued();
-  way.directory = "/var/lib/etcd";
   way.members.push_back({{0xa9, "", {"http://10.0.0.22:2380"}, {}, true}, false, false, {}, "m2"});
   way.missing.erase(way.missing.begin());
-  CHECK(
-      NextStep(way) ==
-      "http://10.0.0.22:2380 was added, and has to be started:\n"
-      "there: start etcd (same version) with an empty data directory and ETCD_NAME=m2 "
-      "ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380,m2=http://10.0.0.22:2380 "
-      "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.22:2380 ETCD_INITIAL_CLUSTER_STATE=existing\n"
-      "when it cannot be started at that address:\n"
-      "here:  etcdctl member remove a9");
+  CHECK(NextStep(way).starts_with("http://10.0.0.22:2380 was added and has not started:\non m2: "));
+  CHECK(NextStep(way).ends_with("at that address:\nhere:  etcdctl member remove a9"));
   // A voter: nothing can be written any more, its removal neither.
   way.members.back().member.is_learner = false;
-  way.members.back().presence = Presence::kNobody;
+  way.diagnosis.causes = {{.code = "member-never-started"}};
+  way.diagnosis.serves = false;
   CHECK(NextStep(way).ends_with(":\netcd-rescue plan /var/lib/etcd"));
 }
 
@@ -108,130 +103,51 @@ TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
   CHECK(ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4)});
 }
 
-TEST_CASE("WhoDoesNotAnswerIsStartedOrGivenUpBeforeAnybodyJoins") {
-  WayBack way = Rescued("kubeadm");
-  way.members.push_back({Numbered(2), true, false, Presence::kNobody});
-  way.missing = {Numbered(3)};
-  CHECK(Said(way) ==
-        "etcd waits for a majority, and serves nobody.\n"
-        "vote      m1 (here), m2 (does not answer)\n"
-        "missing   m3\n"
-        "next      start etcd on m2; when it is lost for good:\n"
-        "          etcd-rescue plan /var/lib/etcd");
-  way.missing.clear();
-  way.members.push_back({Numbered(3), true, false, Presence::kServes});
-  const std::string step = NextStep(way);
-  CHECK(step.starts_with("start etcd on m2; when its data is lost for good:\nhere:  crictl exec "));
-  CHECK(step.ends_with(" member remove a2"));
-}
-
-TEST_CASE("AnEtcdThatDoesNotRunIsStartedFirst") {
-  WayBack way = Rescued("kubeadm");
-  way.runs = false;
-  CHECK(NextStep(way) == "start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/");
-  CHECK(Said(way).starts_with("etcd does not run here.\n"));
-  way.members.push_back({Numbered(2), true, false, {}});
-  CHECK(NextStep(way).ends_with("\nwhen m2 is lost for good:\netcd-rescue plan /var/lib/etcd"));
-}
-
-TEST_CASE("WhoeverHangsIsNotTakenForAMajority") {
+TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {
   WayBack way = Rescued();
-  way.missing.clear();
   way.members.push_back({Numbered(2), true, false, Presence::kAccepts});
-  way.members.push_back({Numbered(3), true, false, Presence::kAccepts});
+  way.missing = {Numbered(3)};
+  way.diagnosis.causes = {
+      {.code = "quorum-lost", .summary = "Quorum is lost.", .next = "restart m2"}};
+  way.diagnosis.serves = false;
   CHECK(Said(way) ==
-        "etcd waits for a majority, and serves nobody.\n"
-        "vote      m1 (here), m2 (hangs), m3 (hangs)\n"
-        "next      restart etcd on m2 and m3; when they are lost for good:\n"
-        "          etcd-rescue plan /var/lib/etcd");
-  // They answer, and their disks do not: only a write tells.
-  for (MemberNow& each : way.members) each.presence = Presence::kAnswers;
-  CHECK_THAT(Said(way),
-             ContainsSubstring("serves nobody.") && ContainsSubstring("look at the disks"));
-  for (MemberNow& each : way.members) each.presence = Presence::kServes;
-  CHECK(Said(way).starts_with("Three members vote: nothing is left to do."));
+        "Quorum is lost.\n"
+        "vote      m1 (here), m2 (hangs)\n"
+        "missing   m3\n"
+        "next      restart m2");
+  CHECK(ToJson(way)["done"] == false);
 }
 
-TEST_CASE("MembersThatLeadClustersOfTheirOwnAreNotStartedButJoined") {
+TEST_CASE("AWarningDoesNotHoldUpTheWayBack") {
   WayBack way = Rescued();
   way.missing.clear();
-  for (const unsigned number : {2U, 3U}) {
-    way.members.push_back({Numbered(number), true, false, Presence::kNobody, {}, true});
-  }
-  CHECK_THAT(Said(way), ContainsSubstring("m2 (another cluster), m3 (another cluster)") &&
-                            ContainsSubstring("m2 and m3 run, and as another cluster"));
+  way.diagnosis.causes = {
+      {.severity = causes::Severity::kWarning, .summary = "An upgrade would fail."}};
+  CHECK(Said(way).starts_with("One member votes: nothing is left to do.\nwarning   An upgrade"));
 }
 
-// Whoever is rescued there takes the others with it.
-TEST_CASE("AMemberIsHealedFromAClusterThatIsAlive") {
+TEST_CASE("TheBackOffOfTheApiServerIsEndedBeforeMembersComeBack") {
   WayBack way = Rescued("kubeadm");
-  way.runs = false;
-  way.directory = "/var/lib/etcd";
-  way.missing.clear();
-  way.members.push_back({Numbered(2), true, false, Presence::kServes});
-  way.members.push_back({Numbered(3), true, false, Presence::kServes});
+  way.api_server = "restart kubelet";
+  CHECK(NextStep(way) == "restart kubelet");
+}
+
+TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
+  raftlog::Member self = Numbered(1);
+  raftlog::Member other = Numbered(2);
+  self.client_urls = {"http://10.0.0.1:2379"};
+  other.client_urls = {"http://10.0.0.2:2379"};
+  const node::NodeKind& kind =
+      WithUser(node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
   CHECK(
-      Said(way).starts_with("etcd does not run here; the others serve without it.\n"
-                            "vote      m1 (here), m2 (serves), m3 (serves)\n"
-                            "next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/\n"
-                            "          when it ends again, heal m1 from the others:\n"));
-  const std::string step = NextStep(way);
-  const std::size_t keeps = step.find(
-      "here:  mv /etc/kubernetes/manifests/etcd.yaml /root/; mkdir /var/lib/etcd.old && mv "
-      "/var/lib/etcd/member /var/lib/etcd.old/\n");
-  const std::size_t removes = step.find(" member remove a1\n");
-  const std::size_t resets = step.find("\nhere:  kubeadm reset -f\n");
-  CHECK((keeps < removes && removes < resets && resets < step.size()));
-  CHECK(step.contains("\non m2: kubeadm token create "));
-  CHECK(!step.contains("there"));
-}
-
-TEST_CASE("AMemberThatWasRemovedIsToldSoAndComesBackWithNewData") {
-  WayBack way = Rescued();
-  way.runs = false;
-  way.directory = "/var/lib/etcd";
-  way.missing.clear();
-  way.removed = Numbered(1);
-  way.members = {{Numbered(2), true, false, Presence::kServes}};
-  CHECK(Said(way) ==
-        "The cluster goes on without this member, which was removed from it.\n"
-        "votes     m2 (serves)\n"
-        "next      bring m1 back:\n"
-        "          here:  mkdir /var/lib/etcd.old && mv /var/lib/etcd/member /var/lib/etcd.old/\n"
-        "          on m2: etcdctl member add m1 --learner --peer-urls=http://10.0.0.1:2380\n"
-        "          here:  start etcd (same version) with an empty data directory and what this "
-        "printed\n"
-        "          on m2: etcdctl member promote ID");
-}
-
-TEST_CASE("AMemberThatWasRemovedIsToldSoAlsoWhileItsEtcdIsStartedAgainAndAgain") {
-  WayBack way = Rescued();
-  way.missing.clear();
-  way.removed = Numbered(1);
-  way.members = {{Numbered(1), true, true, Presence::kAnswers},
-                 {Numbered(2), true, false, Presence::kServes}};
-  CHECK(Said(way).starts_with("The cluster goes on without this member"));
-  CHECK(NextStep(way).starts_with("bring m1 back:\nhere:  mkdir "));
-}
-
-TEST_CASE("EndedCertificatesComeBeforeAnythingElse") {
-  WayBack way = Rescued("kubeadm");
-  way.members.push_back({Numbered(2), true, false, Presence::kNobody});
-  way.broken = {"the peer certificate /p.crt ended on 2026-06-01"};
-  way.renew = "on each control plane node: kubeadm certs renew all";
-  CHECK(Said(way) ==
-        "Members cannot reach each other: certificates do not count.\n"
-        "broken    the peer certificate /p.crt ended on 2026-06-01\n"
-        "vote      m1 (here), m2 (does not answer)\n"
-        "missing   m2, m3\n"
-        "next      put that right:\n"
-        "          on each control plane node: kubeadm certs renew all");
-}
-
-TEST_CASE("AFullDatabaseIsEmptiedBeforeAnybodyCopiesIt") {
-  WayBack way = Rescued();
-  way.free_space = FreeSpaceStep(*way.kind, {}, {}, 81);
-  CHECK(NextStep(way) == way.free_space);
+      CompactionStep(kind, self, {other}, 81) ==
+      "free space, or nothing can be written:\n"
+      "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
+      "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
+      "here:  etcdctl defrag --cluster --command-timeout=10m\n"
+      "here:  etcdctl alarm disarm");
+  other.client_urls = self.client_urls;
+  CHECK(CompactionStep(kind, self, {other}, 81).contains("the same defrag on every other member"));
 }
 
 // What a shell does more with than to pass it on.
@@ -276,7 +192,7 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
     check(NextStep(way));
     check("\n" + HoldBack(*way.kind, way.missing));
     check("\n" + StartStep(*way.kind, false));
-    check("\n" + FreeSpaceStep(*way.kind, way.members.front().member, {}, 81));
+    check("\n" + CompactionStep(*way.kind, way.members.front().member, way.missing, 81));
     way.members.push_back({way.missing.front(), false, false, Presence::kNobody});
     check(NextStep(way));
     way.members.back().started = true;

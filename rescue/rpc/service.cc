@@ -1,5 +1,6 @@
 #include "rescue/rpc/service.h"
 
+#include "rescue/base/exception.h"
 #include "rescue/report/disk.h"
 #include "rescue/report/report.h"
 
@@ -19,7 +20,8 @@ struct Method {
   // spoken. `seal` ends what they began.
   bool is_step = false;
 };
-constexpr Method kMethods[] = {{"inspect", Command::kInspect, JobUse::kLook},
+constexpr Method kMethods[] = {{"diagnose", Command::kDiagnose, JobUse::kLook},
+                               {"inspect", Command::kInspect, JobUse::kLook},
                                {"plan", Command::kPlan, JobUse::kLook},
                                {"verify", Command::kVerify, JobUse::kLook},
                                {"undo", Command::kUndo, JobUse::kChange},
@@ -143,9 +145,7 @@ void Service::HandleRecord(Record record) {
     try {
       result_ = work(observer);
     } catch (const std::exception& error) {
-      // Only the language itself throws here (memory); whatever was open closed on the way.
-      result_ =
-          Refuse(1, {ErrorKind::kOther, "no-memory", std::string("do the work: ") + error.what()});
+      result_ = Refuse(1, ErrorFromException(error));
     }
   });
 }
@@ -241,10 +241,11 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   }
   const Method* const method = FindMethod(call.method);
   if (method == nullptr) {
-    return Refuse(kMethodNotFound,
-                  {ErrorKind::kUsage, "no-such-method",
-                   "do " + Printable(call.method, 40) + ": there is no such method",
-                   "there are find, inspect, plan, verify, run, undo, status, cancel and power"});
+    return Refuse(
+        kMethodNotFound,
+        {ErrorKind::kUsage, "no-such-method",
+         "do " + Printable(call.method, 40) + ": there is no such method",
+         "there are find, diagnose, inspect, plan, verify, run, undo, status, cancel and power"});
   }
   const json secret_is = call.params.value("secret-is", json("master-secret"));
   if (secret_is != "master-secret" && secret_is != "passphrase") {
@@ -279,6 +280,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
   request.begin_writing = [this] { return Enter(Phase::kWriting); };
   request.command = method->command;
+  request.diagnose = !report::WritesData(method->command);
   request.look = [](const datadir::Target&) -> Result<std::string> {
     return "opened and closed; its key is kept for this job";
   };

@@ -1,8 +1,8 @@
 // What a line's client can ask for: the methods, and the work that runs. Knows nothing of
 // descriptors; PROTOCOL.md is its manual.
 //
-//   idle ── inspect, plan, verify, undo, find ──> running ── answer ──> idle
-//        └─ run ──> running ── answer, final record ──────────────────> idle
+//   idle ── diagnose, inspect, plan, verify, undo, find ──> running ── answer ──> idle
+//        └─ run ──> running ── answer, final record ────────────────────────────> idle
 //
 // Remembered between two calls: the last answer and the last final record, for a client that missed
 // them; volume keys that the machine's own secret has opened, because a TPM gives it once; and what

@@ -1,2 +1,2 @@
 add_subdirectory(disk)
-rescue_library(session DEPENDS lib_session_disk lib_live lib_store)
+rescue_library(session DEPENDS lib_session_disk lib_observe lib_store)

@@ -8,7 +8,7 @@
 
 #include "rescue/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/live/rejoin_status.h"
+#include "rescue/observe/observe.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/report.h"
 #include "rescue/session/survivor_damage_testing.h"
@@ -58,9 +58,9 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
   const Unpacked unpacked("3614-leader");
   const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
-  CHECK(live::FindWayBack(target).value().free_space.empty());
+  CHECK_FALSE(observe::Observe(target).observations.data.alarms.no_space);
   testing::damage::NoSpaceInLog(*unpacked.Files());
-  CHECK(live::FindWayBack(target).value().free_space.contains("alarm disarm"));
+  CHECK(observe::Observe(target).observations.data.alarms.no_space);
 }
 
 // Whoever joins later gets the same keys from the log, and needs no snapshot.

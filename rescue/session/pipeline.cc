@@ -9,13 +9,16 @@
 
 #include <exception>
 
+#include "rescue/base/exception.h"
 #include "rescue/datadir/interrupted_apply.h"
 #include "rescue/datadir/renamed_segments.h"
 #include "rescue/live/live_members.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/live/stop_etcd.h"
 #include "rescue/node/machine.h"
+#include "rescue/observe/observe.h"
 #include "rescue/report/answer.h"
+#include "rescue/report/etcdctl_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/session/change.h"
 #include "rescue/session/open_backups.h"
@@ -135,6 +138,57 @@ std::vector<std::string> OthersMeant(const Request& request, const datadir::Targ
 std::uint64_t ClusterOf(const Outcome& outcome) {
   const bool has_log = outcome.findings && outcome.findings->log;
   return has_log ? outcome.findings->log->metadata.cluster_id : 0;
+}
+
+// ---- the diagnosis ----
+
+observe::Options OptionsOf(const Request& request) {
+  return {.probe = !request.change.options.accepted.contains("members-answer"),
+          .check_database = !request.quick};
+}
+
+Status DiagnoseStage(const Context& context,
+                     const std::function<Result<observe::Observed>()>& observe) {
+  return context.Do(Stage::kInspect, [&]() -> Result<std::string> {
+    ASSIGN_OR_RETURN(observe::Observed observed, observe());
+    return context.outcome.diagnosis.emplace(std::move(observed.diagnosis)).first().summary;
+  });
+}
+
+// An apply needs a diagnosis only if the state of the cluster is the reason for its refusal.
+bool WantsDiagnosis(const Context& context, const Status& done) {
+  const Request& request = context.request;
+  const std::string code = done ? "" : done.error().code;
+  if (!request.diagnose || RestoresBackup(request) || code == "cancelled") return false;
+  if (request.command == Command::kInspect) return !request.before_undo;
+  const bool is_about_cluster =
+      code == "members-answer" || code == "in-use" || code == "certificates-ended";
+  return request.command == Command::kPlan ||
+         (request.command == Command::kApply && is_about_cluster);
+}
+
+// Adds the diagnosis to the outcome of another command. `survey` is null if nobody was probed.
+void AddDiagnosis(const Context& context, const datadir::Target& target,
+                  const live::MemberSurvey* survey, Status& done) {
+  if (!WantsDiagnosis(context, done)) return;
+  Outcome& outcome = context.outcome;
+  observe::Options options = OptionsOf(context.request);
+  if (outcome.findings) options.findings = &*outcome.findings;
+  if (outcome.advice) options.advice = &*outcome.advice;
+  options.survey = survey;
+  if (target.data) {
+    outcome.diagnosis = observe::Observe(target, options).diagnosis;
+  } else if (!done && !context.request.disk) {
+    const Request& request = context.request;
+    auto observed = observe::ObserveDirectory(request.data_directory, request.journal_directory,
+                                              request.log_directory, options);
+    if (observed) outcome.diagnosis = std::move(observed->diagnosis);
+  }
+  if (done || done.error().code != "in-use" || !outcome.diagnosis || !outcome.diagnosis->serves)
+    return;
+  done = Fail(ErrorKind::kRefused, "in-use",
+              outcome.diagnosis->is_healthy() ? "the cluster is healthy and needs no rescue"
+                                              : "the cluster has a leader and needs no rescue");
 }
 
 // ---- the way ----
@@ -292,6 +346,9 @@ Status Apply(const Context& context, Place& place, Change& change, bool anew,
       !context.request.quick && !is_checked && outcome.plan->backend_pages > 0;
   RETURN_IF_ERROR(Verify(context, place.target(), check_backend));
   place.Describe(context);
+  if (const etcd::Findings* const result = outcome.result(); result != nullptr && result->backend) {
+    context.outcome.kind = &report::WithUser(*outcome.kind, result->backend->users);
+  }
   if (!context.request.change.keep_report) return {};
   const datadir::JournalPlace& journal = place.target().journal;
   const Status kept = report::KeepReport(*journal.files, journal.directory, *place.target().data,
@@ -330,8 +387,8 @@ Status TakeBack(const Context& context, Place& place) {
 }
 
 // The disk's first etcd last, so that its report has all of them.
-Status PlanAndApply(const Context& context, Place& place, Change& change) {
-  std::optional<live::LiveMembers> alive;
+Status PlanAndApply(const Context& context, Place& place, Change& change,
+                    std::optional<live::LiveMembers>& alive) {
   RETURN_IF_ERROR(
       place.Read([&](const Context& reading) { return Prepare(reading, place, change, alive); }));
   Others others(context, place);
@@ -363,7 +420,8 @@ Status PlanAndApply(const Context& context, Place& place, Change& change) {
   return Apply(context, place, change, anew, alive);
 }
 
-Status Rescue(const Context& context, Place& place, Change& change) {
+Status Rescue(const Context& context, Place& place, Change& change,
+              std::optional<live::LiveMembers>& alive) {
   const Request& request = context.request;
   if (request.command == Command::kUndo) return TakeBack(context, place);
   RETURN_IF_ERROR(place.OpenToLook());
@@ -376,13 +434,16 @@ Status Rescue(const Context& context, Place& place, Change& change) {
   switch (request.command) {
     case Command::kReadOnlyTask:
       return context.Do(Stage::kLook, [&] { return request.look(place.target()); });
+    case Command::kDiagnose:
+      return DiagnoseStage(context,
+                           [&] { return observe::Observe(place.target(), OptionsOf(request)); });
     case Command::kVerify:
       RETURN_IF_ERROR(verify(context));
       return Others(context, place).ForEach([&](const Context& other, Change&) {
         return verify(other);
       });
     default:
-      return PlanAndApply(context, place, change);
+      return PlanAndApply(context, place, change, alive);
   }
 }
 
@@ -406,9 +467,18 @@ Status Run(const Request& request, Observer& observer, Outcome& outcome) {
   }
   const Context context{complete, observer, outcome};
   try {
+    // It takes no locks, because etcd may be running.
+    if (request.command == Command::kDiagnose && !request.disk) {
+      return DiagnoseStage(context, [&] {
+        return observe::ObserveDirectory(request.data_directory, request.journal_directory,
+                                         request.log_directory, OptionsOf(request));
+      });
+    }
     ASSIGN_OR_RETURN(const auto place, request.disk ? DiskPlace(context) : DirectoryPlace(context));
     auto change = RestoresBackup(request) ? FromBackup() : FromSurvivor();
-    Status done = Rescue(context, *place, *change);
+    std::optional<live::LiveMembers> alive;
+    Status done = Rescue(context, *place, *change, alive);
+    AddDiagnosis(context, place->target(), alive ? &alive->survey : nullptr, done);
     change = nullptr;  // with the files that it has open
     done = place->Close(std::move(done));
     const bool proven = std::ranges::any_of(outcome.stages, [](const StageTime& stage) {
@@ -418,10 +488,13 @@ Status Run(const Request& request, Observer& observer, Outcome& outcome) {
     if (!done && !stands) outcome.plan.reset();
     return done;
   } catch (const std::exception& exception) {
-    // Only the language itself throws here (memory); whatever was open has closed on the way.
-    return Fail(outcome.applied ? ErrorKind::kVerificationFailed : ErrorKind::kOther, "no-memory",
-                fmt::format("go on: {}", exception.what()),
-                outcome.applied ? "the change stands; look at it with verify" : "");
+    // Whatever was open has closed on the way.
+    Error error = ErrorFromException(exception);
+    if (outcome.applied) {
+      error.kind = ErrorKind::kVerificationFailed;
+      error.hint = "the change stands; look at it with verify";
+    }
+    return Fail(std::move(error));
   }
 }
 

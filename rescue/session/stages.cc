@@ -60,15 +60,6 @@ bool RestoresBackup(const Request& request) {
   return !request.change.backup.from.empty() && NeedsPlan(request.command);
 }
 
-etcd::NodeEtcd EtcdOfNode(const datadir::Target& target) {
-  const node::Manifest* const manifest = target.manifest();
-  if (manifest == nullptr) return {};
-  return {etcd::MinorOf(manifest->version),
-          std::ranges::any_of(manifest->flags, [](const std::string& flag) {
-            return flag.ends_with("write-only-skip-check");
-          })};
-}
-
 Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
                                    bool check_backend, Stage stage,
                                    const bolt::CheckReport* checked) {
@@ -77,7 +68,7 @@ Result<etcd::Findings> InspectData(const Context& context, const datadir::Target
   options.partial = context.request.command == Command::kInspect;
   options.check_backend = check_backend;
   options.recover = true;
-  options.node = EtcdOfNode(target);
+  options.node = datadir::EtcdOfNode(target);
   options.progress = [&](std::uint64_t done, std::uint64_t total) {
     context.observer.Progress(stage, done, total);
   };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/base/base.h"
+#include "rescue/datadir/node_etcd.h"
 #include "rescue/session/pipeline.h"
 
 namespace rescue::session {
@@ -23,7 +24,6 @@ Status CheckNotCancelled(const Context& context);
 // The last question of this kind: what follows cannot be left half-way.
 Status BeginWriting(const Context& context);
 
-etcd::NodeEtcd EtcdOfNode(const datadir::Target& target);
 Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
                                    bool check_backend, Stage stage,
                                    const bolt::CheckReport* checked = nullptr);

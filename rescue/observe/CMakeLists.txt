@@ -1,0 +1,1 @@
+rescue_library(observe DEPENDS lib_live OpenSSL::Crypto)

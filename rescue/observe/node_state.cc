@@ -1,0 +1,180 @@
+#include "rescue/observe/node_state.h"
+
+#include <unistd.h>
+
+#include <ranges>
+
+#include "rescue/datadir/rejoin_marker.h"
+#include "rescue/host/sockets.h"
+#include "rescue/http/message.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/live/stop_etcd.h"
+#include "rescue/node/address.h"
+#include "rescue/node/machine.h"
+
+namespace rescue::observe {
+namespace {
+
+// etcd preallocates its next WAL segment in full.
+constexpr std::uint64_t kWalSegmentSize = 64'000'000;
+
+// A container that has the node's files below /host, or a pod's volume, may have a network of its
+// own.
+bool SeesNodeFromContainer(const node::Layout& layout) {
+  return layout.data_directory.starts_with("host/") ||
+         layout.data_directory.contains("/kubelet/pods/");
+}
+
+// Returns an IP address that etcd is to listen on, and that this machine does not have.
+std::string FindForeignAddress(const datadir::Target& target) {
+  const node::Manifest& etcd = *target.manifest();
+  const bool has_own_network = !etcd.mounts.empty() && !node::IsStaticPod(*target.places.kind);
+  if (live::IsCopy(target) || has_own_network || SeesNodeFromContainer(target.node->layout)) {
+    return {};
+  }
+  for (const auto* urls : {&etcd.listen_peer_urls, &etcd.listen_client_urls}) {
+    for (const std::string& url : *urls) {
+      std::string name = http::Server::Of(url).host;
+      const auto address = host::ParseIpAddress(name);
+      if (address && name != "0.0.0.0" && name != "::" && !host::IsOfThisMachine(*address)) {
+        return name;
+      }
+    }
+  }
+  return {};
+}
+
+// Reads /etc/passwd itself, because the node may be a disk.
+std::optional<std::uint32_t> FindUid(const node::NodeFiles& files, const std::string& user) {
+  const std::string passwd = files.Text("/etc/passwd").value_or("");
+  for (const auto line : std::views::split(passwd, '\n')) {
+    std::vector<std::string> fields;
+    for (const auto field : std::views::split(line, ':'))
+      fields.emplace_back(std::string_view(field));
+    if (fields.size() > 2 && (fields[0] == user || fields[2] == user)) {
+      return static_cast<std::uint32_t>(std::strtoul(fields[2].c_str(), nullptr, 10));
+    }
+  }
+  return std::nullopt;
+}
+
+bool MayReadAndWrite(std::uint32_t uid, const Attributes& file) {
+  constexpr std::uint32_t kReadWrite = 06;
+  // The user may be in the file's group, or be granted the group's bits by an ACL.
+  const std::uint32_t bits = file.uid == uid ? file.mode >> 6 : file.mode >> 3 | file.mode;
+  return uid == 0 || (bits & kReadWrite) == kReadWrite;
+}
+
+// Names the first of etcd's files that its user may not use.
+std::string FindUnusableFile(const FileView& data, const std::string& user, std::uint32_t uid) {
+  std::vector<std::string> paths = {"", "member", std::string(etcd::kSnapDirectory),
+                                    std::string(etcd::kLogDirectory),
+                                    std::string(etcd::kBackendPath)};
+  for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kLogDirectory)) {
+    if (entry.name.ends_with(".wal")) paths.push_back(JoinPath(etcd::kLogDirectory, entry.name));
+  }
+  for (const std::string& path : paths) {
+    const auto status = data.Stat(path);
+    if (!status || status->type == FileType::kSymlink || MayReadAndWrite(uid, status->attributes)) {
+      continue;
+    }
+    return fmt::format("etcd runs as {}, but {} has owner {} and mode {:04o}", Printable(user, 40),
+                       path.empty() ? "the directory" : Printable(path), status->attributes.uid,
+                       status->attributes.mode);
+  }
+  return {};
+}
+
+}  // namespace
+
+NodeView::NodeView(const datadir::Target& target)
+    : view_(target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles()) {
+  if (!target.node) return;
+  const node::Layout& layout = target.node->layout;
+  if (layout.is_mounted || !layout.instead.empty()) return;
+  std::optional<std::string> root;
+  if (target.volume == nullptr) root = layout.data_directory.starts_with("host/") ? "host" : "";
+  files_.emplace(*view_, *target.places.kind, root);
+  unit_ = node::ReadUnit(*files_, target.places.kind->unit);
+}
+
+LocalProcess FindProcess(const datadir::Target& target) {
+  LocalProcess process;
+  if (target.volume != nullptr || !target.data) return process;
+  const live::StuckEtcd holder = live::FindEtcd(target);
+  // This program holds the lock while it plans, and for a moment below.
+  if (holder.number == ::getpid() || holder.name.ends_with("(etcd-rescue)")) return process;
+  if (holder.number == 0) {
+    // The holder may be in another PID namespace.
+    const auto lock = datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kObserve);
+    process.observed.is_running = !lock && lock.error().code == "in-use";
+    return process;
+  }
+  process.id = holder.number;
+  process.observed.is_running = true;
+  if (const auto age = live::AgeOf(holder.number)) {
+    process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
+  }
+  // A program that embeds etcd has a name of its own, but listens for peers and clients.
+  const auto sockets = host::TcpSocketsOf(holder.number);
+  if (!live::IsEtcd(target, holder) &&
+      !std::ranges::contains(sockets, host::Socket::State::kListens, &host::Socket::state) &&
+      live::AgeOf(holder.number)) {
+    process = {.observed = {.lock_holder = holder.name, .lock_holder_id = holder.number}};
+  }
+  return process;
+}
+
+causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
+                                        bool is_running) {
+  constexpr unsigned kEtcd3 = 3;
+  causes::Configuration configuration;
+  if (target.data) configuration.quota = live::QuotaOf(target);
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr) return configuration;
+  const std::string& file = target.node->layout.manifest;
+  if (!file.empty()) configuration.file = "/" + file;
+  // The tag of an image that wraps etcd is not etcd's version.
+  if (const unsigned version = etcd::MinorOf(etcd->version); version / 1000 == kEtcd3) {
+    configuration.version = version;
+  }
+  if (node::CompareAddress(*etcd, self.name, self.peer_urls) == node::Address::kMoved) {
+    configuration.new_peer_urls = etcd->initial_advertise_peer_urls;
+  }
+  if (!is_running) configuration.foreign_address = FindForeignAddress(target);
+  return configuration;
+}
+
+causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) {
+  causes::Access access;
+  if (target.node) {
+    const node::Layout& layout = target.node->layout;
+    access.sqlite = layout.sqlite;
+    access.unmounted = Printable(layout.covered_by);
+    if (!layout.instead.empty()) access.other_directory = "/" + layout.instead;
+    const node::Manifest* const etcd = target.manifest();
+    if (etcd != nullptr && !etcd->image.empty() && !etcd->data_dir.empty() &&
+        !node::HostPath(*etcd, etcd->data_dir)) {
+      access.no_volume = Printable(etcd->data_dir, 200);
+    }
+  }
+  if (!target.data) return access;
+  const std::uint64_t free =
+      std::min(target.data->FreeSpaceAt(etcd::kBackendPath).value_or(kWalSegmentSize),
+               target.data->FreeSpaceAt(etcd::kLogDirectory).value_or(kWalSegmentSize));
+  if (free < kWalSegmentSize) access.free_bytes = free;
+  access.unfinished_rejoin = datadir::HasUnfinishedRejoin(*target.data);
+  if (const Status finished = datadir::RefuseUnfinished(target);
+      !finished && finished.error().code == "unfinished-journal") {
+    access.unfinished_apply = finished.error();
+  }
+  if (node.unit() && !node.unit()->user.empty()) {
+    access.etcd_user = node.unit()->user;
+    if (const auto uid = FindUid(*node.files(), access.etcd_user)) {
+      access.unusable = FindUnusableFile(*target.data, access.etcd_user, *uid);
+    }
+  }
+  return access;
+}
+
+}  // namespace rescue::observe

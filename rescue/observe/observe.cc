@@ -1,0 +1,231 @@
+#include "rescue/observe/observe.h"
+
+#include <filesystem>
+#include <thread>
+
+#include "rescue/base/side_by_side.h"
+#include "rescue/live/certificate_checks.h"
+#include "rescue/live/peer_probe.h"
+#include "rescue/node/machine.h"
+#include "rescue/observe/commands.h"
+#include "rescue/observe/etcd_log.h"
+#include "rescue/observe/member_data.h"
+#include "rescue/observe/node_state.h"
+#include "rescue/observe/tls_files.h"
+
+namespace rescue::observe {
+namespace {
+
+using causes::Reach;
+
+Reach ReachOf(const live::Peer& peer) {
+  if (peer.has_leader) return *peer.has_leader ? Reach::kHasLeader : Reach::kNoLeader;
+  switch (peer.contact) {
+    case live::Contact::kUnknown:
+      return Reach::kUnreachable;
+    case live::Contact::kRefused:
+      return Reach::kDown;
+    case live::Contact::kNoAnswer:
+      return Reach::kNoAnswer;
+    case live::Contact::kRejected:
+    case live::Contact::kAnswered:
+      break;
+  }
+  return Reach::kAlive;
+}
+
+causes::MemberState StateOf(const live::Peer& peer) {
+  return {peer.member, ReachOf(peer), peer.problem.empty() ? peer.unchecked : peer.problem,
+          peer.cluster_id, peer.members};
+}
+
+// One observation, step by step. The target has no `data` if its directory could not be opened.
+class Observer {
+ public:
+  Observer(const datadir::Target& target, const Options& options)
+      : target_(target), options_(options), node_(target), process_(FindProcess(target)) {
+    seen().is_copy = live::IsCopy(target);
+    seen().process = process_.observed;
+    seen().access = CheckAccess(target, node_);
+  }
+
+  void ReadData() {
+    if (options_.findings != nullptr) {
+      TakeFindings(*options_.findings, /*is_settled=*/true, options_.findings->check.has_value());
+      return;
+    }
+    MemberData data =
+        ReadMemberData(target_, process_.observed.is_running, options_.check_database);
+    if (!data.findings) return TakeError(data.findings.error());
+    TakeFindings(result_.findings.emplace(*std::move(data.findings)), data.is_settled,
+                 data.is_database_checked);
+    if (!data.database_damage.empty())
+      seen().data.corruption.database = std::move(data.database_damage);
+  }
+
+  void TakeError(const Error& error) {
+    result_.error = error;
+    if (error.code == "no-data-directory" || IsNotFound(error)) {
+      seen().data.state = causes::DataState::kEmpty;
+    } else if (error.code == "deleted-files") {
+      seen().access.deleted_files = error;
+    } else {
+      seen().access.unreadable = error.message;
+      seen().access.needs_root = error.code == "permission";
+    }
+  }
+
+  Observed Finish() {
+    EtcdLog log;
+    SideBySide(2, [&](std::size_t task) {
+      if (task == 0) Probe();
+      if (task == 1) log = ReadEtcdLog(target_, node_, process_);
+    });
+    seen().log = std::move(log.log);
+    seen().configuration = ReadConfiguration(target_, survey_.self, process_.observed.is_running);
+    if (seen().configuration.version == 0) seen().configuration.version = log.version;
+    if (seen().data.alarms.no_space)
+      AddUsage(target_, *findings_, seen().configuration.quota, seen().data);
+    const node::CertificateFaults faults = live::FindCertificateFaults(target_);
+    seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey_);
+    seen().commands = MakeCommands(target_, seen(), findings_, faults);
+    NoteCoverage();
+    result_.diagnosis = causes::Diagnose(seen());
+    if (result_.diagnosis.first().cure == causes::Cure::kApply) CompleteApply();
+    return std::move(result_);
+  }
+
+ private:
+  causes::Observations& seen() { return result_.observations; }
+
+  void TakeFindings(const etcd::Findings& findings, bool is_settled, bool is_database_checked) {
+    if (const Error* const unknown = findings.Unknown()) return TakeError(*unknown);
+    findings_ = &findings;
+    is_database_checked_ = is_database_checked;
+    seen().data = DescribeData(findings, is_settled);
+  }
+
+  void Probe() {
+    const bool is_running = process_.observed.is_running;
+    const bool has_data = seen().data.state == causes::DataState::kPresent;
+    survey_ = options_.survey != nullptr && !is_running
+                  ? *options_.survey
+                  : live::SurveyMembers(target_, has_data ? findings_ : nullptr,
+                                        {.why_not = options_.probe ? "" : "probing is switched off",
+                                         .includes_local = is_running});
+    if (has_data) {
+      seen().data.cluster_id = survey_.cluster_id;
+      seen().data.is_removed = survey_.is_removed;
+    }
+    if (survey_.local) {
+      seen().self = StateOf(*survey_.local);
+    } else if (is_running) {
+      seen().self.reason =
+          options_.probe ? "its peer port cannot be probed from here" : "it was not probed";
+    }
+    seen().self.member = survey_.self;
+    for (const live::Peer& peer : survey_.others) seen().others.push_back(StateOf(peer));
+    for (const live::Peer& peer : survey_.skipped) {
+      seen().others.push_back({peer.member, Reach::kNotProbed, peer.unchecked});
+    }
+    if (is_running && has_data && seen().self.reach != Reach::kHasLeader) {
+      seen().process.commits = HasCommittedSince(target_, *findings_);
+    }
+  }
+
+  void NoteCoverage() {
+    const auto note = [&](const char* what, bool is_checked) {
+      (is_checked ? seen().checked : seen().unchecked).emplace_back(what);
+    };
+    const bool has_configuration = target_.manifest() != nullptr;
+    note("database", is_database_checked_);
+    note("WAL", findings_ != nullptr);
+    note("alarms", findings_ != nullptr);
+    note("free space", target_.data != nullptr);
+    note("configuration", has_configuration);
+    note("certificates", has_configuration);
+    if (!seen().others.empty()) note("other members", survey_.skipped.empty());
+    note("etcd's log", !seen().log.command.empty());
+  }
+
+  // Finding the options of apply is as much work as a plan, so it is done only for that cure.
+  void CompleteApply() {
+    if (findings_ == nullptr || seen().data.state != causes::DataState::kPresent) return;
+    MemberData full;
+    const bool needs_full_check =
+        seen().data.corruption.any() && !findings_->check && options_.advice == nullptr;
+    if (needs_full_check) {
+      full = InspectUntilSettled(target_, /*check_database=*/true);
+      if (!full.findings || !full.is_settled) return;
+    }
+    seen().commands.apply_options =
+        FindApplyOptions(target_, needs_full_check ? *full.findings : *findings_, options_.advice,
+                         seen().data.alarms);
+    result_.diagnosis = causes::Diagnose(seen());
+  }
+
+  const datadir::Target& target_;
+  const Options& options_;
+  const NodeView node_;
+  const LocalProcess process_;
+  Observed result_;
+  const etcd::Findings* findings_ = nullptr;
+  bool is_database_checked_ = false;
+  live::MemberSurvey survey_;
+};
+
+}  // namespace
+
+Observed Observe(const datadir::Target& target, const Options& options) {
+  Observer observer(target, options);
+  if (options.before_reading) {
+    std::thread([&] {
+      options.before_reading();
+      observer.ReadData();
+    }).join();
+  } else {
+    observer.ReadData();
+  }
+  return observer.Finish();
+}
+
+Result<Observed> ObserveUnopened(const std::string& directory, const Error& error,
+                                 const Options& options) {
+  std::error_code ignored;
+  const bool is_missing = IsNotFound(error) && !std::filesystem::exists(directory, ignored);
+  if (!is_missing && !IsReadError(error) && error.code != "deleted-files") return Fail(error);
+  node::Layout layout = node::LayoutOnMachine(
+      *node::MachineFiles(), std::filesystem::absolute(directory, ignored).string());
+  const bool is_of_node = layout.etcd || !layout.sqlite.empty() || !layout.covered_by.empty();
+  if (is_missing && !is_of_node) return Fail(error);
+  datadir::Target target;
+  target.name = directory;
+  target.words = ShellWord(directory);
+  target.places.kind = layout.kind;
+  if (is_of_node) target.node.emplace().layout = std::move(layout);
+  Observer observer(target, options);
+  observer.TakeError(error);
+  return observer.Finish();
+}
+
+Result<Observed> ObserveDirectory(const std::string& directory, const std::string& journal,
+                                  const std::string& wal_directory, const Options& options) {
+  const auto target = datadir::OpenDirectory(directory, journal, wal_directory);
+  return target ? Observe(*target, options) : ObserveUnopened(directory, target.error(), options);
+}
+
+std::string FindMissingDirectory() {
+  const auto present = datadir::LocalDataDirectories();
+  if (present ? !present->empty() : present.error().code != "no-data-directory") return {};
+  const auto place = node::FindPlaceForData(*node::MachineFiles());
+  return place ? "/" + place->data_directory : "";
+}
+
+std::optional<causes::Diagnosis> DiagnoseMissingDirectory() {
+  const std::string directory = FindMissingDirectory();
+  if (directory.empty()) return std::nullopt;
+  auto observed = ObserveDirectory(directory, {}, {});
+  return observed ? std::optional(std::move(observed->diagnosis)) : std::nullopt;
+}
+
+}  // namespace rescue::observe
