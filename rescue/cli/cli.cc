@@ -158,7 +158,9 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
   app.footer(all ? kFooter : "etcd-rescue help COMMAND has examples; --help-all is complete.");
   app.require_subcommand(1);
   const std::pair<const char*, std::vector<Command>> groups[] = {
-      {"Rescue", {kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand}},
+      {"Rescue",
+       {kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
+        kUndoCommand}},
       {"Afterwards", {kRejoinCommand, kNextCommand, kReportCommand}},
       {"Look",
        {kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,

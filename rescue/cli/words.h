@@ -32,9 +32,9 @@ std::function<int(const Typed&)> Own(CLI::App& command) {
 }
 
 // Each stands in the file of its name; those that nobody types in internal.cc.
-extern const Command kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand, kUndoCommand,
-    kRejoinCommand, kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand, kHashCommand,
-    kStatusCommand, kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand,
+extern const Command kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
+    kUndoCommand, kRejoinCommand, kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand,
+    kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand,
     kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kWatchButtonsCommand,
     kPowerOffCommand, kReadStoreCommand, kFetchJobCommand, kRunCommand, kServeCommand,
     kSealSecretCommand, kDeriveKeyCommand;

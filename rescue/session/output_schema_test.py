@@ -14,7 +14,7 @@ import jsonschema
 REPOSITORY = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..")
 NEW = ["--name", "cp-0", "--peer-url", "http://127.0.0.1:2380"]
 COMMANDS = [
-    ["inspect"], ["plan"], ["verify"], ["hash"], ["status"], ["members"], ["keys", "--values", "--limit", "5"], ["keys", "--limit", "5"],
+    ["diagnose"], ["inspect"], ["plan"], ["verify"], ["hash"], ["status"], ["members"], ["keys", "--values", "--limit", "5"], ["keys", "--limit", "5"],
     ["keys", "--usage"], ["plan", "--compact"],
     ["check"], ["deleted"], ["compare", "etcd"], ["snapshot", "save", "--out", "snapshot.db"], ["backups", "--from", "snapshot.db"],
     ["apply"], ["apply", "--yes"], ["inspect"], ["report"], ["next"], ["undo", "--yes"], ["undo", "--yes"], ["apply", "--yes", "--strategy", "restore"],
