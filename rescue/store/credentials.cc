@@ -327,7 +327,8 @@ class SecretReader {
     if (kind != "Secret") return TakeFields("", document);
     Fields files;
     for (const char* const part : {"data", "stringData"}) {
-      for (const auto& [name, value] : document.value(part, json::object()).items()) {
+      const json entries = document.value(part, json::object());
+      for (const auto& [name, value] : entries.items()) {
         const std::string text = TextOf(value);
         const auto plain =
             std::string_view(part) == "data" ? ParseBase64(text) : ToBytes(AsBytes(text));
