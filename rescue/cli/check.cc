@@ -1,57 +1,28 @@
 #include <ctime>
-#include <filesystem>
 
 #include "rescue/base/json.h"
-#include "rescue/base/whole_file.h"
+#include "rescue/cli/check_textfile.h"
+#include "rescue/cli/check_unit.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
 #include "rescue/diagnose/readiness.h"
+#include "rescue/observe/observe.h"
 #include "rescue/report/report.h"
 
 namespace rescue::cli {
 namespace {
 
-// With the words that were typed. Systemd reads quotes as a shell does, and these two characters in
-// its own way.
-std::string Units(const Typed& typed) {
-  std::error_code error;
-  std::string command = ShellWord(std::filesystem::read_symlink("/proc/self/exe", error).string());
-  for (const std::string& word : typed.words) {
-    if (word == "--print-unit") continue;
-    command += ' ';
-    for (const char c : ShellWord(word)) command.append(c == '%' || c == '$' ? 2 : 1, c);
-  }
-  return fmt::format(R"(# /etc/systemd/system/etcd-rescue-check.service
-[Unit]
-Description=whether this node's etcd could be rescued today
-
-[Service]
-Type=oneshot
-EnvironmentFile=-/etc/default/etcd-rescue-check
-ExecStart={} $OPTIONS
-
-# /etc/systemd/system/etcd-rescue-check.timer
-[Unit]
-Description=every night: whether this node's etcd could be rescued
-
-[Timer]
-OnCalendar=daily
-RandomizedDelaySec=1h
-Persistent=true
-
-[Install]
-WantedBy=timers.target)",
-                     command);
-}
-
 struct CheckCommand {
   PlaceWords places;
   std::string textfile;
   bool print_unit = false;
+  bool no_probe = false;
 
   void Declare(CLI::App& command) {
     places.Add(command, session::Option::kBackupPlace);
     places.Declare(command);
+    Group(command, "What to work on");
+    command.add_flag("--no-probe", no_probe, "do not connect to any etcd member");
     Group(command, "Output");
     command
         .add_option("--textfile", textfile,
@@ -63,22 +34,25 @@ struct CheckCommand {
 
   int Run(const Typed& typed) const {
     if (print_unit) {
-      return Finish({}, /*has_written=*/false, [&](Console& out) { out.Line(Units(typed)); });
+      return Finish({}, /*has_written=*/false, [&](Console& out) { out.Line(CheckUnits(typed)); });
     }
+    std::optional<CheckTextfile> file;
+    if (!textfile.empty()) file.emplace(textfile, diagnose::FailureMetrics(std::time(nullptr)));
     GuardSecrets();
-    StepBack(/*is_waiting=*/false);
-    Result<diagnose::Readiness> ready = Look();
-    Status status = ready ? Status() : Fail(ready.error());
-    if (ready && !textfile.empty()) {
-      const std::string figures = diagnose::ToMetrics(*ready, std::time(nullptr));
-      // Another user reads it, perhaps at this moment.
-      status = WriteWhole(textfile, AsBytes(figures), /*replace=*/true, 0644);
+    const Result<diagnose::Readiness> ready = Look();
+    Status status = !ready ? Fail(ready.error()) : ready->error ? Fail(*ready->error) : Status();
+    if (file) {
+      const std::int64_t now = std::time(nullptr);
+      Status written =
+          file->Write(ready ? diagnose::ToMetrics(*ready, now) : diagnose::FailureMetrics(now));
+      if (status) status = std::move(written);
     }
     const int worried = ready && !ready->concerns.empty() ? 1 : 0;
     const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         nlohmann::json document = report::FrameJson("check", status);
         if (ready) document["check"] = diagnose::ToJson(*ready);
+        if (ready) document["diagnosis"] = causes::ToJson(ready->diagnosis);
         if (status) document["exit"] = document["exit_code"] = worried;
         return out.Line(JsonText(document));
       }
@@ -102,11 +76,15 @@ struct CheckCommand {
     here.disks.clear();
     here.secrets.clear();
     NameTheOnly(here);
+    if (const std::string missing = here.directories.empty() ? observe::FindMissingDirectory() : "";
+        !missing.empty()) {
+      here.directories = {missing};
+    }
     ASSIGN_OR_RETURN(const auto request, MakeRequest(here));
-    ASSIGN_OR_RETURN(const auto target,
-                     datadir::OpenDirectory(request.data_directory, request.journal_directory,
-                                            request.log_directory));
-    return diagnose::CheckReadiness(target, backup, locked.disk);
+    return diagnose::CheckReadiness(
+        request, {.backup = backup, .disk = locked.disk, .probe = !no_probe, .step_back = [] {
+                    StepBack(/*is_waiting=*/false);
+                  }});
   }
 };
 
@@ -118,8 +96,8 @@ const Command kCheckCommand = {.name = "check",
   etcd-rescue check --from /backup
   etcd-rescue check --disk /dev/vda3 --secret master-secret.json
   etcd-rescue check --from /backup --print-unit
-Reads beside an etcd that serves, when nobody else needs the machine. Exit code 1 when something is
-to be done.)",
+Runs the diagnosis, and checks backups, certificates and free space ahead of time. It reads at the
+lowest priority while etcd runs. Exit code 1 when something is to be done.)",
                                .declare = Own<CheckCommand>};
 
 }  // namespace rescue::cli

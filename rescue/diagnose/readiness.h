@@ -1,5 +1,4 @@
-// Whether a healthy member could be rescued today: what a rescue would look at, beside an etcd that
-// serves.
+// The command `check`: the diagnosis of a member, and what would hinder its rescue later.
 #pragma once
 
 #include "rescue/diagnose/readiness_report.h"
@@ -7,11 +6,18 @@
 
 namespace rescue::diagnose {
 
-// `backup` names none: none is looked at. `disk`: its secret has to open it; it stays closed.
-// Of one that is sealed to this machine's TPM, the TPM has to have the key.
-// Reads only. Errors: those of etcd::Inspect; what is wrong with backup or disk is a concern.
-Result<Readiness> CheckReadiness(const datadir::Target& target,
-                                 const session::BackupOptions& backup,
-                                 const std::optional<session::DiskRequest>& disk);
+struct CheckOptions {
+  session::BackupOptions backup = {};  // not checked if it names no backup
+  // The disk's secret must open it, or the TPM must have its key. The disk stays closed.
+  std::optional<session::DiskRequest> disk = {};
+  bool probe = true;
+  // Lowers the priority of the calling thread. It is called before the long reads, but not for the
+  // probe, which would then time out on a busy node.
+  std::function<void()> step_back = {};
+};
+
+// Checks the data directory of `request`, read-only. It fails only if that directory cannot be
+// opened and is not one that the node's etcd needs. Every other problem is a concern.
+Result<Readiness> CheckReadiness(const session::Request& request, const CheckOptions& options);
 
 }  // namespace rescue::diagnose

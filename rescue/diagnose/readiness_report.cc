@@ -1,21 +1,87 @@
 #include "rescue/diagnose/readiness_report.h"
 
+#include <ranges>
+
+#include "rescue/report/steps.h"
+
 namespace rescue::diagnose {
 namespace {
 
 constexpr Topic kLastOfLoss = Topic::kSecret;
 
+// The topics of the causes. All others are about the cluster.
+constexpr std::pair<std::string_view, Topic> kTopicOfCause[] = {
+    {"data-unreadable", Topic::kData},
+    {"files-deleted", Topic::kData},
+    {"unfinished-repair", Topic::kData},
+    {"member-emptied", Topic::kData},
+    {"no-data", Topic::kData},
+    {"database-corrupt", Topic::kData},
+    {"database-behind-snapshot", Topic::kData},
+    {"corrupt-alarm", Topic::kData},
+    {"wal-corrupt", Topic::kLog},
+    {"wrong-version", Topic::kVersion},
+    {"v2-data", Topic::kVersion},
+    {"stale-learners", Topic::kVersion},
+    {"revived-members", Topic::kVersion},
+    {"sqlite", Topic::kManifest},
+    {"no-volume", Topic::kManifest},
+    {"other-directory", Topic::kManifest},
+    {"address-changed", Topic::kManifest},
+    {"certificate-missing", Topic::kCerts},
+    {"certificate-expired", Topic::kCerts},
+    {"certificate-mismatch", Topic::kCerts},
+    {"quota-exceeded", Topic::kQuota},
+    {"disk-full", Topic::kRoom},
+};
+
+// Diagnosed causes keep their order, and come first.
 std::vector<Concern> WorstFirst(const Readiness& readiness) {
   auto concerns = readiness.concerns;
-  std::ranges::stable_sort(concerns, {}, &Concern::topic);
+  const auto ahead = std::ranges::stable_partition(
+      concerns, [](const Concern& concern) { return !concern.cause.empty(); });
+  std::ranges::stable_sort(ahead, {}, &Concern::topic);
   return concerns;
+}
+
+std::string Gauge(std::string_view name, std::string_view help, auto value) {
+  return fmt::format(
+      "# HELP etcd_rescue_{0} {1}\n# TYPE etcd_rescue_{0} gauge\netcd_rescue_{0} {2}\n", name, help,
+      value);
+}
+
+std::string OutcomeMetrics(std::int64_t now, bool succeeded, std::size_t concerns) {
+  return Gauge("check_time_seconds", "When etcd-rescue check last ran.", now) +
+         Gauge("check_success", "Whether the check could be completed.", succeeded ? 1 : 0) +
+         Gauge("concerns", "Number of problems that the check found.", concerns);
 }
 
 }  // namespace
 
 std::string_view Name(Topic topic) {
-  return WordFor(
-      topic, {"data", "log", "secret", "version", "manifest", "certs", "quota", "room", "backup"});
+  return WordFor(topic, {"data", "log", "secret", "cluster", "version", "manifest", "certs",
+                         "quota", "room", "backup"});
+}
+
+std::string AsScript(std::string_view step) {
+  if (!step.contains(report::kHere)) return std::string(step);
+  std::vector<std::string> lines;
+  for (const auto part : std::views::split(step, '\n') | std::views::drop(1)) {
+    const std::string_view line(part);
+    lines.push_back(line.starts_with(report::kHere) ? std::string(line.substr(report::kHere.size()))
+                                                    : fmt::format("# {}", line));
+  }
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+Concern ToConcern(const causes::Cause& cause) {
+  const auto* const row =
+      std::ranges::find(kTopicOfCause, cause.code, &std::pair<std::string_view, Topic>::first);
+  Concern concern{row == std::end(kTopicOfCause) ? Topic::kCluster : row->second, cause.summary,
+                  cause.next, cause.code};
+  if (concern.topic == Topic::kQuota) concern.mend = AsScript(concern.mend);
+  if (!cause.evidence.empty()) concern.text += " " + cause.evidence;
+  return concern;
 }
 
 std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
@@ -27,8 +93,22 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
                        : would_lose     ? " without a loss:"
                                         : ", but:")}};
   for (const Concern& concern : concerns) {
-    lines.push_back({std::string(Name(concern.topic)), concern.text});
-    if (!concern.mend.empty()) lines.push_back({"", concern.mend, true});
+    const auto cause =
+        std::ranges::find(readiness.diagnosis.causes, concern.cause, &causes::Cause::code);
+    const bool is_diagnosed = cause != readiness.diagnosis.causes.end();
+    std::string text = concern.text;
+    if (is_diagnosed && &concern == concerns.data()) {
+      lines.front().text = cause->summary;
+      text = cause->evidence;
+    }
+    lines.push_back({std::string(Name(concern.topic)), std::move(text)});
+    if (concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
+      lines.push_back({"", readiness.diagnosis.cluster});
+    }
+    if (is_diagnosed && !cause->note.empty()) report::SayStep("", cause->note, lines);
+    for (const auto line : std::views::split(concern.mend, '\n')) {
+      lines.push_back({"", std::string(std::string_view(line)), true});
+    }
   }
   if (!readiness.fine.empty()) {
     lines.push_back({"fine", fmt::format("{}", fmt::join(readiness.fine, ", "))});
@@ -41,6 +121,7 @@ nlohmann::json ToJson(const Readiness& readiness) {
   for (const Concern& concern : WorstFirst(readiness)) {
     concerns.push_back(
         {{"topic", Name(concern.topic)}, {"text", concern.text}, {"mend", concern.mend}});
+    if (!concern.cause.empty()) concerns.back()["cause"] = concern.cause;
   }
   return {{"member", readiness.member},
           {"concerns", std::move(concerns)},
@@ -53,22 +134,24 @@ nlohmann::json ToJson(const Readiness& readiness) {
 }
 
 std::string ToMetrics(const Readiness& readiness, std::int64_t now) {
-  std::string text;
-  const auto add = [&](std::string_view name, auto value) {
-    text += fmt::format("# TYPE etcd_rescue_{0} gauge\netcd_rescue_{0} {1}\n", name, value);
-  };
-  add("check_time_seconds", now);
-  add("concerns", readiness.concerns.size());
-  add("revision", readiness.revision);
-  add("quota_used_ratio", readiness.quota_used);
+  if (readiness.error) return FailureMetrics(now);
+  std::string text = OutcomeMetrics(now, /*succeeded=*/true, readiness.concerns.size());
+  text += Gauge("revision", "Newest revision of this member.", readiness.revision);
+  text += Gauge("quota_used_ratio", "Database size as a part of the quota.", readiness.quota_used);
   if (readiness.certificates_until != 0) {
-    add("certificates_end_time_seconds", readiness.certificates_until);
+    text += Gauge("certificates_end_time_seconds", "When the first certificate of etcd expires.",
+                  readiness.certificates_until);
   }
   if (readiness.backup_made != 0) {
-    add("backup_time_seconds", readiness.backup_made);
-    add("backup_revision", readiness.backup_revision);
+    text += Gauge("backup_time_seconds", "When the newest restorable backup was made.",
+                  readiness.backup_made);
+    text += Gauge("backup_revision", "Revision of the newest restorable backup.",
+                  readiness.backup_revision);
   }
   return text;
 }
+
+// The failure counts as a concern, so that alerts on that metric fire.
+std::string FailureMetrics(std::int64_t now) { return OutcomeMetrics(now, /*succeeded=*/false, 1); }
 
 }  // namespace rescue::diagnose

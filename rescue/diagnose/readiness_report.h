@@ -3,22 +3,45 @@
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/causes/diagnosis.h"
 #include "rescue/report/answer.h"
 
 namespace rescue::diagnose {
 
-// What is looked at, worst first: with one of the first three, something would be lost for good.
-enum class Topic { kData, kLog, kSecret, kVersion, kManifest, kCerts, kQuota, kRoom, kBackup };
+// Worst first: with one of the first three, a rescue would lose something for good.
+enum class Topic {
+  kData,
+  kLog,
+  kSecret,
+  kCluster,
+  kVersion,
+  kManifest,
+  kCerts,
+  kQuota,
+  kRoom,
+  kBackup
+};
 std::string_view Name(Topic topic);
 
 struct Concern {
   Topic topic = Topic::kData;
   std::string text;
-  std::string mend;  // the command that mends it, or what to do
+  std::string mend;  // commands, one in each line, or what to do
+  // The code of the diagnosed cause that this concern shows. Empty for a check that looks ahead.
+  std::string_view cause = {};
 };
+
+// Returns a step that is typed on this node alone as a shell script: its commands, with the text
+// between them as comments. A step without commands is returned as it is.
+std::string AsScript(std::string_view step);
+
+// Returns a diagnosed cause as a concern.
+Concern ToConcern(const causes::Cause& cause);
 
 struct Readiness {
   std::string member;
+  causes::Diagnosis diagnosis;
+  std::optional<Error> error;  // why the data could not be read
   std::vector<Concern> concerns;
   std::vector<std::string> fine;  // a few words each
 
@@ -34,5 +57,8 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness);
 nlohmann::json ToJson(const Readiness& readiness);
 // The text format of Prometheus, for node_exporter's textfile collector.
 std::string ToMetrics(const Readiness& readiness, std::int64_t now);
+
+// The same for a check that failed or was killed.
+std::string FailureMetrics(std::int64_t now);
 
 }  // namespace rescue::diagnose

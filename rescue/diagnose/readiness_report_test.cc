@@ -2,6 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/diagnose/readiness_backup.h"
+
 namespace rescue::diagnose {
 namespace {
 
@@ -28,6 +30,34 @@ TEST_CASE("WhatIsWrongComesWorstFirstWithWhatMendsIt") {
   ready.concerns.push_back({Topic::kData, "page 7 is damaged", ""});
   CHECK(Said(ready).starts_with("cp-1 could not be rescued today without a loss:\ndata "));
   CHECK(ToJson(ready)["concerns"][0]["topic"] == "data");
+}
+
+TEST_CASE("ADiagnosedCauseIsTheHeadlineAndComesFirst") {
+  Readiness ready;
+  ready.diagnosis.causes = {{.code = "member-down",
+                             .summary = "cp-2 is down.",
+                             .evidence = "connection refused",
+                             .next = "start etcd on cp-2"}};
+  ready.concerns = {{Topic::kSecret, "it does not open the disk", ""},
+                    ToConcern(ready.diagnosis.first())};
+  CHECK(Said(ready) ==
+        "cp-2 is down.\n"
+        "cluster   connection refused\n"
+        "          start etcd on cp-2\n"
+        "secret    it does not open the disk");
+  CHECK(ToJson(ready)["concerns"][0]["cause"] == "member-down");
+}
+
+TEST_CASE("ABackupNamedByItsDayWasNotMadeAtMidnight") {
+  constexpr std::int64_t kHour = 3600;
+  constexpr std::int64_t kDay = 1'795'219'200;  // 2026-11-21
+  constexpr std::int64_t kMorning = kDay + 30 * kHour;
+  CHECK(BackupTime(kDay, kDay + 23 * kHour, kMorning) == kDay + 23 * kHour);
+  // A name in local time, eight hours behind UTC.
+  CHECK(BackupTime(kDay + 2 * kHour, kDay + 10 * kHour, kMorning) == kDay + 10 * kHour);
+  // A copy does not make an old backup new.
+  CHECK(BackupTime(kDay, kDay + 200 * kHour, kDay + 201 * kHour) == kDay + 24 * kHour);
+  CHECK(BackupTime(kDay + kHour, kMorning, kMorning) == kDay + kHour);
 }
 
 TEST_CASE("MetricsNameOnlyWhatIsKnown") {

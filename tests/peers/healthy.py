@@ -5,6 +5,8 @@ import glob
 import json
 import os
 import re
+import shutil
+import time
 
 import people
 from bench import check, process, versions
@@ -129,13 +131,13 @@ def failing(bench, version):
         said = bench.tool(bench.program, "check", data, *arguments, accept=(status,)).replace("\n" + 10 * " ", " ")
         check(re.search("^%s.*%s" % (about, text), said, re.MULTILINE), "no word of %s: %s" % (about, said))
 
-    look(1, "room", "a restore from a backup needs")
+    look(1, "room", "are free")
     bench.tool("mount", "-o", "remount,size=1g", data)
     look(0)
     log = min(glob.glob(os.path.join(data, "member/wal/*.wal")))
     for about, path in (("data", os.path.join(data, "member/snap/db")), ("log", log)):
         put_back = without(path, COLD)
-        look(1, about, "damaged")
+        look(1, about)
         put_back()
         look(0)
     disk, secret, wrong = (bench.path(name) for name in ("disk", "secret", "wrong"))
@@ -185,6 +187,60 @@ def beside_writes(bench, version):
     return "%d times beside %d writes, and no false alarm" % (RUNS, written)
 
 
+def nightly(bench, version):
+    """Backups that fail, a database that fills up, and a check that fails, as a nightly job meets them."""
+    etcd, url, data = start_alone(bench, versions.program(version, "etcd"), "--quota-backend-bytes=8000000")
+    client, figures = EtcdClient(url), bench.path("figures.prom")
+    client.put(b"/a", b"1")
+    os.chdir(bench.path())
+    os.mkdir("backups")
+    snapshot = client.snapshot()
+
+    def save(name, content, made):
+        with open("backups/" + name, "wb") as file:
+            file.write(content)
+        os.utime(file.name, (made, made))
+
+    def concerns(*arguments):
+        done = bench.rescue.run("check", data, "--json", "--textfile", figures, *arguments)
+        return done.json().get("check", {}).get("concerns")
+
+    def is_green():
+        with open(figures) as text:
+            return "\netcd_rescue_concerns 0\n" in text.read()
+
+    # Its day began more than 27 hours ago, and it was made late on that day, in some time zone.
+    day = (time.time() - 28 * 3600) // 86400 * 86400
+    save(time.strftime("etcd-%F.db", time.gmtime(day)), snapshot, max(day + 23 * 3600, time.time() - 26 * 3600))
+    check(concerns("--from", "backups") == [] and is_green(), "a backup is aged from the start of its day")
+    for content, word in ((snapshot[:len(snapshot) * 2 // 3], "truncated"), (b"", "empty")):
+        save("latest.db", content, time.time())
+        found = concerns("--from", "backups")
+        check(len(found) == 1 and "latest.db" in found[0]["text"] and word in found[0]["text"], str(found))
+    os.remove("backups/latest.db")
+
+    unit = bench.tool(bench.program, "check", "alone", "--from=backups", "--textfile", "figures.prom", "--print-unit")
+    bench.tool("sh", "-c", "cd / && " + re.search("^ExecStart=(.*)", unit, re.MULTILINE)[1])
+    check(is_green(), "the unit's command does not write the textfile")
+    bench.tool("strace", "-f", "-o", "/dev/null", "-P", os.path.join(data, "member/snap/db"), "-e", "inject=pread64:signal=KILL",
+               bench.program, "check", data, "--textfile", figures, accept=(-9,))
+    check(not is_green(), "the textfile stays green when check is killed")
+
+    while int(client.status()["dbSize"]) < 6_600_000:
+        client.put(b"/same", os.urandom(100_000))
+        client.snapshot()  # commits the database
+    script, = (concern["mend"] for concern in concerns() if concern["topic"] == "quota")
+    bench.tool("env", "PATH=%s:%s" % (os.path.dirname(versions.program(version, "etcdctl")), os.environ["PATH"]),
+               *([] if "--endpoints" in script else ["ETCDCTL_ENDPOINTS=" + url]), "bash", "-ec", script)
+    check(concerns() == [] and is_green(), "the printed commands free no space")
+    etcd.kill()
+    shutil.rmtree(os.path.join(data, "member"))
+    concerns()
+    check(not is_green(), "the textfile stays green when the data is gone")
+    return "each failure is reported, and the textfile shows it"
+
+
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("ready", ready), ("ready-failing", failing), ("ready-beside-writes", beside_writes))]
+            for name, case in (("ready", ready), ("ready-failing", failing), ("ready-beside-writes", beside_writes),
+                               ("ready-nightly", nightly))]
