@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "rescue/datadir/full_disk.h"
+#include "rescue/live/api_server.h"
 #include "rescue/live/rejoin_status.h"
 #include "rescue/node/machine.h"
 
@@ -28,6 +29,14 @@ void Place::Describe(const Context& context) const {
   const std::string moved = "/root/" + std::string(LastName(outcome.kind->manifest));
   outcome.new_machine = !outcome.disk && !stays_stopped && !outcome.starts_itself &&
                         !outcome.kind->first_start.empty() && ::access(moved.c_str(), F_OK) != 0;
+  if (context.request.command == Command::kApply) {
+    live::ApiServer api_server = live::FindApiServer(target_);
+    // Until etcd is back, even one that has run for long may exit.
+    if (api_server == live::ApiServer::kRunning && outcome.leads != true) {
+      api_server = live::ApiServer::kStarting;
+    }
+    outcome.api_server = live::BackOffStep(api_server);
+  }
   outcome.full_disk = datadir::FreeDiskStep(target_, *node::MachineFiles());
 }
 

@@ -12,6 +12,7 @@ import http.client
 import json
 import os
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -43,12 +44,13 @@ class Pod:
         self.container = self.manifest["spec"]["containers"][0]
         self.name = self.container["name"]
         self.process, self.ready, self.gone = None, False, threading.Event()
+        self.restarted = threading.Event()   # kubelet was, and has forgotten the pause
         self.runner = threading.Thread(target=self.run, daemon=True)
         self.runner.start()
 
     def run(self):
         pause = 0
-        while not self.gone.wait(pause):
+        while self.pauses(pause):
             started = time.monotonic()
             with open("/root/%s.log" % self.name, "ab") as log:
                 self.process = subprocess.Popen(self.container["command"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -59,6 +61,14 @@ class Pod:
             lived = time.monotonic() - started
             pause = 0 if not pause and lived > FIRST_PAUSE else min(max(2 * pause, FIRST_PAUSE), LONGEST_PAUSE)
             say("%s ended with %d after %d s; starts again in %d s" % (self.name, self.process.returncode, lived, pause))
+
+    def pauses(self, seconds):
+        """Returns False if the manifest has gone meanwhile."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end and not self.gone.is_set() and not self.restarted.wait(0.2):
+            pass
+        self.restarted.clear()
+        return not self.gone.is_set()
 
     def watch(self):
         """Until it has ended, by itself or because its probe failed too often."""
@@ -166,6 +176,7 @@ def tell_for_ever(pods):
 
 def main():
     pods = {}
+    signal.signal(signal.SIGHUP, lambda *_: [pod.restarted.set() for pod in list(pods.values())])
     threading.Thread(target=tell_for_ever, args=(pods,), daemon=True).start()
     while True:
         for path in set(pods) | set(glob.glob(MANIFESTS + "/*.yaml")):
