@@ -4,14 +4,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "rescue/base/json.h"
-#include "rescue/base/secret_bytes.h"
-#include "rescue/base/text_encoding.h"
-
 namespace rescue::live {
 namespace {
-
-constexpr std::size_t kMaxGatewayResponse = 16 * kMiB;
 
 // Returns the file of one of etcd's TLS flags as a path on this machine, or an empty string.
 std::string FileOf(const node::Layout& layout, const std::string& flag) {
@@ -112,51 +106,6 @@ http::TlsContext LoadTlsForProbe(const TlsFiles& files) {
   http::TlsContext context = NewMemberContext();
   (void)LoadFiles(context.get(), files);
   return context;
-}
-
-Gateway::Gateway(http::TlsContext tls, std::chrono::milliseconds timeout)
-    : Gateway(http::Options{.tls = std::move(tls),
-                            .limits = {.connect = timeout,
-                                       .silence = timeout,
-                                       .total = timeout,
-                                       .max_body = kMaxGatewayResponse}}) {}
-
-Gateway::Gateway(http::Options options) : options_(std::move(options)) {}
-
-Result<nlohmann::json> Gateway::Call(const std::string& endpoint, std::string_view path,
-                                     const nlohmann::json& request) {
-  http::Request post{
-      .method = "POST",
-      .origin = endpoint,
-      .path = std::string(path),
-      .headers = {{"content-type", "application/json"}},
-      .body = request.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)};
-  if (!token_.empty()) post.headers["authorization"] = token_;
-  const auto response = http::Client(options_).Send(post);
-  Wipe(std::as_writable_bytes(std::span(post.body)));  // it may contain a password
-  if (!response) return Fail(response.error());
-  const auto fail = [&](std::string_view code, std::string_view reason) {
-    return Fail(ErrorKind::kOther, code,
-                fmt::format("call {}{}: {}", Printable(endpoint), path, Printable(reason, 300)));
-  };
-  auto document = ParseJson(response->body);
-  const bool is_object = document && document->is_object();
-  if (response->status == 200) {
-    if (!is_object) return fail(http::failure::kMalformed, "the response is not a JSON object");
-    return document;
-  }
-  const std::string message = is_object ? TextAt(*document, "/message") : "";
-  if (!message.empty()) return fail("etcd-error", message);
-  if (response->status == 404) return fail("no-gateway", "etcd's JSON gateway is disabled");
-  return fail("etcd-error", fmt::format("HTTP {}: {}", response->status, Trimmed(response->body)));
-}
-
-std::uint64_t NumberAt(const nlohmann::json& response, const std::string& pointer) {
-  const nlohmann::json::json_pointer place(pointer);
-  if (!response.contains(place)) return 0;
-  const nlohmann::json& value = response.at(place);
-  if (value.is_string()) return http::NumberIn(value.get_ref<const std::string&>());
-  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
 }
 
 }  // namespace rescue::live

@@ -6,7 +6,6 @@
 #include "rescue/base/json.h"
 #include "rescue/host/sockets.h"
 #include "rescue/http/connect.h"
-#include "rescue/live/member_client.h"
 
 namespace rescue::live {
 namespace {
@@ -80,73 +79,13 @@ std::optional<bool> AskWhetherLeader(http::Client& client, const std::string& ur
   return std::nullopt;
 }
 
-// etcd reports an alarm as "memberID:123 alarm:NOSPACE" or as "ALARM NOSPACE".
-void AddAlarm(std::string_view text, std::vector<etcd::Alarm>& alarms) {
-  constexpr std::string_view kMember = "memberID:";
-  const std::size_t at = text.find(kMember);
-  const std::uint64_t member =
-      at == std::string_view::npos ? 0 : http::NumberIn(text.substr(at + kMember.size()));
-  if (text.contains("NOSPACE")) alarms.push_back({member, etcd::AlarmType::kNoSpace});
-  if (text.contains("CORRUPT")) alarms.push_back({member, etcd::AlarmType::kCorrupt});
-}
-
-void TakeStatus(const nlohmann::json& status, ClientPortAnswers& answers) {
-  answers.status = MemberStatus{.leader = NumberAt(status, "/leader"),
-                                .term = NumberAt(status, "/raftTerm"),
-                                .raft_index = NumberAt(status, "/raftIndex"),
-                                .applied_index = NumberAt(status, "/raftAppliedIndex"),
-                                .revision = NumberAt(status, "/header/revision"),
-                                .db_size = NumberAt(status, "/dbSize"),
-                                .db_size_in_use = NumberAt(status, "/dbSizeInUse")};
-  answers.has_leader = answers.status->leader != 0;
-  answers.alarms.emplace();
-  for (const nlohmann::json& error : status.value("errors", nlohmann::json::array())) {
-    if (error.is_string()) AddAlarm(error.get_ref<const std::string&>(), *answers.alarms);
-  }
-}
-
-// Every error that the gateway returns for an anonymous caller only with authentication on.
-bool DemandsLogin(const Error& error) {
-  return error.code == "etcd-error" &&
-         (error.message.contains("user name is empty") || error.message.contains("CommonName") ||
-          error.message.contains("permission denied"));
-}
-
-// /metrics and /health need neither the gateway nor a login.
-void AskWithoutGateway(const std::string& url, const http::Options& options,
-                       ClientPortAnswers& answers) {
-  constexpr std::string_view kHasLeader = "\netcd_server_has_leader ";
-  http::Client client(options);
+// Unlike the status call, /metrics needs neither the JSON gateway nor a login.
+std::optional<bool> AskWhetherHasLeader(http::Client& client, const std::string& url) {
+  constexpr std::string_view kMetric = "\netcd_server_has_leader ";
   const auto metrics = client.Send({.origin = url, .path = "/metrics"});
-  const std::size_t at = metrics ? metrics->body.find(kHasLeader) : std::string::npos;
-  if (at == std::string::npos) return;
-  answers.has_leader = http::NumberIn(metrics->body.substr(at + kHasLeader.size(), 1)) == 1;
-  // The health check of etcd 3.4 writes a Raft entry, and names no reason.
-  if (answers.alarms || metrics->body.contains("server_version=\"3.4.")) return;
-  const auto health =
-      client.Send({.origin = url, .path = "/health", .query = {{"serializable", "true"}}});
-  if (health && health->body.contains("\"health\"")) {
-    AddAlarm(health->body, answers.alarms.emplace());
-  }
-}
-
-// Returns false if the URL does not lead to etcd.
-bool AskClientUrl(const std::string& url, const http::Options& options,
-                  ClientPortAnswers& answers) {
-  Gateway gateway(options);
-  const auto status = gateway.Call(url, "/v3/maintenance/status");
-  if (!status) {
-    if (status.error().code != "etcd-error" && status.error().code != "no-gateway") return false;
-    if (DemandsLogin(status.error())) answers.auth_enabled = true;
-    AskWithoutGateway(url, options, answers);
-    return true;
-  }
-  TakeStatus(*status, answers);
-  if (answers.auth_enabled) return true;
-  const auto read = gateway.Call(url, "/v3/kv/range",
-                                 {{"key", "AA=="}, {"serializable", true}, {"count_only", true}});
-  if (read || DemandsLogin(read.error())) answers.auth_enabled = !read;
-  return true;
+  const std::size_t at = metrics ? metrics->body.find(kMetric) : std::string::npos;
+  if (at == std::string::npos) return std::nullopt;
+  return metrics->body.substr(at + kMetric.size(), 1) == "1";
 }
 
 }  // namespace
@@ -198,11 +137,6 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   answers.members = ParseMemberList(members->body);
   publish(answers);
 
-  const auto version = client.Send({.origin = url, .path = "/version"});
-  if (const auto versions = ParseJson(version ? version->body : "")) {
-    answers.server_version = Printable(TextAt(*versions, "/etcdserver"), 40);
-    answers.cluster_version = Printable(TextAt(*versions, "/etcdcluster"), 40);
-  }
   answers.is_leader = AskWhetherLeader(client, url);
   publish(answers);
 
@@ -219,16 +153,19 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
 }
 
 void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
-                     const std::function<void(const ClientPortAnswers&)>& publish) {
-  ClientPortAnswers answers;
+                     const std::function<void(std::optional<bool>)>& publish) {
+  http::Client client(options);
+  std::optional<bool> has_leader;
   const auto url = std::ranges::find_if(urls, [&](const std::string& candidate) {
-    return IsHttpUrl(candidate) && !IsClosedLocalPort(candidate, options.limits) &&
-           AskClientUrl(candidate, options, answers);
+    if (!IsHttpUrl(candidate) || IsClosedLocalPort(candidate, options.limits)) return false;
+    has_leader = AskWhetherHasLeader(client, candidate);
+    return has_leader.has_value();
   });
-  publish(answers);
+  publish(has_leader);
   // A member goes on reporting its leader for an election timeout after losing it.
-  while (url != urls.end() && PauseBeforeNextQuery(options.limits.stop)) {
-    if (AskClientUrl(*url, options, answers)) publish(answers);
+  while (has_leader && PauseBeforeNextQuery(options.limits.stop)) {
+    has_leader = AskWhetherHasLeader(client, *url);
+    if (has_leader) publish(has_leader);
   }
 }
 

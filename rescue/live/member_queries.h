@@ -19,25 +19,17 @@ struct PeerPortAnswers {
   std::string certificate_problem;
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> members;
-  std::string server_version;
-  std::string cluster_version;
   std::optional<bool> is_leader;
   ReadCheck read = ReadCheck::kUnanswered;
-};
-
-struct ClientPortAnswers {
-  std::optional<MemberStatus> status;
-  std::optional<bool> has_leader;
-  std::optional<std::vector<etcd::Alarm>> alarms;
-  std::optional<bool> auth_enabled;
 };
 
 // Both functions call `publish` whenever they have learned more. They may repeat a question until
 // `options.limits.stop` is requested.
 void QueryPeerPort(const std::string& url, const http::Options& options,
                    const std::function<void(const PeerPortAnswers&)>& publish);
+// Publishes whether the member reports a leader, or nullopt if its client port does not tell.
 void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
-                     const std::function<void(const ClientPortAnswers&)>& publish);
+                     const std::function<void(std::optional<bool>)>& publish);
 
 bool IsHttpUrl(std::string_view url);
 

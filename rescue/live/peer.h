@@ -16,17 +16,6 @@ enum class Contact {
   kAnswered,
 };
 
-// What a member reports on its client port.
-struct MemberStatus {
-  std::uint64_t leader = 0;  // 0: it has no leader
-  std::uint64_t term = 0;
-  std::uint64_t raft_index = 0;
-  std::uint64_t applied_index = 0;
-  std::uint64_t revision = 0;
-  std::uint64_t db_size = 0;
-  std::uint64_t db_size_in_use = 0;
-};
-
 struct Peer {
   raftlog::Member member;
   Presence presence = Presence::kNobody;
@@ -44,17 +33,9 @@ struct Peer {
   // From the peer port, if it answered. These are set for a member of another cluster too.
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> members = {};  // its member list; no name: never started
-  std::string server_version = {};            // "3.6.18"
-  std::string cluster_version = {};           // "3.6.0"
   std::optional<bool> is_leader = {};
   // Both values are proven; nullopt is unknown. A timeout alone never makes this false.
   std::optional<bool> has_leader = {};
-
-  // From the client port, with Detail::kFull. Unknown if that port does not answer, rejects the
-  // node's certificates, or needs a password.
-  std::optional<MemberStatus> status = {};
-  std::optional<std::vector<etcd::Alarm>> alarms = {};  // the member ID is 0 if it is unknown
-  std::optional<bool> auth_enabled = {};
 };
 
 }  // namespace rescue::live

@@ -18,8 +18,8 @@ using std::chrono::milliseconds;
 constexpr milliseconds kToConnectToPeer{1000};
 constexpr milliseconds kBeforeRetry{1000};
 constexpr milliseconds kToResolveOwnName{1000};
-// A member without a leader may not serve its client port at all, so it gets only this long.
-constexpr milliseconds kForLeaderlessStatus{750};
+// The peer port of a healthy member has proven its leader by then.
+constexpr milliseconds kBeforeClientPort{600};
 constexpr milliseconds kBetweenConclusions{50};
 // The data is untrusted, and each URL costs threads.
 constexpr std::size_t kMaxProbedMembers = 64;
@@ -158,9 +158,9 @@ class Probe {
     }
     urls.resize(std::min(urls.size(), kMaxProbedUrls));
     threads_.emplace_back([this, member, urls, options = OptionsFor(urls, /*is_peer_port=*/false)] {
-      QueryClientPort(urls, options, [&](const ClientPortAnswers& found) {
+      QueryClientPort(urls, options, [&](std::optional<bool> has_leader) {
         Update([&] {
-          answers_[member].client = found;
+          answers_[member].reports_leader = has_leader;
           progress_[member].client_answered = true;
         });
       });
@@ -185,6 +185,15 @@ class Probe {
     return false;
   }
 
+  // The same for its client port, which is asked only if the peer port leaves the leader open.
+  bool AdvanceClientPort(std::size_t member, const Peer& peer) {
+    if (detail_ != Detail::kFull || peer.contact < Contact::kRejected || peer.has_leader)
+      return true;
+    const bool is_due = peer.contact == Contact::kRejected || Elapsed() >= kBeforeClientPort;
+    if (is_due && !progress_[member].client_started) StartClientQuery(member, peer);
+    return progress_[member].client_answered;
+  }
+
   // Starts the queries that are due. Returns whether the probe is complete.
   bool Advance() {
     ProbeScope scope = scope_;
@@ -194,10 +203,7 @@ class Probe {
     bool is_complete = true;
     for (std::size_t i = 0; i < std::min(peers.size(), kMaxProbedMembers); ++i) {
       if (!AdvancePeerPort(i, peers[i])) is_complete = false;
-      if (detail_ != Detail::kFull || peers[i].contact < Contact::kRejected) continue;
-      if (!progress_[i].client_started) StartClientQuery(i, peers[i]);
-      const bool gives_up = peers[i].has_leader == false && scope.elapsed >= kForLeaderlessStatus;
-      if (!progress_[i].client_answered && !gives_up) is_complete = false;
+      if (!AdvanceClientPort(i, peers[i])) is_complete = false;
     }
     return is_complete;
   }

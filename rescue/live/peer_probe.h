@@ -15,6 +15,8 @@ namespace rescue::live {
 // second connection, and the first answer counts.
 inline constexpr std::chrono::milliseconds kProbeTime{2400};
 
+// With kFull, a member whose peer port does not show whether it has a leader is asked on its client
+// port too.
 enum class Detail { kPeerPort, kFull };
 
 // Returns whether the data is on another node's disk, as far as that can be seen.

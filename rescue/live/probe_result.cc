@@ -32,12 +32,7 @@ Peer ToPeer(const MemberAnswers& answers, const PeerPortAnswers& best, const Pro
             .certificate_problem = best.certificate_problem,
             .cluster_id = best.cluster_id,
             .members = best.members,
-            .server_version = best.server_version,
-            .cluster_version = best.cluster_version,
-            .is_leader = best.is_leader,
-            .status = answers.client.status,
-            .alarms = answers.client.alarms,
-            .auth_enabled = answers.client.auth_enabled};
+            .is_leader = best.is_leader};
   if (best.timed_out) {
     const std::chrono::duration<double> waited =
         std::chrono::floor<std::chrono::duration<int, std::ratio<1, 2>>>(scope.elapsed);
@@ -103,22 +98,22 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers,
   return count;
 }
 
-std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, const ClientPortAnswers& client,
+std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, std::optional<bool> reports_leader,
                               const VoterCount& voters, const ProbeScope& scope) {
   if (read == ReadCheck::kConfirmed) return true;
-  if (peer.contact == Contact::kRejected) return client.has_leader;
+  if (peer.contact == Contact::kRejected) return reports_leader;
   if (peer.contact != Contact::kAnswered) return std::nullopt;
   // A leader that has lost its majority claims to lead until its election timeout.
   const bool cluster_has_leader = voters.has_claimant && voters.MajorityAnswered();
-  if (read == ReadCheck::kUnsupported && cluster_has_leader && client.has_leader != false) {
+  if (read == ReadCheck::kUnsupported && cluster_has_leader && reports_leader != false) {
     return true;
   }
   if (voters.QuorumIsImpossible() && (scope.is_over || scope.elapsed >= kToProveLeader)) {
     return false;
   }
   if (!scope.is_over) return std::nullopt;
-  if (cluster_has_leader && (peer.is_leader == true || client.has_leader == true)) return true;
-  if (client.has_leader == false || voters.followers + voters.absent == voters.all) return false;
+  if (cluster_has_leader && (peer.is_leader == true || reports_leader == true)) return true;
+  if (reports_leader == false || voters.followers + voters.absent == voters.all) return false;
   return std::nullopt;
 }
 
@@ -135,7 +130,7 @@ std::vector<Peer> ConcludeProbe(const std::vector<MemberAnswers>& answers,
   for (std::size_t i = 0; i < peers.size(); ++i) {
     Peer& peer = peers[i];
     const VoterCount voters = CountVoters(peer, peers, best, scope.self_id);
-    peer.has_leader = HasLeader(peer, best[i].read, answers[i].client, voters, scope);
+    peer.has_leader = HasLeader(peer, best[i].read, answers[i].reports_leader, voters, scope);
     // etcd 3.4 cannot prove that it has a leader which this machine does not reach.
     const bool is_likely = best[i].read == ReadCheck::kUnsupported && voters.MajorityAnswered();
     if (!peer.other_cluster && peer.has_leader.value_or(is_likely)) {

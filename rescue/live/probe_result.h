@@ -9,7 +9,7 @@ namespace rescue::live {
 struct MemberAnswers {
   raftlog::Member member;
   std::vector<PeerPortAnswers> attempts = {};  // one for each peer URL and try
-  ClientPortAnswers client = {};
+  std::optional<bool> reports_leader = {};     // on its client port
 };
 
 struct ProbeScope {

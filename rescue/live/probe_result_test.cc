@@ -50,7 +50,7 @@ TEST_CASE("TimeoutsAloneDoNotProveThatThereIsNoLeader") {
   cluster.Fails(2, Contact::kNoAnswer);
   CHECK(cluster.Of(0).has_leader == std::nullopt);
   CHECK(cluster.Of(1).problem == "no answer within 2 s");
-  cluster.answers[0].client.has_leader = false;
+  cluster.answers[0].reports_leader = false;
   CHECK(cluster.Of(0).has_leader == false);
 }
 

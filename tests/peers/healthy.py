@@ -240,7 +240,25 @@ def nightly(bench, version):
     return "each failure is reported, and the textfile shows it"
 
 
+def embedded_quota(bench, version):
+    """K3s runs etcd inside its own process, which has none of etcd's flags. A renamed etcd stands in for it."""
+    node = people.Node(bench, version, 0, process.reserve_ports(), people.PLAIN_NODE, ())
+    data = "/var/lib/rancher/k3s/server/db/etcd"
+    os.makedirs(node.path(data))
+    with open(node.path(data + "/config"), "w") as config:
+        json.dump({"name": "cp-0", "data-dir": data, "quota-backend-bytes": 1_000_000, "listen-peer-urls": node.peer,
+                   "initial-advertise-peer-urls": node.peer, "initial-cluster": "cp-0=" + node.peer,
+                   "listen-client-urls": node.url, "advertise-client-urls": node.url}, config)
+    # The kernel names a process after the link that it was started by. The configuration comes through the environment.
+    node.type("ln -s %s k3s-server; ETCD_CONFIG_FILE=%s/config ./k3s-server 2> log & k3s=$!" % (node.etcd_program, data))
+    node.type("until etcdctl put a b; do sleep 0.1; done")
+    said = node.type("etcd-rescue check --json %s; kill -KILL $k3s" % data)
+    used = float(re.search(r'"quota_used": ([0-9.e-]+)', said)[1])
+    check(0.01 < used < 0.1, "the quota in the configuration of K3s is not used: %g" % used)
+    return "the quota comes from its configuration file"
+
+
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
             for name, case in (("ready", ready), ("ready-failing", failing), ("ready-beside-writes", beside_writes),
-                               ("ready-nightly", nightly))]
+                               ("ready-nightly", nightly), ("ready-embedded-quota", embedded_quota))]
