@@ -40,23 +40,21 @@ Status CheckAlarms(const Cluster& cluster, std::uint64_t own_id) {
               fmt::format("run `etcd-rescue diagnose` on {}", leader));
 }
 
-// The cluster's version is that of its oldest member.
-Status CheckVersions(const LocalMember& local, const Cluster& cluster) {
+// Returns the cluster's version, which is that of its oldest member, as MinorOf does.
+unsigned VersionOf(const Cluster& cluster) {
   unsigned oldest = std::numeric_limits<unsigned>::max();
   for (const ClusterMember& each : cluster.members) {
     if (each.status) oldest = std::min(oldest, etcd::MinorOf(each.status->version));
   }
-  if (oldest != 0 && oldest < kFirstWithLearners) {
-    return Fail(ErrorKind::kRefused, "version-too-old",
-                fmt::format("rejoin: {} has no learners", etcd::ReleaseOf(oldest)),
-                "replace the member with `etcdctl member remove` and `etcdctl member add`");
-  }
-  const unsigned own = etcd::MinorOf(local.version);
-  if (own == 0 || own >= oldest) return {};
+  return oldest;
+}
+
+Status CheckHasLearners(const Cluster& cluster) {
+  const unsigned version = VersionOf(cluster);
+  if (version == 0 || version >= kFirstWithLearners) return {};
   return Fail(ErrorKind::kRefused, "version-too-old",
-              fmt::format("rejoin: this node starts {}, which cannot join a cluster of {}",
-                          etcd::ReleaseOf(own), etcd::ReleaseOf(oldest)),
-              fmt::format("install {} on this node first", etcd::ReleaseOf(oldest)));
+              fmt::format("rejoin: {} has no learners", etcd::ReleaseOf(version)),
+              "replace the member with `etcdctl member remove` and `etcdctl member add`");
 }
 
 std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
@@ -73,8 +71,14 @@ std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
   return own->status ? "it does not follow the cluster's leader" : "it does not respond";
 }
 
-std::vector<std::string> FindWarnings(const Cluster& cluster, std::uint64_t own_id) {
+std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& cluster,
+                                      std::uint64_t own_id) {
   std::vector<std::string> warnings;
+  // This is no refusal, because the version may come from an image tag that is not etcd's.
+  if (const unsigned own = etcd::MinorOf(local.version); own != 0 && own < VersionOf(cluster)) {
+    warnings.push_back(fmt::format("this node seems to start {}, which cannot join a cluster of {}",
+                                   etcd::ReleaseOf(own), etcd::ReleaseOf(VersionOf(cluster))));
+  }
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id) continue;
     const std::string name = report::NameOf(each.member);
@@ -181,7 +185,7 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
     }
     RETURN_IF_ERROR(CheckQuorum(cluster, own_id));
     RETURN_IF_ERROR(CheckAlarms(cluster, own_id));
-    RETURN_IF_ERROR(CheckVersions(local, cluster));
+    RETURN_IF_ERROR(CheckHasLearners(cluster));
   }
   plan.cluster_id = cluster.id;
   plan.voters = LiveVoters(cluster, own_id);
@@ -195,7 +199,7 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.kills_etcd = local.is_running && !plan.continues;
   plan.reason = plan.continues ? "it has been added already, and is not verified yet"
                                : DescribeReason(local, cluster, own, health);
-  plan.warnings = FindWarnings(cluster, own_id);
+  plan.warnings = FindWarnings(local, cluster, own_id);
   return plan;
 }
 

@@ -57,7 +57,7 @@ TEST_CASE("AHealthyMemberAndABadSourceAreRefused") {
   Cluster cluster = ClusterOf({1, 2, 3}, {1});
   LocalMember old = FirstMember();
   old.version = "3.5.16";
-  CHECK(RefusalOf(cluster, Health::kDown, old) == "version-too-old");
+  CHECK(MakePlan(old, cluster, Health::kDown).value().warnings.size() == 1);
   cluster.alarms = {{2, etcd::AlarmType::kCorrupt}};
   CHECK(RefusalOf(cluster) == "cluster-alarm");
   cluster.alarms = {{1, etcd::AlarmType::kCorrupt}};
