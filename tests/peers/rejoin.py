@@ -1,0 +1,324 @@
+"""`etcd-rescue rejoin` on real clusters: each kind of broken member, each refusal, two machines at
+once, and a kill at every step."""
+
+import collections
+import concurrent.futures
+import contextlib
+import functools
+import glob
+import json
+import os
+import re
+import shutil
+import subprocess
+
+from alarms import set_alarm
+from bench import check, folder, versions
+from rejoin_lab import PASSWORD, Cluster, wait_until
+
+# The calls that change the data directory, and the one that begins each request to the cluster.
+STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,pidfd_send_signal"
+KILL_PARTS = 16
+
+
+# Ways to break a member. Each leaves it powered off.
+
+def empty(cluster, member):
+    member.power_off()
+    shutil.rmtree(member.data)
+    shutil.rmtree(member.root + "/wal", ignore_errors=True)
+    cluster.write(cluster.members[0], "emptied", 3)
+
+
+def remove(cluster, member):
+    own = member.id()
+    member.power_off()
+    wait_until("the removal", lambda: cluster.members[0].client().call("/v3/cluster/member/remove", {"ID": own}))
+
+
+def roll_back(cluster, member):
+    member.power_off()
+    folder.copy_folder(member.data, member.root + "/before")
+    member.start()
+    cluster.write(member, "rolled-back", 3)
+    member.power_off()
+    shutil.rmtree(member.data)
+    os.rename(member.root + "/before", member.data)
+
+
+def corrupt(_cluster, member):
+    member.power_off()
+    with open(member.data + "/member/snap/db", "r+b") as database:
+        database.seek(2 * 4096)
+        database.write(bytes(os.path.getsize(database.name) - 2 * 4096))
+
+
+def found_own_cluster(cluster, member, key=b"/first/0"):
+    empty(cluster, member)
+    member.start("--initial-cluster=%s=%s" % (member.name, member.peer_url))
+    wait_until("a write", lambda: member.client().put(key, key))
+    member.power_off()
+
+
+def broken_members(bench, version, breakages, **setup):
+    with Cluster(bench, version, **setup) as cluster:
+        cluster.lead(cluster.members[0])
+        cluster.keep_writing(cluster.members[0])
+        for breakage in breakages:
+            member = bench.random.choice(cluster.members[1:])
+            breakage(cluster, member)
+            member.start()
+            result = json.loads(member.rejoin("--yes", "--json").stdout)["rejoin"]
+            check(result["verified"] and result["voters"] == len(cluster.members), str(result))
+            kept = [glob.glob(path + "/member/snap/db") for path in result["old_data"]]
+            check(breakage is empty or any(kept), "the old database is gone: %s" % result)
+        return cluster.check_whole()
+
+
+def check_refused(member, code, *arguments, status=7, **options):
+    done = member.run("rejoin", member.data, "--yes", "--json", *arguments, status=status, **options)
+    document = json.loads(done.stdout)
+    check(document["error"]["code"] == code and not document["rejoin"]["changed"], done.said)
+    return document
+
+
+def refusals(bench, version):
+    with Cluster(bench, version) as cluster:
+        first, second, member = cluster.members
+        cluster.lead(first)
+        members = first.client().members()
+        check_refused(member, "member-healthy")
+        check_refused(first, "member-healthy")
+
+        member.power_off()
+        before = folder.fingerprint(member.data)
+        planned = member.rejoin("--dry-run")
+        check("remove the old member" in planned.said and "next etcd-rescue rejoin" in planned.said, planned.said)
+        check("--yes" in member.rejoin(status=7).said, "it does not say how to confirm")
+        check_refused(member, "password-in-arguments", "--user=root:x", status=2)
+        member.write_unit([*member.flags, "--force-new-cluster"])
+        check_refused(member, "force-new-cluster")
+        member.write_unit(member.flags)
+        set_alarm(first.client(), first.id(), "NOSPACE")
+        check_refused(member, "cluster-alarm")
+        set_alarm(first.client(), first.id(), "NOSPACE", "DEACTIVATE")
+        check(members == first.client().members(), "a refusal changed the membership")
+
+        second.power_off()
+        wait_until("the loss of quorum", lambda: not first.client().status().get("leader"))
+        check_refused(member, "no-leader")
+        check(not folder.differences(before, folder.fingerprint(member.data)), "a refusal changed the data")
+
+        # With this member the cluster has its quorum again, but not without it.
+        member.start()
+        member.wait_ready()
+        set_alarm(first.client(), member.id(), "CORRUPT")
+        check_refused(member, "no-quorum")
+    return "refused seven times, and nothing changed"
+
+
+def only_member(bench, version):
+    with Cluster(bench, version, size=1) as cluster:
+        member = cluster.members[0]
+        check_refused(member, "only-member")
+        check_refused(member, "only-member", "--endpoints", member.url)
+        member.power_off()
+        k3s = "/var/lib/rancher/k3s/server/db/etcd"
+        setup = "mount -t tmpfs lib /var/lib && mkdir -p {0} && cp -a {1}/member {0} &&".format(k3s, member.data)
+        said = member.run("rejoin", k3s, "--yes", status=7, setup=setup).said
+        check("k3s kubectl delete node m0" in said, "K3s's own way is not printed: " + said)
+    return "refused on the only member, and on K3s"
+
+
+def corrupt_leader(bench, version):
+    """The leader has a CORRUPT alarm, which blocks all writes. It needs a password too."""
+    with Cluster(bench, version, tls=True, auth=True) as cluster:
+        member = cluster.members[1]
+        cluster.lead(member)
+        set_alarm(member.client(), member.id(), "CORRUPT")
+        check("--user" in check_refused(member, "access-denied")["error"]["hint"], "--user is not named")
+        check_refused(member, "access-denied", "--user=root", stdin="wrong\n")
+        with open(bench.path("password"), "w") as file:
+            file.write(PASSWORD)
+        member.run("rejoin", "--yes", "--user=root", "--password-file", file.name)
+        return cluster.check_whole()
+
+
+def after_a_rescue(bench, version, strategy):
+    """The survivor missed the last writes. Then both other machines run `rejoin` at once."""
+    with Cluster(bench, version) as cluster:
+        survivor, *others = cluster.members
+        cluster.lead(others[0])
+        survivor.wait_ready()
+        survivor.power_off()
+        cluster.write(others[0], "missed", 3)
+        for member in others:
+            member.power_off()
+        cluster.acknowledged = {key: key for key in cluster.acknowledged if b"missed" not in key}
+        printed = survivor.run("apply", survivor.data, "--yes", "--strategy", strategy).stdout
+        survivor.start()
+        survivor.wait_ready()
+        cluster.keep_writing(survivor)
+
+        commands = {member: re.search(r"on %s: etcd-rescue (rejoin.*)" % member.name, printed)[1].split()
+                    for member in others}
+        old_files = {member: member.file_hashes() for member in others}
+        for member in others:
+            lost = check_refused(member, "would-lose-writes")["rejoin"]["plan"]["lost_keys"]
+            check(lost == ["/missed/2", "/missed/1", "/missed/0"], "the lost keys are %s" % lost)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            runs = [pool.submit(member.run, *commands[member], "--yes", "--accept-loss") for member in others]
+            # An etcd that ran before the move would change the old files.
+            waiting = list(others)
+            while waiting:
+                member = wait_until("the old data to be moved", lambda: next((
+                    each for each in waiting if os.path.exists(each.data + "/before-rejoin-1/member/snap")), None))
+                waiting.remove(member)
+                member.start()
+            for run in runs:
+                run.result()
+        for member in others:
+            check(old_files[member] <= member.file_hashes(), member.name + ": old files were changed or deleted")
+        return cluster.check_whole()
+
+
+def in_a_pod(bench, version):
+    """rejoin sees the volume, but neither etcd's configuration nor its process."""
+    with Cluster(bench, version, tls=True, hosts="dns") as cluster:
+        first, _, member = cluster.members
+        cluster.lead(first)
+        cluster.keep_writing(first)
+        os.remove(member.root + "/etc/systemd/system/etcd.service")
+        pod = {"namespaces": ("--pid", "--fork", "--mount-proc")}
+        options = ["--name", member.name, "--endpoints", first.url, "--cacert", bench.path("pki/ca.crt"),
+                   "--cert", bench.path("pki/node.crt"), "--key", bench.path("pki/node.key")]
+        found_own_cluster(cluster, member, b"/only-here")
+        with open(member.data + "/member_id", "w") as file:
+            file.write("1234\n")
+        member.start()
+        member.wait_ready()
+        lost = check_refused(member, "would-lose-writes", *options, **pod)["rejoin"]["plan"]["lost_keys"]
+        check(lost == ["/only-here"], "the lost keys are %s" % lost)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            run = pool.submit(member.rejoin, "--yes", "--accept-loss", *options, **pod)
+            wait_until("the guard", lambda: run.done() or glob.glob(member.data + "/member/wal/ffff*.wal"))
+            member.etcd.kill()   # kubectl delete pod
+            run.result()
+        with open(member.data + "/member_id") as file:
+            check(int(file.read(), 16) == int(member.id()), "member_id has the old ID")
+        return cluster.check_whole()
+
+
+def under_systemd(bench, version):
+    """The unit has hit its start limit, and the WAL is on its own disk."""
+    with Cluster(bench, version, flags=["--wal-dir=ROOT/wal"]) as cluster:
+        member = cluster.members[2]
+        cluster.lead(cluster.members[0])
+        corrupt(cluster, member)
+        old_files = member.file_hashes()
+        os.makedirs(bench.path("bin"))
+        calls = bench.path("calls")
+        with open(bench.path("bin", "systemctl"), "w") as script:
+            script.write('#!/bin/sh\necho "$*" >> %s\n' % calls)
+        os.chmod(script.name, 0o755)
+        setup = "mount -t tmpfs run /run && mkdir -p /run/systemd/system && PATH=%s:$PATH" % bench.path("bin")
+
+        def read_calls():
+            with open(calls) as file:
+                return file.read().splitlines()
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            run = pool.submit(member.rejoin, "--yes", setup=setup)
+            wait_until("systemctl", lambda: run.done() or len(read_calls()) == 2)
+            member.start(restart=False)
+            run.result()
+        check(read_calls() == ["reset-failed -- etcd", "start --no-block -- etcd"], str(read_calls()))
+        check(old_files <= member.file_hashes(), "old files were changed or deleted")
+        return cluster.check_whole()
+
+
+def two_of_five(bench, version):
+    """Old releases add no member while a voter is down, so neither run may wait for the other."""
+    with Cluster(bench, version, size=5, hosts="ipv6") as cluster:
+        cluster.lead(cluster.members[0])
+        cluster.keep_writing(cluster.members[0])
+        broken = cluster.members[3:]
+        empty(cluster, broken[0])
+        corrupt(cluster, broken[1])
+        for member in broken:
+            member.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for run in [pool.submit(member.rejoin, "--yes") for member in broken]:
+                run.result()
+        return cluster.check_whole()
+
+
+def killed(bench, version, part):
+    """rejoin is killed at a system call and run again. All parts together cover every call."""
+    with Cluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        cluster.lead(first)
+        trace = bench.path("trace")
+
+        def traced_rejoin(*options):
+            """The member runs as a cluster of its own, so that rejoin has to kill it."""
+            found_own_cluster(cluster, member)
+            member.start()
+            member.wait_ready()
+            cluster.keep_writing(first)
+            words = member.command("strace", "-qq", "-o", trace, "-e", "trace=" + STEPS, *options,
+                                   bench.program, "rejoin", member.data, "--yes")
+            return subprocess.run(words, stdin=subprocess.DEVNULL, check=False).returncode
+
+        check(traced_rejoin() == 0, "rejoin fails under strace")
+        cluster.check_whole()
+        with open(trace) as lines:
+            calls = [match[1] for line in lines if (match := re.match(r"(\w+)\(", line))]
+        counts = collections.Counter()
+        points = []
+        for call in calls:
+            counts[call] += 1
+            points.append((call, counts[call]))
+        kills = 0
+        for call, number in points[part::KILL_PARTS]:
+            print("kill at %s %d" % (call, number), flush=True)
+            was_killed = traced_rejoin("-e", "inject=%s:signal=KILL:when=%d" % (call, number)) != 0
+            kills += was_killed
+            cluster.write(first, "between", 1)
+            # A run that was killed after it removed its marker has nothing left to do.
+            is_done = not glob.glob(member.data + "/before-rejoin-*/unfinished") and is_member(member, first)
+            member.rejoin("--yes", status=7 if is_done else 0)
+            cluster.check_whole()
+            check(glob.glob(member.data + "/before-rejoin-*/member/snap/db"), "the old database is gone")
+        check(kills > 0, "no run was killed")
+        return "%d kills of %d possible, each followed by three voters with equal hashes" % (kills, len(points))
+
+
+def is_member(member, healthy):
+    with contextlib.suppress(OSError):
+        return member.client().members() == healthy.client().members()
+    return False
+
+
+def groups():
+    def of_each_version(name, case, **arguments):
+        return {"rejoin-%s-%s" % (name, version): functools.partial(case, version=version, **arguments)
+                for version in versions.all_versions()}
+
+    everything = (empty, remove, roll_back, corrupt, found_own_cluster)
+    kills = {}
+    for part in range(KILL_PARTS):
+        version = versions.all_versions()[part % len(versions.all_versions())]
+        kills["rejoin-killed-%d-of-%d-%s" % (part + 1, KILL_PARTS, version)] = functools.partial(
+            killed, version=version, part=part)
+    return [
+        kills,
+        {**of_each_version("plain", broken_members, breakages=everything),
+         **of_each_version("tls-auth-dns", broken_members, breakages=everything[:4], tls=True, auth=True,
+                           hosts="dns", flags=["--snapshot-count=10"]),
+         **of_each_version("five-ipv6", two_of_five)},
+        {**of_each_version("after-apply", after_a_rescue, strategy="force-new-cluster"),
+         **of_each_version("after-restore", after_a_rescue, strategy="restore")},
+        {**of_each_version("pod", in_a_pod), **of_each_version("systemd", under_systemd),
+         **of_each_version("corrupt-leader", corrupt_leader)},
+        {**of_each_version("refusals", refusals), **of_each_version("only-member", only_member)}]
