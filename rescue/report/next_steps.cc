@@ -1,6 +1,8 @@
 #include "rescue/report/next_steps.h"
 
 #include "rescue/report/compaction_text.h"
+#include "rescue/report/etcdctl_steps.h"
+#include "rescue/report/replace_member.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::report {
@@ -8,15 +10,41 @@ namespace {
 
 using raftlog::Member;
 
-// Etcd before 3.4 has no learners.
-std::string WithoutLearners(std::string steps) {
-  constexpr std::string_view kOption = " --learner";
-  if (const auto at = steps.find(kOption); at != std::string::npos) steps.erase(at, kOption.size());
-  if (const auto at = steps.find(kPromote); at != std::string::npos) {
-    steps.erase(steps.rfind('\n', at),
-                std::min(steps.find('\n', at), steps.size()) - steps.rfind('\n', at));
+// `rejoin` needs learners, which etcd has had since 3.4.
+constexpr std::string_view kWithoutLearners =
+    "here:  etcdctl member add NAME --peer-urls=URL\n"
+    "there: start etcd (same version) with an empty data directory and what this printed";
+
+// Returns the commands that bring the lost members back.
+std::string JoinCommands(const Outcome& outcome, const Member& survivor,
+                         const std::vector<Member>& lost) {
+  node::NodeKind kind = *outcome.kind;
+  const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
+  const bool has_learners = version == 0 || version >= 3004;
+  if (!has_learners && kind.others.empty()) kind.others = kWithoutLearners;
+  Member advertised = outcome.plan->survivor;
+  // The data has the client URLs of the machine that the member ran on before.
+  if (!outcome.options.peer_urls.empty()) advertised.client_urls.clear();
+  if (outcome.node && outcome.node->layout.etcd) {
+    const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
+    if (!configured.empty()) advertised.client_urls = configured;
   }
-  return steps;
+  const std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
+  if (rejoin.empty()) return BringBack(survivor, lost, kind);
+  if (kind.others.empty()) return rejoin;
+  return fmt::format("{}\nfor a new or reinstalled machine, etcd-rescue next has {}'s commands",
+                     rejoin, kind.name);
+}
+
+// A new member copies the whole database, so this step comes before any joins. `revision` is the
+// highest one that may be compacted.
+std::string FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
+                          const etcd::Backend& backend, std::uint64_t revision) {
+  constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
+  return fmt::format(
+      "{}\nthen start etcd with --quota-backend-bytes={}, if it is still full",
+      CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0),
+      std::max(kLargestAdvised, 2 * backend.file_size));
 }
 
 // etcd refuses the data of a newer version, unless a downgrade to its own was begun.
@@ -98,12 +126,18 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   if (has_old_data && unlocks_all) {
     steps.push_back(keep_off + ": stop those VMs now, or the next step unlocks them too");
   }
+  const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
     steps.push_back(WithNumber(is_elsewhere ? StartNodeStep(kind)
                                : outcome.new_machine && plan.former_cluster_id == 0
                                    ? FirstStart(outcome)
                                    : StartStep(kind, outcome.starts_itself),
                                plan.survivor.name));
+  }
+  if (!outcome.api_server.empty()) {
+    // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
+    const std::size_t at = outcome.starts_itself ? start_step : steps.size();
+    steps.insert(steps.begin() + static_cast<std::ptrdiff_t>(at), outcome.api_server);
   }
   // Tried with 3.5.30: it looks every 5 s whether all members have its version, and one that was
   // added and cannot join has none.
@@ -125,11 +159,9 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   if (has_old_data && !unlocks_all) steps.push_back(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
   if (!lost.empty() || outcome.backup) {
-    const unsigned version = found != nullptr ? found->MinorVersion() : 0;
-    std::string commands = BringBack(survivor, lost, kind);
-    if (version != 0 && version < 3004) commands = WithoutLearners(std::move(commands));
     steps.push_back(fmt::format("bring {} back{}:\n{}", NamesOf(lost, " and "),
-                                lost.size() == 1 ? "" : ", one after the other", commands));
+                                lost.size() == 1 ? "" : ", one after the other",
+                                JoinCommands(outcome, survivor, lost)));
   }
   if (plan.misleads_clients) {
     steps.push_back(

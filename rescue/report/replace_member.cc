@@ -133,7 +133,7 @@ std::string RejoinCommands(const node::NodeKind& kind, const raftlog::Member& su
       line += " " + (kind.data_directory.empty() ? "DIR" : ShellWord(kind.data_directory));
       line += " --peer-url=" + (is_known ? ShellWord(UrlsOf(member)) : "URL");
     }
-    line += endpoint;
+    line += endpoint.empty() && !has_configuration ? " --endpoints=URL" : endpoint;
   }
   return fmt::format("{}", fmt::join(lines, "\n"));
 }

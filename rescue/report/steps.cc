@@ -32,22 +32,6 @@ std::string NodeOf(const std::string& member) {
   return is_random ? member.substr(0, dash) : member;
 }
 
-// One that was added, and never started, has no name yet.
-std::string NameOf(const Member& member) {
-  if (!member.name.empty()) return Printable(member.name, 40);
-  if (!member.peer_urls.empty()) return Printable(member.peer_urls.front(), 100);
-  return member.id == 0 ? "another one" : Hex16(member.id);
-}
-
-std::string NamesOf(const std::vector<Member>& members, std::string_view between) {
-  std::string names;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    if (i > 0) names += i + 1 < members.size() ? ", " : between;
-    names += NameOf(members[i]);
-  }
-  return names.empty() ? "the others" : names;
-}
-
 std::string NewNameOf(const Member& member) {
   std::string name = member.name.empty() ? NameOf(member) : Printable(member.name, 100);
   if (member.name.empty()) {
@@ -155,33 +139,6 @@ std::string StartNodeStep(const node::NodeKind& kind) {
   return kind.is_restarted
              ? "start the node with this disk or copy: etcd starts by itself"
              : fmt::format("start the node with this disk, and there etcd: {}", kind.start);
-}
-
-// Who joins copies all of it, so this comes before.
-std::string FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
-                          const etcd::Backend& backend, std::uint64_t revision) {
-  constexpr std::uint64_t kUsual = std::uint64_t{8} << 30;  // what etcd's documentation goes up to
-  std::string step = "free space, or nothing can be written:";
-  if (!kind.shell.empty()) step += fmt::format("\n{}", kind.shell);
-  if (!kind.no_etcdctl.empty()) {
-    const std::string name = Printable(survivor.name, 100);
-    const StandIn word[] = {{"SURVIVOR", name}};
-    step += fmt::format("\nhere:  etcdctl is not on this host: {}", FillIn(kind.no_etcdctl, word));
-  }
-  const std::string call = WithEtcdctl("here:  etcdctl ", kind, survivor);
-  if (call != "here:  etcdctl ") {
-    const std::string_view command = std::string_view(call).substr(kHere.size());
-    step += fmt::format("\nhere:  etcdctl() {{ {}{}\"$@\"; }}",
-                        command.starts_with("etcdctl ") ? "command " : "", command);
-  }
-  if (kind.compacts && backend.compacted < revision) {
-    step += fmt::format("\nhere:  etcdctl compact --physical {}", revision);
-  }
-  return step + fmt::format(
-                    "\nhere:  etcdctl defrag\n"
-                    "here:  etcdctl alarm disarm\n"
-                    "then start etcd with --quota-backend-bytes={}, if it is still full",
-                    std::max(kUsual, 2 * backend.file_size));
 }
 
 Member AsItListens(Member member, const node::Manifest* etcd) {

@@ -3,6 +3,7 @@
 // node that comes back.
 #pragma once
 
+#include "rescue/causes/names.h"
 #include "rescue/node/kinds.h"
 #include "rescue/report/outcome.h"
 
@@ -10,14 +11,11 @@ namespace rescue::report {
 
 inline constexpr std::string_view kHere = "here:  ";
 inline constexpr std::string_view kThere = "there: ";
-// Of etcdctl, by which a command is found among the others.
-inline constexpr std::string_view kAdd = "member add ";
-inline constexpr std::string_view kPromote = "member promote ID";
 
 // How a member is called, and what it may be called when it is added again: nothing that a program
 // takes for an option.
-std::string NameOf(const raftlog::Member& member);
-std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_view between);
+using causes::NameOf;
+using causes::NamesOf;
 std::string NewNameOf(const raftlog::Member& member);
 std::string UrlsOf(const raftlog::Member& member);
 // Returns the name of the Kubernetes node of the member with this name.
@@ -50,8 +48,5 @@ std::string StartStep(const node::NodeKind& kind, bool starts_itself);
 std::string WithNumber(std::string step, std::string_view member);
 // Of a disk that goes back to its node.
 std::string StartNodeStep(const node::NodeKind& kind);
-// `revision`: up to where the history may go.
-std::string FreeSpaceStep(const node::NodeKind& kind, const raftlog::Member& survivor,
-                          const etcd::Backend& backend, std::uint64_t revision);
 
 }  // namespace rescue::report

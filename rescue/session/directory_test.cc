@@ -280,7 +280,7 @@ TEST_CASE("AnAlarmForSpaceIsPartOfTheVerdictAndTheWayOutIsExact") {
   CHECK(said.find("\nBUT ") != std::string::npos);
   // etcd compacts what is older than the raised revision by itself.
   CHECK(said.find("etcdctl compact") == std::string::npos);
-  CHECK(said.find("etcdctl defrag\n") != std::string::npos);
+  CHECK(said.find("etcdctl defrag ") != std::string::npos);
 }
 
 TEST_CASE("ReportsAreKeptBesideTheJournal") {

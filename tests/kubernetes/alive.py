@@ -27,17 +27,18 @@ def refused(host, reason):
     load.wait_until("a refusal", lambda: reason in host.type("etcd-rescue apply /var/lib/etcd --yes 2>&1 || true"), 120)
 
 
-def heal(ill, alive, seen):
-    """Its owner types what `next` says, once it has seen that."""
-    load.wait_until(seen, lambda: seen in ill.type("etcd-rescue next"), 120)
-    said = ill.type("etcd-rescue next")
-    healthy = next(host for host in alive if "\n          on %s: " % host.name in said)
-    # Where the table's commands say "here" and "there"; no container runs here.
-    commands = [re.sub("^on .*?: ", "here: ", re.sub("^here:  ", "there: ", line.strip())).replace("crictl exec $(crictl ps -q --name '^etcd$') ", "")
-                for line in said.splitlines() if re.match(" +(here|on cp-.): ", line)]
-    ill.lead_to(healthy.address)
-    hosts.follow(commands, healthy, ill, " " + hosts.SKIPPED)
-    hosts.wait_for_api(ill)
+def heal(ill):
+    """Its owner types the `rejoin` that `next` prints."""
+    command = None
+
+    def is_named():
+        nonlocal command
+        command = re.search("^next +(etcd-rescue rejoin.*)", ill.type("etcd-rescue next"), re.MULTILINE)
+        return command
+
+    load.wait_until("the advice to rejoin", is_named, 120)
+    ill.type(command[1] + " --yes", 900)
+    hosts.wait_for_api(ill, 600)
 
 
 def check_written(host, writer):
@@ -59,7 +60,7 @@ def healed_from_the_others(bench):
     load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
     ill.type("%s; rm -r %s; mv /root/before %s; %s" % (STOP, MEMBER, MEMBER, START))
     refused(ill, "the cluster is alive")
-    heal(ill, alive, "the others serve without it")
+    heal(ill)
     return check_written(ill, writer)
 
 
@@ -70,14 +71,14 @@ def removed_and_back(bench):
     for host in away:
         host.type(STOP)
     survivor.lead_to(survivor.address)
-    load.wait_until("the loss", lambda: "etcd waits for a majority" in survivor.type("etcd-rescue next"))
+    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     survivor.type("etcd-rescue apply --yes /var/lib/etcd")
     hosts.wait_for_api(survivor, 600)
     writer = load.Writer(survivor, "w0")
     for host in away:
         host.type(START)
         refused(host, "removed this member")
-        heal(host, [survivor, *away], "which was removed from it")
+        heal(host)
     load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
     return check_written(away[0], writer)
 

@@ -47,14 +47,12 @@ def check_all(host, writers):
 
 
 def bring_back(survivor, printed, join):
-    """Types what `apply` has printed, as `next` says it again, until three members vote. All of them."""
-    commands = next(commands for what, *commands in people.steps(printed) if what.startswith("bring "))
-    commands = [command for command in commands if not command.startswith("then ")]   # the same with the third
+    """Joins new machines with the commands that `next` prints, until three members vote. Returns all of them."""
+    check("etcd-rescue next has" in printed, "apply does not say how new machines join: " + printed)
     alive = [survivor]
     while len(alive) < 3:
         said = survivor.type("etcd-rescue next")
         check("%d of 3 members vote" % len(alive) in said, "next counts wrong: " + said)
-        check(len(alive) > 1 or commands_of(said) == commands, "next does not say what apply said: " + said)
         alive.append(join(int(re.search(r"bring cp-(\d) back", said)[1]), survivor, commands_of(said)))
     for host in alive:
         check("Three members vote: nothing is left to do." in host.type("etcd-rescue next"), "next does not see the end on " + host.name)
@@ -81,7 +79,7 @@ def three_members_again(bench):
             host.lose()
     survivor.lead_to(survivor.address)   # as a load balancer does by itself
     # etcd takes some seconds to let go of the dead.
-    load.wait_until("the loss", lambda: "etcd waits for a majority" in survivor.type("etcd-rescue next"))
+    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     plan, apply, look = people.first_screen()
     survivor.type(plan)
     applied_at = time.monotonic()
@@ -103,6 +101,37 @@ def three_members_again(bench):
     watcher.stop()
     return "the API was away for %.0f s, %.0f of them after `apply`; %d acknowledged objects, none lost; three members vote again" % (
         back_at - away_since, back_at - applied_at, total)
+
+
+def rejoined(bench):
+    """Two of three hosts are down, and the third is rescued. Then they are back, one of them with
+    an empty data directory, and each types the `rejoin` that `apply` has printed."""
+    alive = living.three_hosts(bench)
+    survivor = next(host for host in alive if leads(host))
+    others = [host for host in alive if host is not survivor]
+    survivor.lead_to(survivor.address)
+    writers = [load.Writer(survivor, "w")]
+    load.wait_until("objects", lambda: len(writers[0].acknowledged) > 300)
+    for host in others:
+        host.type(living.STOP)
+    others[0].type("rm -r " + living.MEMBER)
+    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
+    printed = survivor.type_and_confirm("etcd-rescue apply")
+    hosts.wait_for_api(survivor, 600)
+    written = check_all(survivor, writers)
+
+    began = time.monotonic()
+    for host in others:
+        host.type(living.START)
+        host.type_and_confirm(re.search(r"on %s: (etcd-rescue rejoin.*)" % host.name, printed)[1])
+    took = time.monotonic() - began
+    for host in alive:
+        hosts.wait_for_api(host, 600)
+    writers[0].stop()
+    total = [check_all(host, writers) for host in alive][0]
+    check(total > written, "nothing was written after the rescue")
+    check("Three members vote" in survivor.type("etcd-rescue next"), "next does not see the end")
+    return "both rejoined within %.0f s; %d acknowledged objects, none lost" % (took, total)
 
 
 def check_written(members, writers):
@@ -132,7 +161,7 @@ def three_members_of_etcdadm(bench):
     for host in alive:
         if host is not survivor:
             host.lose()
-    load.wait_until("the loss", lambda: "etcd waits for a majority" in survivor.type("etcd-rescue next"))
+    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     plan, apply, _ = people.first_screen()
     survivor.type(plan)
     printed = survivor.type_and_confirm(apply)
@@ -193,6 +222,7 @@ class Bench(tier.Bench):
             hosts.lose_all()
 
 
-CASES = {"three-members-again": three_members_again, "etcdadm": three_members_of_etcdadm, "gardener": three_members_of_gardener,
+CASES = {"three-members-again": three_members_again, "rejoined": rejoined,
+         "etcdadm": three_members_of_etcdadm, "gardener": three_members_of_gardener,
          "api-never-restarted": api_server.never_restarted, **deleted.CASES, **living.CASES}
 GROUPS = [{name: functools.partial(Bench.run, case=case)} for name, case in CASES.items()]

@@ -53,7 +53,7 @@ def built(distribution):
 
 class Host:
     """One of kubeadm's; other distributions have other programs. `stand_ins` are in this folder."""
-    distribution, stand_ins, first_process = "kubernetes", ("kubelet.py",), "kubelet.py"
+    distribution, stand_ins, first_process = "kubernetes", ("kubelet.py", "systemctl"), "kubelet.py"
     called, first_address = "cp-%d", 1
 
     def __init__(self, bench, number):

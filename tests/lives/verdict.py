@@ -1,9 +1,11 @@
 """What real etcd says of a rescued survivor, and what it would have made of the same directory by itself."""
 
+import concurrent.futures
 import contextlib
 import functools
 import os
 import re
+import subprocess
 import time
 
 import promises
@@ -75,7 +77,7 @@ def rescue(bench, survivor, expected, acks):
             judge.check_work(revision)
         # After an upgrade etcd may list a member that has moved at its former address.
         listed = {url for member in expected["members"] for url in member["peerURLs"]}
-        follow(survivor, answer.get("next_steps", []), listed | {node.peer for node in survivor.past.nodes})
+        follow(bench.program, survivor, answer.get("next_steps", []), listed | {node.peer for node in survivor.past.nodes})
 
     judge.guard(examine)
     check(not judge.problems, "; ".join([*judge.problems, judge.facts.get("complaint", "")]))
@@ -128,27 +130,38 @@ def own_ways(bench, survivor, expected, acks):
     return min(found, default=(None, ""))
 
 
-def follow(survivor, steps, known):
-    """Does what was printed, word by word, until the first new member has all keys."""
-    new, printed, member = None, "", ""
+def rejoin(program, survivor, peer_url):
+    """Returns a new member that has joined with `etcd-rescue rejoin`."""
+    new = Node(survivor.past, "rejoined")
+    # A new member writes all of it once more, and may be full before it comes to the compaction.
+    new.more = {"quota-backend-bytes": 0}
+    new.peer, new.cluster, new.version = peer_url, "rejoined=" + peer_url, survivor.version
+    user, password = (["--user", EtcdClient.user[0]], EtcdClient.user[1]) if EtcdClient.user else ([], "")
+    words = [program, "rejoin", new.data_dir, "--peer-url", peer_url, "--endpoints", survivor.url, "--yes",
+             "--timeout=60", *user]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        run = pool.submit(subprocess.run, words, input=password, capture_output=True, text=True, check=False)
+        while not run.done() and not os.path.exists(new.place("wal", "%016x-%016x.wal" % (0, 0))):
+            time.sleep(0.02)
+        new.start()
+    check(run.result().returncode == 0, "rejoin: %s %s" % (run.result().stderr[-400:], new.server.complaint()))
+    return new
+
+
+def follow(program, survivor, steps, known):
+    """Does what was printed, until the first new member has all keys."""
+    if survivor.past.full and not any("alarm disarm" in step for step in steps):
+        return  # a restore has forgotten the alarm, and nobody has written since: nothing in the data says that it is full
+    new = None
     for line in "\n".join(steps).splitlines():
         place, _, command = line.partition(":")
         if pause := re.match(r"wait (\d+) seconds", line):
             time.sleep(int(pause[1]))  # whether this is long enough is what is tested
         elif place == "here":
-            printed = repeat(command, functools.partial(survivor.shell, command.replace(" ID", " " + member)))
-            member = (re.search(r"Member +([0-9a-f]+) added", printed) or ["", member])[1]
-        elif place == "there" and not new:
-            told = dict(re.findall(r'^ETCD_(\w+)="(.*)"$', printed, re.MULTILINE))
-            new = Node(survivor.past, told["NAME"], told["INITIAL_CLUSTER_STATE"])
-            # Who joins writes all of it once more, and may be full before it comes to the compaction.
-            new.more = {"quota-backend-bytes": 0}
-            new.peer, new.cluster, new.version = told["INITIAL_ADVERTISE_PEER_URLS"], told["INITIAL_CLUSTER"], survivor.version
-            strange = {name.partition("=")[2] for name in new.cluster.split(",")} - known
-            check(not strange, "%r leads to members at %s, where none was" % (line, ", ".join(strange)))
-            new.start()
-    if survivor.past.full and not any("alarm disarm" in step for step in steps):
-        return  # a restore has forgotten the alarm, and nobody has written since: nothing in the data says that it is full
+            repeat(command, functools.partial(survivor.shell, command))
+        elif (url := re.search(r"etcd-rescue rejoin .*--peer-url=(\S+)", line)) and not new:
+            check(url[1] == "URL" or url[1] in known, "%r leads to a member where none was" % line)
+            new = rejoin(program, survivor, survivor.past.new_url() if url[1] == "URL" else url[1])
     revision = survivor.client.put(b"/the/end", b"it takes writes")
     if new:
         new.ready()

@@ -6,7 +6,6 @@ import time
 
 import people
 from bench import check, versions
-from etcdlab.join import repeat
 
 
 def only_next(bench, version):
@@ -20,7 +19,7 @@ def only_next(bench, version):
     while "Three members vote: nothing is left to do." not in said:
         check(time.monotonic() < end, "no end to it: " + said)
         said = survivor.type("etcd-rescue next " + cluster.data)
-        check(not survivor.etcd or "serves nobody" not in said, "it serves: " + said)
+        check(not survivor.etcd or "has lost quorum" not in said, "it serves: " + said)
         step = said.partition("\nnext ")[2]
         if not survivor.etcd:
             check("start etcd with its old flags" in step, "nothing says to start etcd: " + said)
@@ -29,13 +28,8 @@ def only_next(bench, version):
             for look_back in ("verify", "undo --yes"):
                 late = survivor.type("etcd-rescue %s %s" % (look_back, cluster.data), status=7)
                 check("too late: etcd has started on it" in late, "the only etcd that works is to be stopped: " + late)
-        elif added := re.search(r"(\S+) was added, and has to be started.*ETCD_INITIAL_CLUSTER=(\S+)", step, re.DOTALL):
-            node = nodes[added[1]]
-            if not node.etcd:
-                node.start([*node.flags, "--name=" + node.name, "--initial-advertise-peer-urls=" + node.peer, "--initial-cluster=" + added[2],
-                            "--initial-cluster-state=existing"])
-        elif command := re.search(r"here:  (etcdctl .*member (add|promote) .*)", step):
-            repeat(command[1], functools.partial(survivor.type, command[1]))
+        elif command := re.search(r"on (\S+): (etcd-rescue rejoin .*)", step):
+            nodes[command[1]].rejoin(command[2])
     for node in nodes.values():
         check("Three members vote" in node.type("etcd-rescue next " + cluster.data), "%s does not know that it is over" % node.name)
     late = survivor.type("etcd-rescue undo " + cluster.data, status=7)

@@ -11,7 +11,6 @@ import time
 
 from bench import HERE, check, process, versions
 from etcdlab.client import EtcdClient, EtcdError
-from etcdlab.join import repeat
 
 sys.path.insert(0, os.path.join(HERE, "..", "terminal"))
 
@@ -20,6 +19,7 @@ from terminals import Pty  # noqa: E402
 README = os.path.join(HERE, "..", "..", "README.md")
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 KUBEADM_NODE, PLAIN_NODE = "/var/lib/etcd", "/var/lib/etcd-data"   # their data directories
+FIRST_SEGMENT = "/member/wal/0000000000000000-0000000000000000.wal"
 PROMPT = re.compile(r"\[(\d+)\]# $")
 ARGUMENT = "    - "
 POD = """apiVersion: v1
@@ -80,6 +80,7 @@ class Node:
         self.flags = ["--data-dir=" + data, "--listen-peer-urls=" + self.peer, "--listen-client-urls=" + self.url,
                       "--advertise-client-urls=" + self.url, *process.QUICK_ELECTIONS, *flags]
         self.etcd = self.client = None
+        self.is_supervised = False
         programs = os.path.join(self.root, "root", "bin")
         os.makedirs(programs)
         os.makedirs(os.path.join(self.root, "var/lib"))
@@ -125,6 +126,8 @@ class Node:
         """Starts and stops what the manifest says."""
         if self.etcd and self.etcd.process.poll() is not None:
             self.etcd = None
+        if self.is_supervised and not self.etcd and os.path.exists(self.path(self.data + FIRST_SEGMENT)):
+            self.start([*self.flags, *self.first])
         if self.data != KUBEADM_NODE or os.path.exists(self.path(MANIFEST)) == bool(self.etcd):
             return
         if self.etcd:
@@ -134,6 +137,12 @@ class Node:
         # What is moved there from another file system is empty for a moment.
         if flags:
             self.start(flags)
+
+    def rejoin(self, command):
+        """Types a printed `rejoin` on a node without data. etcd starts with its first flags once it has a WAL."""
+        self.is_supervised = True
+        self.type(command.replace(" DIR ", " %s " % self.data))
+        self.is_supervised = False
 
     def read_to_prompt(self, since=0):
         """(what was printed, exit status); a question for a word of the plan is answered."""
@@ -221,7 +230,7 @@ def steps(printed):
         text = line[5:] if not found else line[10:]
         if re.match(r" *\d+\. ", text):
             found.append([text.strip().partition(". ")[2]])
-        elif re.match("here: |there: |then", text):
+        elif re.match(r"here: |there: |then|on (\S+|each of them): |for a new ", text):
             found[-1].append(text.strip())
         else:
             found[-1][-1] += " " + text.strip()
@@ -258,32 +267,18 @@ def follow(cluster, survivor, printed):
 
 
 def bring_back(survivor, others, commands):
-    names = [re.search(r"then the same with (\S+)(?: and (\S+))?", command) for command in commands]
-    # Of a backup nobody may know who the others were: then they are NAME and URL.
-    first, first_url = next(((node.name, node.peer) for node in others if any(
-        re.search(r"(delete node|member add) %s\b" % node.name, command) for command in commands)), ("NAME", "URL"))
-    who = [(first, first_url), *((match[1], match[2]) for match in names if match)]
-    if first == "NAME":
-        who = [(node.name, node.peer) for node in others]
-    commands = [command.split(":", 1) for command, match in zip(commands, names) if not match]
-    check(len(who) == len(others), "not everybody is named: %s" % who)
-    for name, url in who:
-        node = next(other for other in others if other.name == name)
-        printed = member = ""
-        for place, text in commands:
-            text = text.strip().replace(first, name).replace(first_url, url or first_url)
+    """A plain node rejoins. The kubeadm nodes were reinstalled, so they follow what `next` prints."""
+    for node in others:
+        if node.data != KUBEADM_NODE:
+            node.rejoin(next(line.partition(": ")[2] for line in commands if line.startswith("on %s: " % node.name)))
+            continue
+        check(any("etcd-rescue next" in line for line in commands), "nothing is said about new machines: %s" % commands)
+        printed = ""
+        for place, text in re.findall(r"^ +(here|there): +(.*)$", survivor.type("etcd-rescue next " + survivor.data), re.MULTILINE):
             if place == "here":
-                # For some seconds after a start or a change etcd refuses the next one.
-                printed = repeat(text, functools.partial(survivor.type, text.replace(" ID", " " + member)))
-                member = (re.search(r"Member +([0-9a-f]+) added", printed) or ["", member])[1]
-            elif text == "what this printed":
-                node.type(printed.strip().splitlines()[-1])
-            elif text == "start etcd (same version) with an empty data directory and what this printed":
-                shutil.rmtree(node.path(node.data), ignore_errors=True)
-                node.start([*node.flags, *("--%s=%s" % (name.lower().replace("_", "-"), value)
-                                           for name, value in re.findall(r'^ETCD_(\w+)="(.*)"$', printed, re.MULTILINE))])
+                printed = survivor.type(re.sub(r"delete node \S+", "delete node " + node.name, text))
             else:
-                node.type(text)
+                node.type(printed.strip().splitlines()[-1] if text == "what this printed" else text)
 
 
 # -- who they are
@@ -320,7 +315,7 @@ def old_follower(bench, version):
     survivor = cluster.others(cluster.leader)[0]
     survivor.client.get(b"/first/99")   # answers when it has caught up
     had = dict(cluster.written)
-    stop_etcd(survivor)
+    survivor.type("mv %s /root/" % MANIFEST)
     cluster.fill("later")
     cluster.written = had
     cluster.lose(survivor)
@@ -356,17 +351,17 @@ def only_a_snapshot(bench, version):
     survivor = cluster.nodes[0]
     with open(survivor.path("/root/backup.db"), "wb") as file:
         file.write(cluster.leader.client.snapshot())
-    stop_etcd(survivor)
+    survivor.type("mv %s /root/" % MANIFEST)
     cluster.lose(survivor)
     shutil.rmtree(survivor.path(cluster.data))
     printed = survivor.type("etcd-rescue apply %s --from backup.db" % cluster.data)
-    check(" NAME" not in printed or version.startswith("3.4."), "the backup says who the others were: " + printed)
+    check("each of them" not in printed or version.startswith("3.4."), "the backup says who the others were: " + printed)
     check("\nmissing " in survivor.type("etcd-rescue next " + cluster.data), "nobody is missing")
     return follow(cluster, survivor, printed)
 
 
 def etcd_alone(bench, version):
-    """No Kubernetes around it: the others come back by etcdctl."""
+    """No Kubernetes around it: the others come back by `rejoin`."""
     cluster = Cluster(bench, version, PLAIN_NODE)
     survivor = cluster.leader
     cluster.lose(survivor)

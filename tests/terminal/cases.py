@@ -83,7 +83,7 @@ def the_whole_way(bench, **options):
         screen.press("Enter")
         check(screen.ended() == 0, "the wizard did not end well")
         # What is still to be done stays on the terminal.
-        screen.wait("next      1. start etcd", "member add")
+        screen.wait("next      1. start etcd", "etcd-rescue rejoin")
     bench.rescued(data)
     return report
 
