@@ -63,17 +63,12 @@ constexpr NodeKind kPod = {
         "--key=/etc/kubernetes/pki/etcd/server.key",
     .told = Told::kInContainer};
 
-constexpr NodeKind kUnit = {
-    .data_directory = "/var/lib/etcd",
-    .form = ManifestForm::kVariables,
-    .unit = "etcd",
-    .stop = "systemctl stop etcd",
-    .is_stopped = "systemctl is-active etcd says inactive",
-    .start = "systemctl start etcd",
-    .others =
-        "here:  etcdctl member add NAME --learner --peer-urls=URL\n"
-        "there: start etcd (same version) with an empty data directory and what this printed\n"
-        "here:  etcdctl member promote ID"};
+constexpr NodeKind kUnit = {.data_directory = "/var/lib/etcd",
+                            .form = ManifestForm::kVariables,
+                            .unit = "etcd",
+                            .stop = "systemctl stop etcd",
+                            .is_stopped = "systemctl is-active etcd says inactive",
+                            .start = "systemctl start etcd"};
 
 constexpr NodeKind kClusterApi = {
     .others =
@@ -271,18 +266,12 @@ constexpr NodeKind kKinds[] = {
      .etcdctl = "crictl exec $(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl "
                 "--endpoints=https://localhost:2379",
      .told = Told::kByRow},
-    With(kUnit,
-         {.name = "kubespray",
-          .signs = {"/etc/etcd.env"},
-          .manifest = "/etc/etcd.env",
-          .others = "here:  etcdctl member add NAME --learner --peer-urls=URL\n"
-                    "there: add to /etc/etcd.env: what this printed\n"
-                    "there: systemctl stop etcd; rm -r /var/lib/etcd/member; systemctl start "
-                    "etcd\n"
-                    "here:  etcdctl member promote ID",
-          .undone_by = kRecoverPlaybook,
-          .etcdctl = "etcdctl.sh",
-          .told = Told::kByRow}),
+    With(kUnit, {.name = "kubespray",
+                 .signs = {"/etc/etcd.env"},
+                 .manifest = "/etc/etcd.env",
+                 .undone_by = kRecoverPlaybook,
+                 .etcdctl = "etcdctl.sh",
+                 .told = Told::kByRow}),
     {.name = "rke",
      .data_directory = "/var/lib/etcd",
      .signs = {"/opt/rke"},
@@ -360,7 +349,7 @@ constexpr NodeKind kKinds[] = {
                    "there: what this printed",
          .annotation = "kubeadm.alpha.kubernetes.io/cri-socket"}),
     // Nothing of Kubernetes is there, and nothing says how etcd is started.
-    {.name = "plain", .data_directory = "/var/lib/etcd", .others = kUnit.others},
+    {.name = "plain", .data_directory = "/var/lib/etcd"},
     // What people start with Docker or Podman; CONTAINER stands for its name.
     {.name = "container",
      .data_directory = "/var/lib/etcd",
@@ -368,7 +357,6 @@ constexpr NodeKind kKinds[] = {
      .is_stopped = "docker ps does not list CONTAINER",
      .start = "docker start CONTAINER",
      .is_restarted = false,
-     .others = kUnit.others,
      .etcdctl = "docker exec CONTAINER etcdctl",
      .told = Told::kInContainer},
     {.name = "kubespray-events",
@@ -379,12 +367,6 @@ constexpr NodeKind kKinds[] = {
      .stop = "systemctl stop etcd-events",
      .is_stopped = "systemctl is-active etcd-events says inactive",
      .start = "systemctl start etcd-events",
-     .others =
-         "here:  etcdctl member add NAME --learner --peer-urls=URL\n"
-         "there: add to /etc/etcd-events.env: what this printed\n"
-         "there: systemctl stop etcd-events; rm -r /var/lib/etcd-events/member; systemctl start "
-         "etcd-events\n"
-         "here:  etcdctl member promote ID",
      .undone_by = kRecoverPlaybook,
      .etcdctl = "etcdctl.sh --endpoints=https://127.0.0.1:2383",
      .told = Told::kByRow},
@@ -577,7 +559,7 @@ constexpr NodeKind kKinds[] = {
     With(kUnit, {.name = "rpm",
                  .data_directory = "/var/lib/etcd/default.etcd",
                  .manifest = "/etc/etcd/etcd.conf"}),
-    {.name = "bare", .others = kUnit.others},
+    {.name = "bare"},
 };
 
 struct Changed {

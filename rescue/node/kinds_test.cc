@@ -44,7 +44,6 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
       {"statefulset", &NodeKind::others, "HyperShift: steps 2 to 9"},
       // etcd's container outlives the service.
       {"rke2", &NodeKind::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
-      {"kubespray", &NodeKind::others, "there: systemctl stop etcd; rm -r "},
       {"talos", &NodeKind::others, "the same with ETCD instead of EPHEMERAL"},
       {"k0s", &NodeKind::others, "before 1.35.5 it votes at once"}};
   for (const Step& step : kSteps) {
