@@ -155,24 +155,35 @@ Detected MemberDown(const Situation& s) {
   const auto lost =
       static_cast<std::size_t>(std::ranges::count(missing, false, &raftlog::Member::is_learner));
   const std::size_t left = s.voters - std::min(lost, s.voters);
-  return Cause{
+  const MemberState& first = *std::ranges::find(s.others, missing.front(), &MemberState::member);
+  const std::string state = first.reach == Reach::kDown       ? "is down"
+                            : first.reach == Reach::kNoLeader ? "has no leader"
+                            : first.reach == Reach::kNoAnswer ? "gives " + first.reason
+                                                              : "cannot be reached";
+  Cause cause{
       .severity = Severity::kDegraded,
-      .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {} down.",
-                             s.name, NamesOf(missing), Verb(missing, "is", "are")),
+      .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {}.",
+                             s.name, NameOf(first.member), state),
       .evidence = fmt::format("{} of {} voting members take part, and a majority is {}", left,
                               s.voters, s.voters / 2 + 1),
-      .note = fmt::format("if {} is lost for good, remove it:\n{} member remove {}",
-                          NameOf(missing.front()), s.commands.etcdctl,
-                          raftlog::FormatMemberId(missing.front().id)),
-      .next = DiagnoseOn(missing.front())};
+      .next = DiagnoseOn(first.member)};
+  if (first.reach <= Reach::kDown) {
+    cause.note =
+        fmt::format("if {} is lost for good, remove it:\n{} member remove {}", NameOf(first.member),
+                    s.commands.etcdctl, raftlog::FormatMemberId(first.member.id));
+  }
+  return cause;
 }
 
 Detected UnknownFailure(const Situation& s) {
   if (s.responds() || s.log.last_fatal.empty()) return {};
-  return Cause{.summary = fmt::format(
-                   "etcd on {} exited with an error that matches no known cause.", s.name),
-               .evidence = "its last fatal log line: " + s.log.last_fatal,
-               .next = ShowLog(s)};
+  // The disk has free space again, or there would be an outage already.
+  if (s.Logs("disk-full")) return {};
+  return Cause{
+      .summary = fmt::format("etcd on {} has exited with an error of unknown cause.", s.name),
+      .evidence = "its last fatal log line: " + s.log.last_fatal,
+      .note = s.IfAlreadyCorrected(),
+      .next = ShowLog(s)};
 }
 
 Detected Stopped(const Situation& s) {

@@ -122,11 +122,14 @@ Detected RevivedMembers(const Situation& s) {
   if (s.data.version < kEtcd36) return cause;
   cause.summary =
       fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
-  cause.next = "remove them again:";
-  for (const raftlog::Member& member : revived) {
-    cause.next += fmt::format("\n{} member remove {}", s.commands.etcdctl,
-                              raftlog::FormatMemberId(member.id));
-  }
+  cause.note =
+      "do not use `etcdctl member remove`, which crashes etcd for these members, and do not "
+      "upgrade to "
+      "etcd 3.7, which counts them as voters";
+  cause.next = fmt::format(
+      "downgrade to etcd 3.5.26 or a later 3.5, which deletes the records:\n{} downgrade enable "
+      "3.5",
+      s.commands.etcdctl);
   return cause;
 }
 

@@ -39,7 +39,8 @@ Detected DataUnreadable(const Situation& s) {
   return Cause{
       .summary = s.Failing("") + ": its data directory is not readable and writable for it.",
       .evidence = s.access.unusable,
-      .next = is_owner_wrong ? fmt::format("chown -R {0}: {1} && chmod -R u+rwX {1}",
+      .note = s.access.unusable.empty() ? s.IfAlreadyCorrected() : "",
+      .next = is_owner_wrong ? fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
                                            ShellWord(user), s.commands.directory)
                              : fmt::format("correct the owner, the mode or the mount options:\n"
                                            "ls -lR {0}; findmnt -T {0}",
@@ -111,13 +112,23 @@ Detected DataLocked(const Situation& s) {
 }
 
 Detected DiskFull(const Situation& s) {
-  if (!s.access.free_bytes) return {};
-  return Cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
-               .summary = s.serves
-                              ? fmt::format("etcd on {} will exit soon: its disk is full.", s.name)
-                              : fmt::format("etcd on {} cannot run: its disk is full.", s.name),
-               .evidence = FormatSize(*s.access.free_bytes) + " are free",
-               .next = s.commands.free_disk};
+  if (!s.access.free_bytes && !s.access.lacks_inodes) return {};
+  // With a little space, etcd runs until it needs its next WAL segment.
+  const bool is_fatal =
+      !s.serves && (s.access.free_bytes.value_or(0) < kMiB || s.Logs("disk-full"));
+  Cause cause{
+      .severity = is_fatal ? Severity::kOutage : Severity::kDegraded,
+      .summary = is_fatal ? fmt::format("etcd on {} cannot run: its disk is full.", s.name)
+                          : fmt::format("The disk of etcd on {} is full or nearly full.", s.name),
+      .evidence = "the file system has no free inodes",
+      .next =
+          fmt::format("delete files that are not etcd's; this finds the largest numbers of them:\n"
+                      "du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
+                      s.commands.directory)};
+  if (!s.access.free_bytes) return cause;
+  cause.evidence = FormatSize(*s.access.free_bytes) + " are free";
+  cause.next = s.commands.free_disk;
+  return cause;
 }
 
 Detected WrongVersion(const Situation& s) {
@@ -150,6 +161,7 @@ Detected AddressChanged(const Situation& s) {
                         ? ""
                         : fmt::format("etcd is to listen on {}, which this machine does not have",
                                       Printable(configuration.foreign_address)),
+        .note = configuration.foreign_address.empty() ? s.IfAlreadyCorrected() : "",
         .next = fmt::format("give the machine its old address again, or write the new one {}; "
                             "then run this command again",
                             InConfiguration(s))};

@@ -83,6 +83,7 @@ struct Access {
   std::string unmounted;        // the device that the node should have mounted over the directory
   std::string other_directory;  // the data directory that the node's etcd uses instead
   std::string sqlite;           // the file in which the distribution keeps its data instead
+  bool lacks_inodes = false;
   std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
 };
 

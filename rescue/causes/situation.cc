@@ -84,6 +84,10 @@ std::string Situation::Command(std::string_view verb) const {
   return fmt::format("etcd-rescue {} {}", verb, commands.target);
 }
 
+std::string Situation::IfAlreadyCorrected() const {
+  return process.is_running ? "" : "if that is already corrected, " + commands.start;
+}
+
 Cause Situation::WithApply(Cause cause) const {
   cause.cure = Cure::kApply;
   cause.next = Command("apply");
@@ -145,11 +149,17 @@ std::string DescribeCluster(const Situation& situation) {
     parts.push_back(fmt::format("{} {}", NamesOf(members), Verb(members, singular, plural)));
   };
   add(situation.leading, "is running and has a leader", "are running and have a leader");
-  add(situation.waiting, "is running, but confirms no leader",
-      "are running, but confirm no leader");
+  Members leaderless;
+  Members undetermined;
+  for (const MemberState& other : situation.others) {
+    if (!std::ranges::contains(situation.waiting, other.member)) continue;
+    (other.reach == Reach::kNoLeader ? leaderless : undetermined).push_back(other.member);
+  }
+  add(leaderless, "is running without a leader", "are running without a leader");
   add(situation.foreign, "belongs to another cluster", "belong to another cluster");
   for (const auto& group :
-       {GroupByReason(situation, situation.silent), GroupByReason(situation, situation.down),
+       {GroupByReason(situation, undetermined, "running, but "),
+        GroupByReason(situation, situation.silent), GroupByReason(situation, situation.down),
         GroupByReason(situation, situation.not_probed, "not checked, ")}) {
     std::ranges::copy(group, std::back_inserter(parts));
   }

@@ -42,6 +42,9 @@ struct Situation : Observations {
   // "etcd-rescue plan /var/lib/etcd"
   std::string Command(std::string_view verb) const;
 
+  // The note for a cause of which only the log tells, and which may therefore be over.
+  std::string IfAlreadyCorrected() const;
+
   // These set the cure of a cause.
   Cause WithApply(Cause cause) const;
   Cause WithRejoin(Cause cause) const;

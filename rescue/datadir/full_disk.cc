@@ -1,5 +1,7 @@
 #include "rescue/datadir/full_disk.h"
 
+#include <sys/stat.h>
+
 #include <filesystem>
 
 namespace rescue::datadir {
@@ -21,12 +23,14 @@ constexpr Spare kSpares[] = {
 };
 
 // The highest directory that is still on the same disk.
-std::filesystem::path TopOf(const Target& target, const FileView& machine) {
+std::filesystem::path TopOf(const Target& target) {
+  const auto device_of = [](const std::filesystem::path& path) {
+    struct stat status{};
+    return ::stat(path.c_str(), &status) == 0 ? std::optional(status.st_dev) : std::nullopt;
+  };
   std::error_code error;
   std::filesystem::path top = std::filesystem::weakly_canonical(target.name, error);
-  const std::uint64_t storage = target.data->StorageOf("member");
-  while (top.has_relative_path() &&
-         machine.StorageOf(top.parent_path().relative_path().string()) == storage) {
+  while (top.has_relative_path() && device_of(top.parent_path()) == device_of(top)) {
     top = top.parent_path();
   }
   return top;
@@ -46,8 +50,8 @@ std::string FreeDiskStep(const Target& target, const FileView& machine) {
   for (const Spare& spare : kSpares) {
     if (machine.StorageOf(spare.path) == storage) step += fmt::format("\nhere:  {}", spare.command);
   }
-  return step + fmt::format("\nhere:  du -xah {} | sort -h | tail",
-                            ShellWord(TopOf(target, machine).string()));
+  return step +
+         fmt::format("\nhere:  du -xah {} | sort -h | tail", ShellWord(TopOf(target).string()));
 }
 
 }  // namespace rescue::datadir

@@ -1,5 +1,7 @@
 #include "rescue/observe/member_data.h"
 
+#include <thread>
+
 #include "rescue/datadir/node_etcd.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
@@ -14,11 +16,13 @@ namespace {
 
 constexpr int kMaxQuickInspections = 5;
 constexpr int kMaxFullInspections = 2;
+constexpr std::chrono::milliseconds kBeforeSecondOpinion{250};
 constexpr unsigned kEtcd35 = 3005;
 
 bool ShowsDamage(const etcd::Findings& findings) {
   return std::ranges::contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
-                               &etcd::Diagnosis::severity);
+                               &etcd::Diagnosis::severity) ||
+         !etcd::Replay(findings, etcd::RuleFor(findings), findings.CommitIndex());
 }
 
 bool HasCorruptRecord(const etcd::Findings& findings) {
@@ -144,6 +148,11 @@ MemberData ReadMemberData(const datadir::Target& target, bool is_running, bool c
     if (data.is_settled || !check_database) return data;
   }
   MemberData data = InspectUntilSettled(target, /*check_database=*/false);
+  // A starved etcd may pause between two writes that belong together.
+  if (data.findings && data.is_settled && ShowsDamage(*data.findings)) {
+    std::this_thread::sleep_for(kBeforeSecondOpinion);
+    data = InspectUntilSettled(target, /*check_database=*/false);
+  }
   if (!data.findings || !check_database) return data;
   auto damage = etcd::FindDamage(*target.data, data.findings->backend_path);
   data.is_database_checked = damage.has_value();

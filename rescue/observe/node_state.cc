@@ -1,5 +1,6 @@
 #include "rescue/observe/node_state.h"
 
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <ranges>
@@ -163,6 +164,9 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
       std::min(target.data->FreeSpaceAt(etcd::kBackendPath).value_or(kWalSegmentSize),
                target.data->FreeSpaceAt(etcd::kLogDirectory).value_or(kWalSegmentSize));
   if (free < kWalSegmentSize) access.free_bytes = free;
+  struct statvfs space{};
+  access.lacks_inodes = target.volume == nullptr && ::statvfs(target.name.c_str(), &space) == 0 &&
+                        space.f_files > 0 && space.f_favail == 0;
   access.unfinished_rejoin = datadir::HasUnfinishedRejoin(*target.data);
   if (const Status finished = datadir::RefuseUnfinished(target);
       !finished && finished.error().code == "unfinished-journal") {

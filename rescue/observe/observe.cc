@@ -35,8 +35,12 @@ Reach ReachOf(const live::Peer& peer) {
 }
 
 causes::MemberState StateOf(const live::Peer& peer) {
-  return {peer.member, ReachOf(peer), peer.problem.empty() ? peer.unchecked : peer.problem,
-          peer.cluster_id, peer.members};
+  causes::MemberState state{peer.member, ReachOf(peer), peer.problem, peer.cluster_id,
+                            peer.members};
+  if (state.reason.empty()) state.reason = peer.unchecked;
+  if (state.reason.empty() && state.reach == Reach::kAlive)
+    state.reason = "did not confirm a leader in time";
+  return state;
 }
 
 // One observation, step by step. The target has no `data` if its directory could not be opened.
