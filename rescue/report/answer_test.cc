@@ -45,8 +45,8 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   CHECK(Steps(outcome).find("defrag") == std::string::npos);
   outcome.findings->backend->alarms = {{1, etcd::AlarmType::kNoSpace}};
   const std::string steps = Steps(outcome);
-  const std::size_t compact = steps.find("here:  etcdctl compact --physical 81\n");
-  const std::size_t defrag = steps.find("here:  etcdctl defrag\n");
+  const std::size_t compact = steps.find("here:  etcdctl compact --physical 81 ");
+  const std::size_t defrag = steps.find("here:  etcdctl defrag ");
   const std::size_t disarm = steps.find("here:  etcdctl alarm disarm\n");
   CHECK(compact < defrag);
   CHECK(defrag < disarm);
@@ -72,7 +72,7 @@ TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {
   const std::string steps = Steps(outcome);
   CHECK_THAT(steps, ContainsSubstring("never start m2 with old data again\n"));
   CHECK_THAT(steps, ContainsSubstring("bring m2 and http://10.0.0.3:2380 back"));
-  CHECK_THAT(steps, ContainsSubstring("then the same with 10.0.0.3-2380 and http://10.0.0.3:2380"));
+  CHECK_THAT(steps, ContainsSubstring("rejoin DIR --peer-url=http://10.0.0.3:2380"));
 }
 
 TEST_CASE("ASecondRescueBringsBackWhomTheFirstOneRemoved") {
@@ -88,7 +88,7 @@ TEST_CASE("OnlyWhoseBackupItIsNobodyMayKnow") {
   Outcome outcome = Applied();
   outcome.plan->removed.clear();
   outcome.plan->strategy = etcd::Strategy::kRestore;
-  CHECK(Steps(outcome).find("member add") == std::string::npos);
+  CHECK(Steps(outcome).find("rejoin") == std::string::npos);
   outcome.backup.emplace();
   CHECK_THAT(Steps(outcome), ContainsSubstring("bring the others back"));
 }
@@ -172,8 +172,10 @@ TEST_CASE("WhoWantsToUndoLaterIsToldHowEtcdIsStopped") {
 TEST_CASE("WhoSitsAtAnotherMachineIsToldTheNodesNames") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
-  CHECK_THAT(Steps(outcome), ContainsSubstring("\non m1: etcdctl member add m2 --learner ") &&
-                                 ContainsSubstring("\non m2: start etcd (same version)"));
+  CHECK_THAT(Steps(outcome), ContainsSubstring("\non m2: etcd-rescue rejoin "));
+  outcome.kind = &node::KindOf("k0s");
+  CHECK_THAT(Steps(outcome), ContainsSubstring("\non m1: k0s token create ") &&
+                                 ContainsSubstring("\non m2: k0s stop"));
   CHECK(!Steps(outcome).contains("here"));
 }
 
