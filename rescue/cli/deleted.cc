@@ -294,12 +294,13 @@ struct DeletedCommand {
 
   Status NothingMatches(const undelete::Missing& missing) const {
     const std::string names = Printable(fmt::format("{}", fmt::join(selector.names, " ")));
-    return Fail(
-        ErrorKind::kUsage, "nothing-deleted",
-        fmt::format("no deletion below {} matches {}", Printable(missing.scope.prefix),
-                    names.empty() ? "this selection" : names),
-        "etcd-rescue deleted lists the known deletions; --from searches a snapshot, too; --older "
-        "lists the earlier versions of an object that exists");
+    return Fail(ErrorKind::kUsage, "nothing-deleted",
+                fmt::format("no deletion below {} matches {}", Printable(missing.scope.prefix),
+                            names.empty() ? "this selection" : names),
+                !missing.gaps.empty() ? missing.gaps.front()
+                                      : "etcd-rescue deleted lists the known deletions; --from "
+                                        "searches a snapshot, too; --older "
+                                        "lists the earlier versions of an object that exists");
   }
 
   // Standard output has only the documents for kubectl. Everything else goes to standard error.

@@ -20,6 +20,8 @@ std::string RuleName(const json& object) {
 // ---- Order of creation ----
 
 constexpr int kWorkloadRank = 50;  // also of built-in kinds without a row
+// Owned custom resources take the ranks just below, so that each comes before its owners.
+constexpr std::size_t kOwnedRanks = 20;
 constexpr std::pair<std::string_view, int> kRanks[] = {
     {"Namespace", 0},
     // Directly after the namespace, because a controller races to create the default one.
@@ -277,8 +279,10 @@ bool WouldReplace(const json& object, const ObjectKey& state) {
          });
 }
 
-int RankOf(const json& object) {
+int RankOf(const json& object, std::size_t owners) {
   const std::string name = RuleName(object);
+  if (name == kCustom && owners > 0)
+    return kWorkloadRank - static_cast<int>(std::min(owners, kOwnedRanks));
   for (const auto& [kind, rank] : kRanks) {
     if (kind == name) return rank;
   }

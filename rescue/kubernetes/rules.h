@@ -44,8 +44,9 @@ bool HoldsState(const ObjectKey& key);
 // Returns whether a controller creates a replacement for `state` if `object` exists without it.
 bool WouldReplace(const nlohmann::json& object, const ObjectKey& state);
 
-// Objects with a lower rank are created first.
-int RankOf(const nlohmann::json& object);
+// Objects with a lower rank are created first. `owners` counts the direct and indirect owners that were
+// deleted, too.
+int RankOf(const nlohmann::json& object, std::size_t owners = 0);
 // Returns what the operator should know before restoring such an object, or "".
 std::string_view WarningFor(const nlohmann::json& object);
 

@@ -114,6 +114,8 @@ class FakeCluster {
     }
   }
 
+  void RevokeLease(std::uint64_t lease) { requests_.push_back(FieldOf(9, FieldOf(1, lease))); }
+
   // `type` is "apps/v1 Deployment", and `fields` is merged into the object.
   void Create(const Text& path, const Text& type, const Text& fields = "{}") {
     const kubernetes::ObjectKey name = kubernetes::ParseKey(prefix + path, prefix).value();

@@ -25,6 +25,16 @@ TEST_CASE("KeysOlderThanTheWalThatARangeDeletedAreNeverCalledPresent") {
   CHECK(KeysBelow(cluster, "/other").proves_nothing_missing());
 }
 
+TEST_CASE("ALeaseOlderThanTheWalMayHaveTakenUnknownKeys") {
+  FakeCluster cluster;
+  cluster.Wait(20);
+  cluster.DropWal();
+  cluster.RevokeLease(7);
+  CHECK(KeysBelow(cluster, "/gate/").proves_nothing_missing());
+  cluster.Compact();
+  CHECK_FALSE(KeysBelow(cluster, "/gate/").proves_nothing_missing());
+}
+
 TEST_CASE("AKeyRecreatedWithAnotherValueIsReported") {
   FakeCluster cluster;
   cluster.PutKey("/a", "1");

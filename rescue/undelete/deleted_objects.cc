@@ -71,6 +71,26 @@ Result<std::unique_ptr<DeletedObjects>> DeletedObjects::Find(const DataSource& s
   return found;
 }
 
+// Is called for every put and deletion in the WAL, also outside the prefix.
+void DeletedObjects::Observe(std::string_view key, std::optional<ByteView> value) {
+  if (value) {
+    const std::string_view prefix = kubernetes::DetectPrefix(key, *value);
+    if (!prefix.empty() && !seen_prefixes_.contains(prefix) &&
+        seen_prefixes_.size() < kMaxPrefixes) {
+      seen_prefixes_.emplace(prefix);
+    }
+    if (const auto lease = leases_.find(key); lease != leases_.end()) leases_.erase(lease);
+    return;
+  }
+  const std::size_t length = kubernetes::PrefixIn(key, prefix_).size();
+  if (length == 0) {
+    ++other_deletions_;
+    other_example_ = key;
+  } else if (key.substr(length).starts_with(kLeasePath)) {
+    leases_.emplace(key);
+  }
+}
+
 Status DeletedObjects::ReadWal() {
   const auto wants = [this](std::string_view key) { return kubernetes::IsObjectKey(key, prefix_); };
   const auto watches = [this](std::string_view key, ByteView value) {
@@ -78,21 +98,12 @@ Status DeletedObjects::ReadWal() {
     return std::ranges::any_of(kWatchedPaths, [&](auto it) { return path.starts_with(it); }) ||
            kubernetes::IsReleaseRecordName(path) || kubernetes::MayBeTerminating(value);
   };
-  const auto observe = [this](std::string_view key, std::optional<ByteView> value) {
-    if (value) {
-      const std::string_view prefix = kubernetes::DetectPrefix(key, *value);
-      if (!prefix.empty() && !seen_prefixes_.contains(prefix) &&
-          seen_prefixes_.size() < kMaxPrefixes) {
-        seen_prefixes_.emplace(prefix);
-      }
-    } else if (kubernetes::PrefixIn(key, prefix_).empty()) {
-      ++other_deletions_;
-      other_example_ = key;
-    }
-  };
   values_.reset();
+  leases_.clear();
   other_deletions_ = 0;
-  ASSIGN_OR_RETURN(values_, LostValues::Find(source_, {wants, watches, observe}));
+  ASSIGN_OR_RETURN(
+      values_,
+      LostValues::Find(source_, {wants, watches, std::bind_front(&DeletedObjects::Observe, this)}));
   return {};
 }
 
@@ -180,11 +191,15 @@ DeletedObject& DeletedObjects::Add(std::string_view key) {
 
 void DeletedObjects::AddFromWal(const DeletedKey& key) {
   const bool is_ending = !key.present.empty() && IsBeingDeleted(key.key, key.present.back());
-  // Another cluster's prefix may lie below this one's.
+  // Another cluster's prefix may be below this one's.
   const std::size_t own_length = kubernetes::PrefixIn(key.key, prefix_).size();
   const bool is_foreign = std::ranges::any_of(seen_prefixes_, [&](const std::string& seen) {
     return seen.size() > own_length && key.key.starts_with(seen);
   });
+  if (is_foreign && !key.lives.empty()) {
+    ++other_deletions_;
+    other_example_ = key.key;
+  }
   if ((key.lives.empty() && !is_ending) || is_foreign) return;
   const WalClock& clock = values_->wal().clock;
   DeletedObject& object = Add(key.key);
@@ -260,6 +275,7 @@ void DeletedObjects::Describe(DeletedObject& object) {
   if (value) {
     object.name.kind = LowerCase(TextAt(*value, "kind"));
     object.omission = kubernetes::FindOmission(*value);
+    object.is_custom = !kubernetes::IsBuiltIn(*value);
     object.uid = TextAt(*value, "metadata.uid");
     object.owners = kubernetes::OwnersOf(*value);
     object.release = kubernetes::ReleaseOf(*value);
@@ -327,7 +343,7 @@ void DeletedObjects::CompareWithPresent(DeletedObject& object, const json* delet
   for (const PastValue& value : {key->present.front(), key->present.back()}) {
     const auto now = Decode(key->key, value);
     const bool is_managed =
-        now && !holds_state &&
+        now && !object.precedes_owners() &&
         std::ranges::any_of(kubernetes::OwnersOf(*now), &kubernetes::OwnerReference::is_controller);
     if ((IsInWal(value) && value.digest == digest) || is_managed ||
         (now && deleted != nullptr && kubernetes::HasContentOf(*now, *deleted)) ||

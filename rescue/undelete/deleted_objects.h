@@ -27,6 +27,7 @@ struct DeletedObject {
 
   std::optional<PastValue> value;  // nullopt: it is a copy from the database or a backup
   bool needs_revision = false;     // the value is not the key's last one
+  bool is_custom = false;          // a custom resource
   bool can_be_put = false;         // only the API server can read the value
   bool had_other_content = false;  // in an earlier life
   const kubernetes::Omission* omission = nullptr;
@@ -42,11 +43,14 @@ struct DeletedObject {
   std::vector<std::size_t> related;  // its causes and its owners
 
   bool exists() const { return presence != Presence::kGone; }
+  // A custom resource may hold state, too, such as the name of a cloud database.
+  bool precedes_owners() const { return is_custom || kubernetes::HoldsState(name); }
   bool Is(std::string_view resource) const { return name.resource == resource; }
 };
 
 inline constexpr std::string_view kNamespaces = "namespaces";
 inline constexpr std::string_view kDefinitions = "customresourcedefinitions.apiextensions.k8s.io";
+inline constexpr std::string_view kLeasePath = "leases/";
 inline constexpr std::string_view kVolumes = "persistentvolumes";
 inline constexpr std::string_view kClaims = "persistentvolumeclaims";
 
@@ -85,6 +89,8 @@ class DeletedObjects {
   const kubernetes::StorageKeys& keys() const { return keys_; }
   const LostValues& values() const { return *values_; }
   const std::string& prefix() const { return prefix_; }  // "" for the usual ones
+  // The keys of deleted Leases. Their values are not read, because they are renewed all the time.
+  const std::set<std::string, std::less<>>& leases() const { return leases_; }
   // Describes the prefix and the period that were searched, and the deletions outside that prefix.
   Scope DescribeScope() const;
 
@@ -92,6 +98,7 @@ class DeletedObjects {
   DeletedObjects(const DataSource& source, const kubernetes::StorageKeys& keys)
       : source_(source), keys_(keys) {}
 
+  void Observe(std::string_view key, std::optional<ByteView> value);
   Status ReadWal();
   Status ChoosePrefix();
   Result<nlohmann::json> Decode(std::string_view key, const PastValue& value) const;
@@ -109,6 +116,7 @@ class DeletedObjects {
   const kubernetes::StorageKeys& keys_;
   std::string prefix_;
   std::set<std::string, std::less<>> seen_prefixes_;
+  std::set<std::string, std::less<>> leases_;
   std::uint64_t other_deletions_ = 0;
   std::string other_example_;
   std::unique_ptr<LostValues> values_;

@@ -119,7 +119,7 @@ Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source, W
 }
 
 Status LostValues::ReadWal() {
-  // What was written until now stands in the log, or was removed with its oldest segment.
+  // What was written until now is in the WAL, or was removed with its oldest segment.
   ASSIGN_OR_RETURN(bounds_, ReadBoundsBeside(source_.data, etcd::kBackendPath));
   if (!source_.has_wal) return {};
   ASSIGN_OR_RETURN(log_, raftlog::ReadLog(source_.data, "member/wal"));
@@ -144,7 +144,7 @@ Coverage LostValues::coverage() const {
 }
 
 Status LostValues::Search(KeyCopies& copies) const {
-  // Of the others the log knows better.
+  // The WAL has better information about the others.
   const WantsKey wants = [this](std::string_view key) {
     return filter_.wants(key) && HistoryOf(key) == nullptr;
   };
@@ -156,7 +156,7 @@ Status LostValues::Search(KeyCopies& copies) const {
     reach.first = reach.last;
   const FileView& data = source_.data;
   const Status read = FindInHistory(data, etcd::kBackendPath, reach, wants, copies);
-  // Of a damaged backend the log and single pages are left.
+  // With a corrupt database, the WAL and single pages are left.
   if (!read && (read.error().kind != ErrorKind::kDataDamaged || !source_.has_wal)) return read;
   if (!HasAll(copies)) {
     ASSIGN_OR_RETURN(const auto backend, data.Open(etcd::kBackendPath));
@@ -176,7 +176,7 @@ Status LostValues::Search(KeyCopies& copies) const {
                       {search_snapshot, offer, [&] { return has_compared && HasAll(copies); }});
 }
 
-// Each later request has raised the revision by one at most.
+// Each later request has added one revision at most.
 std::uint64_t LostValues::LowestRevisionOf(const RangeDeletion& range) const {
   return bounds_.latest - std::min(bounds_.latest, wal_.writes - range.writes_before);
 }

@@ -213,6 +213,13 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
         "and only --from with an earlier snapshot can list them",
         Printable(range.from), Printable(range.end), time == 0 ? "" : " at " + ShortTime(time)));
   }
+  const std::optional<RangeDeletion>& lease = values.wal().old_lease;
+  // Of Kubernetes' keys, only those that are meant to expire have leases.
+  if (lease && values.MayHideKeys(*lease) && kubernetes::PrefixIn(key_prefix).empty()) {
+    missing.gaps.emplace_back(
+        "a lease that is older than the WAL expired or was revoked; its keys may have been "
+        "compacted, and only --from with an earlier snapshot can list them");
+  }
   if (missing.scope.coverage.is_wal_corrupt) {
     missing.gaps.emplace_back(
         "the WAL is corrupt, so its later deletions are unknown: see etcd-rescue check");

@@ -40,7 +40,8 @@ class Planner {
   void List(const DeletedObject& object);
   void NoteEarlierIncidents();
   void NoteBlockers(const DeletedObject& container);
-  bool OwnsItself(const DeletedObject& object) const;
+  std::set<const DeletedObject*> OwnersAbove(const DeletedObject& object) const;
+  void ListLeases();
   const DeletedObject* WaitsFor(const DeletedObject& object) const;
   bool IsReady(const DeletedObject& object, const json& value);
   std::optional<std::string> UidOf(const DeletedObject& owned,
@@ -55,8 +56,9 @@ class Planner {
   const RestoreRequest& request_;
   const Selection selection_;
   RestorePlan plan_;
-  std::vector<const DeletedObject*> lost_state_;  // chosen, but it cannot be restored
-  std::set<const DeletedObject*> ready_;          // created by this run's documents
+  std::vector<const DeletedObject*> lost_state_;       // chosen, but it cannot be restored
+  std::set<const DeletedObject*> ready_;               // created by this run's documents
+  const DeletedObject* pending_definition_ = nullptr;  // a CRD that this run creates
   std::set<std::string> noted_;
 };
 
@@ -76,6 +78,16 @@ void Planner::List(const DeletedObject& object) {
     case Presence::kUninstalled:
     case Presence::kRestored:
       return;
+  }
+}
+
+void Planner::ListLeases() {
+  for (const std::string& key : deleted_.leases()) {
+    const std::string place = key.substr(deleted_.KeyOf(key, kLeasePath).size());
+    if (request_.selector.empty() ||
+        std::ranges::contains(request_.selector.names, place.substr(0, place.find('/')))) {
+      plan_.missing.left_out.push_back({"lease " + Printable(place, 400), &kubernetes::kRecreated});
+    }
   }
 }
 
@@ -109,18 +121,18 @@ void Planner::NoteBlockers(const DeletedObject& container) {
                    container.row.Title(), cause.empty() ? "" : " and waits for: ", cause));
 }
 
-bool Planner::OwnsItself(const DeletedObject& object) const {
-  std::set<const DeletedObject*> seen;
+// Returns the deleted owners of an object, their owners, and so on.
+std::set<const DeletedObject*> Planner::OwnersAbove(const DeletedObject& object) const {
+  std::set<const DeletedObject*> owners;
   for (std::vector<const DeletedObject*> next = {&object}; !next.empty();) {
     const DeletedObject* const owned = next.back();
     next.pop_back();
     for (const kubernetes::OwnerReference& reference : owned->owners) {
       const DeletedObject* const owner = deleted_.OwnerOf(*owned, reference);
-      if (owner == &object) return true;
-      if (owner != nullptr && seen.insert(owner).second) next.push_back(owner);
+      if (owner != nullptr && owners.insert(owner).second) next.push_back(owner);
     }
   }
-  return false;
+  return owners;
 }
 
 // Returns what must be restored first, or null. A namespace may be earlier in the same stream. A CRD
@@ -133,7 +145,9 @@ const DeletedObject* Planner::WaitsFor(const DeletedObject& object) const {
   if (is_unusable(space) && !(IsChosen(*space) && CanBeRestored(*space))) return space;
   const DeletedObject* const definition = deleted_.Lookup(kDefinitions, "", object.name.resource);
   if (is_unusable(definition)) return definition;
-  if (kubernetes::HoldsState(object.name) || OwnsItself(object)) return nullptr;
+  // An operator must not see its resource before those that the resource owns.
+  if (object.is_custom && pending_definition_ != nullptr) return pending_definition_;
+  if (object.precedes_owners() || OwnersAbove(object).contains(&object)) return nullptr;
   for (const kubernetes::OwnerReference& reference : object.owners) {
     const DeletedObject* const owner = deleted_.OwnerOf(object, reference);
     if (is_unusable(owner) && (owner->exists() || CanBeRestored(*owner))) return owner;
@@ -184,7 +198,8 @@ Status Planner::AddDocuments() {
     ASSIGN_OR_RETURN(json value, deleted_.Load(*object));
     kubernetes::MakeNew(value, [&](const auto& owner) { return UidOf(*object, owner); });
     live.Require(object->row.key, value);
-    ranked.emplace_back(kubernetes::RankOf(value), object, std::move(value));
+    ranked.emplace_back(kubernetes::RankOf(value, OwnersAbove(*object).size()), object,
+                        std::move(value));
   }
   RETURN_IF_ERROR(live.Read());
   std::ranges::stable_sort(ranked, {}, [](const auto& it) { return std::get<int>(it); });
@@ -319,6 +334,7 @@ Result<RestorePlan> Planner::Run() {
     if (lists_all || IsChosen(object)) List(object);
     if (!IsChosen(object) || IsLeftOut(object)) continue;
     chosen.push_back(&object);
+    if (object.Is(kDefinitions) && CanBeRestored(object)) pending_definition_ = &object;
     if (object.exists() || CanBeRestored(object)) continue;
     if (kubernetes::HoldsState(object.name)) lost_state_.push_back(&object);
     if (object.can_be_put) AddRawRestore(object);
@@ -335,6 +351,7 @@ Result<RestorePlan> Planner::Run() {
   for (const DeletedObject* const object : chosen) {
     if (const auto value = deleted_.Load(*object)) AddFollowUps(*object, *value);
   }
+  ListLeases();
   NoteEarlierIncidents();
   FinishListing(plan_.missing, deleted_.values(), plan_.missing.scope.prefix);
   return std::move(plan_);

@@ -1,8 +1,8 @@
 // Decides what to create now, in which order, and what has to wait.
 //
-// Objects that hold state never wait for their owners: they are created first and without owner
-// references, which a `kubectl patch` adds afterwards. All other objects wait for their CRD and their
-// owners, and are printed when the command is repeated.
+// Objects that may hold state never wait for their owners: they are created first and without owner
+// references, which a `kubectl patch` adds afterwards. Other objects wait for their owners, and custom
+// resources for their CRDs. They are printed when the command is repeated.
 #pragma once
 
 #include "rescue/undelete/selection.h"

@@ -47,6 +47,17 @@ TEST_CASE("AnOperatorsSecretIsCreatedBeforeItsOwnerAndAdoptedAfterwards") {
   CHECK(cluster.Plan({.names = {"shop"}}).missing.then.empty());
 }
 
+TEST_CASE("AnOwnedCustomResourceComesBeforeItsOwnerEvenIfOnlyItsOwnCrdIsGone") {
+  FakeCluster cluster;
+  AddBroker(cluster);
+  cluster.Create("example.com/stacks/shop/all", "example.com/v1 Stack");
+  cluster.SetOwner(kBroker, "example.com/stacks/shop/all");
+  cluster.DeleteNamespace("shop");
+  cluster.Delete(kBrokerCrd);
+  cluster.Apply(cluster.Plan());
+  CHECK(Created(cluster.Plan()) == "Broker/main Stack/all");
+}
+
 TEST_CASE("ACrdBringsWhatTheGarbageCollectorTookMuchLater") {
   FakeCluster cluster;
   AddBroker(cluster);
@@ -207,8 +218,11 @@ TEST_CASE("SettingsOfObjectsThatControllersRecreateAreRestoredByAPatch") {
   cluster.Create("services/endpoints/shop/leader", "v1 Endpoints",
                  R"({"metadata":{"annotations":{"config":"x"}}})");
   cluster.Create("configmaps/shop/kube-root-ca.crt", "v1 ConfigMap");
+  cluster.PutKey("/registry/leases/shop/lock", "x");
+  cluster.DeleteKey("/registry/leases/shop/lock");
   cluster.DeleteNamespace("shop");
   CHECK(Created(cluster.Plan()) == "Namespace/shop ServiceAccount/default Endpoints/leader");
+  CHECK(Printed(cluster.Plan()).contains("lease shop/lock: recreated by controllers"));
   CHECK(Printed(cluster.Plan())
             .contains("configmap shop/kube-root-ca.crt: recreated by controllers"));
   cluster.Create("namespaces/shop", "v1 Namespace");
@@ -230,7 +244,7 @@ TEST_CASE("KindsOfTheSameNameAreToldApartByGroup") {
   cluster.SetOwner("services/specs/shop/a", "run.example.com/routes/shop/a");
   cluster.Delete("services/specs/shop/a");
   cluster.DeleteNamespace("shop");
-  for (const char* const expected : {"Namespace/shop Service/a", "Route/a", "Service/a", ""}) {
+  for (const char* const expected : {"Namespace/shop Route/a Service/a", "Service/a", ""}) {
     const RestorePlan plan = cluster.Plan({.names = {"shop"}});
     CHECK(Created(plan) == expected);
     cluster.Apply(plan);

@@ -98,6 +98,7 @@ class DeletionFinder {
   void Mark(std::uint32_t entry, const etcd::KeyRequest& request) {
     named_ = std::max(named_, RevisionNamedBy(request));
     if (request.MayWrite()) ++found_.writes;
+    if (filter_.includes_leased_keys) TrackLease(entry, request);
     if (request.alarm) mentions_.push_back({named_, 0, entry});
     if (request.kind == etcd::RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
       mentions_.push_back({named_, 0, entry});
@@ -121,6 +122,13 @@ class DeletionFinder {
       if (is_watched || !is_put) deleted_.insert(mentioned_.back());
       if (write.lease != 0) leases_.insert(write.lease);
     });
+  }
+
+  void TrackLease(std::uint32_t entry, const etcd::KeyRequest& request) {
+    if (request.kind == etcd::RequestKind::kLeaseGrant) granted_.insert(request.lease);
+    if (request.kind == etcd::RequestKind::kLeaseRevoke && granted_.insert(request.lease).second) {
+      found_.old_lease = {"", "", entry, found_.writes};
+    }
   }
 
   bool IsFollowed(std::string_view key, std::uint64_t lease = 0) const {
@@ -253,6 +261,7 @@ class DeletionFinder {
   std::deque<std::uint32_t> mentioned_;        // hashes of their keys
   std::unordered_set<std::uint32_t> deleted_;  // hashes of deleted and watched keys
   std::unordered_set<std::uint32_t> watched_;
+  std::unordered_set<std::uint64_t> granted_;
   std::set<std::pair<std::string, std::string>> ranges_;  // that were deleted at once
   std::unordered_set<std::uint64_t> leases_;              // of wanted keys
   std::unordered_set<std::uint64_t> revoked_;             // of these

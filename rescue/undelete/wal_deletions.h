@@ -44,8 +44,11 @@ struct RangeDeletion {
 struct Deletions {
   std::vector<DeletedKey> keys;  // in the order of their last deletions
   std::vector<RangeDeletion> ranges;
+  // The last revocation of a lease that is older than the WAL, if leased keys are included. It has no
+  // bounds, because any key may have had that lease.
+  std::optional<RangeDeletion> old_lease;
   WalClock clock;
-  std::uint64_t writes = 0;  // requests in the log that may have taken a revision
+  std::uint64_t writes = 0;  // requests in the WAL that may have taken a revision
 };
 
 struct WalFilter {
@@ -57,7 +60,7 @@ struct WalFilter {
   bool includes_leased_keys = false;  // whether wanted keys may expire with a lease
 };
 
-// An etcd may write to the log meanwhile. Fails when something could not be read.
+// An etcd may write to the WAL meanwhile. Fails when something could not be read.
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
                                 const WalFilter& filter);
 
