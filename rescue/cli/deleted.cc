@@ -41,7 +41,9 @@ struct OpenedData {
   const datadir::Target* target;  // null for a snapshot file
 
   std::string Etcdctl() const {
-    return target == nullptr ? "etcdctl" : node::EtcdctlFor(*target->places.kind, "");
+    return target == nullptr
+               ? "etcdctl"
+               : undelete::WithStandardInput(node::EtcdctlFor(*target->places.kind, ""));
   }
 };
 
@@ -280,12 +282,14 @@ struct DeletedCommand {
           return plan.matches_nothing && versions.empty() ? NothingMatches(plan.missing) : Status();
         });
     // Next to documents, a list of versions is worth its space only if there is a choice.
-    if (!plan.matches_nothing)
+    if (!plan.matches_nothing) {
       std::erase_if(versions, [](const auto& list) { return list.versions.size() < 2; });
+    }
     const report::TextLines version_lines =
         undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
-    if (status && !lists && !plan.matches_nothing) return PrintDocuments(plan, version_lines);
-    report::TextLines lines = plan.matches_nothing ? report::TextLines() : ListingOf(plan);
+    const bool has_only_versions = !versions.empty() && plan.missing.objects.empty();
+    if (status && !lists && !has_only_versions) return PrintDocuments(plan, version_lines);
+    report::TextLines lines = has_only_versions ? report::TextLines() : ListingOf(plan);
     lines.insert(lines.end(), version_lines.begin(), version_lines.end());
     nlohmann::json result = places.json ? undelete::ToJson(plan.missing) : nlohmann::json();
     if (older) result["versions"] = undelete::ToJson(versions);

@@ -302,7 +302,7 @@ void DeletedObjects::Describe(DeletedObject& object) {
     const auto current = LoadCurrent(row.key);
     if (current && !IsTerminating(*current)) object.presence = Presence::kUninstalled;
     row.detail = current ? DescribeWait(*current) : "";
-  } else if (object.omission == nullptr) {
+  } else if (object.omission != &kubernetes::kRecreated) {
     CompareWithPresent(object, value ? &*value : nullptr);
   }
   const kubernetes::ObjectKey& name = object.name;

@@ -122,7 +122,10 @@ Status LostValues::ReadWal() {
   // What was written until now is in the WAL, or was removed with its oldest segment.
   ASSIGN_OR_RETURN(bounds_, ReadBoundsBeside(source_.data, etcd::kBackendPath));
   if (!source_.has_wal) return {};
+  const std::uint64_t applied = ReadAppliedIndex(source_.data, etcd::kBackendPath);
   ASSIGN_OR_RETURN(log_, raftlog::ReadLog(source_.data, "member/wal"));
+  // A WAL that etcd appends to during the read also appears to have records after its end.
+  is_wal_corrupt_ = log_.end.kind == raftlog::LogEndKind::kDamaged && log_.last_index() < applied;
   ASSIGN_OR_RETURN(reader_, PastValueReader::Open(source_.data, log_));
   ASSIGN_OR_RETURN(wal_, FindDeletions(source_.data, log_, filter_));
   for (const DeletedKey& key : wal_.keys) by_name_[key.key] = &key;
@@ -140,7 +143,7 @@ Coverage LostValues::coverage() const {
                          : log_.entries.empty() ? log_.last_index() + 1
                                                 : log_.entries.front().index,
           .compacted = bounds_.compacted,
-          .is_wal_corrupt = log_.end.kind == raftlog::LogEndKind::kDamaged};
+          .is_wal_corrupt = is_wal_corrupt_};
 }
 
 Status LostValues::Search(KeyCopies& copies) const {
@@ -152,7 +155,7 @@ Status LostValues::Search(KeyCopies& copies) const {
   const std::uint64_t writes = wal_.writes - wal_.writes / 8;
   LogReach reach = {bounds_.latest - std::min(bounds_.latest, writes), bounds_.latest};
   // Ranges and expired leases delete keys without naming them, and corruption hides entries.
-  if (!wal_.ranges.empty() || filter_.includes_leased_keys || coverage().is_wal_corrupt)
+  if (!wal_.ranges.empty() || filter_.includes_leased_keys || is_wal_corrupt_)
     reach.first = reach.last;
   const FileView& data = source_.data;
   const Status read = FindInHistory(data, etcd::kBackendPath, reach, wants, copies);

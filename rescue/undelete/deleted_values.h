@@ -58,6 +58,7 @@ class LostValues {
   raftlog::Log log_;
   PastValueReader reader_;
   etcd::RevisionBounds bounds_;
+  bool is_wal_corrupt_ = false;
   Deletions wal_;
   std::map<std::string_view, const DeletedKey*> by_name_;
 };

@@ -258,6 +258,21 @@ Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_
   return bounds;
 }
 
+std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path) {
+  std::uint64_t index = 0;
+  const auto read = [&](const ReadableFile&, const bolt::Database& database) {
+    const auto meta = database.FindBucket(AsBytes("meta"));
+    const auto value = meta && *meta ? (*meta)->Get(AsBytes("consistent_index")) : std::nullopt;
+    const auto number = value && *value ? ByteReader(**value).Read<ub64>() : std::nullopt;
+    index = number ? static_cast<std::uint64_t>(*number) : 0;
+    return false;
+  };
+  while (true) {
+    const auto stable = etcd::LookAtOnce(data, path, read);
+    if (!stable || *stable) return index;
+  }
+}
+
 Status ForEachCopy(const ReadableFile& database, const WantsKey& wants, const VisitRecord& visit) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
   const auto take = [&](const etcd::KeyRecord& record) {

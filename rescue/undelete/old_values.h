@@ -48,6 +48,9 @@ Status FindInHistory(const FileView& data, std::string_view path, const LogReach
 Status FindVanished(const FileView& data, std::string_view path, const ReadableFile& snapshot,
                     const WantsKey& wants, KeyCopies& copies);
 
+// Returns the Raft index of the last entry that was applied to a backend, or 0 if it is unreadable.
+std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path);
+
 // Which revisions a backend has.
 Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path);
 

@@ -206,6 +206,8 @@ TEST_CASE("AHelmUninstallIsOneIncidentAndItsRecordReturnsAsDeployed") {
     cluster.Delete(old_record);
     const RestorePlan plan = cluster.Plan();
     CHECK(plan.documents.size() == 3);
+    cluster.Apply(plan);
+    CHECK(cluster.Plan().missing.proves_nothing_missing());
     CHECK(DocumentOf(plan, "Secret")["metadata"]["labels"]["status"] == "deployed");
   }
 }

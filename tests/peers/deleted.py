@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import functools
+import glob
 import gzip
 import hashlib
 import json
@@ -71,6 +72,8 @@ def beside_writes(bench, version, runs=RUNS):
         wrong = [name for name, item in found.items() if item != after.get(name)]
         check(not wrong, "%d objects are not what they were, such as %s" % (len(wrong), wrong[:1]))
         seen = len(found)
+    listed = bench.tool(bench.program, "deleted", "--data-dir", server.data_dir)
+    check("corrupt" not in listed, "a WAL that is being written is called corrupt")
     for writer in writers:
         writer.ends.set()
         writer.join()
@@ -104,6 +107,12 @@ def plain_keys(bench, version):
     there = {key: state["value"] for key, state in server.client.range_all()[1].items()}
     check(there == {key: value for key, value in values.items() if key != b"/other"}, "the values differ: %s" % there)
     check("Nothing that was deleted is missing" in look(), "something is still missing")
+    server.stop()
+    with open(min(glob.glob(server.data_dir + "/member/wal/*.wal")), "r+b") as wal:
+        wal.seek(wal.read(1 << 16).index(b"before"))
+        wal.write(b"BROKEN")
+    said = look()
+    check("the WAL is corrupt" in said and "Nothing" not in said, "a corrupt WAL proves nothing: " + said)
     return "%d values are back" % len(there)
 
 
