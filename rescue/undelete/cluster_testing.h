@@ -70,6 +70,7 @@ inline Text Protobuf(const Text& version, const Text& kind, const Text& message)
 // Returns the kinds and names of a plan's documents, in their order.
 inline Text Created(const RestorePlan& plan) {
   std::vector<Text> names;
+  names.reserve(plan.documents.size());
   for (const Document& document : plan.documents) {
     names.push_back(document.kind + "/" +
                     kubernetes::TextAt(json::parse(document.text), "metadata.name"));

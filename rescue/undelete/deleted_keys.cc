@@ -67,7 +67,7 @@ Result<Missing> FindMissingKeys(
 
 Result<std::string> ValueFiles::Write(ByteView value) {
   while (true) {
-    const std::string name = fmt::format("{:04}", ++number_);
+    std::string name = fmt::format("{:04}", ++number_);
     const auto status = directory_.Stat(name);
     if (!status) {
       if (!IsNotFound(status.error())) return Fail(status.error());

@@ -108,7 +108,8 @@ Status VisitBackups(const DataSource& source, const BackupVisitor& visitor) {
   return backups.Close();
 }
 
-Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source, WalFilter filter) {
+Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source,
+                                                     const WalFilter& filter) {
   for (int tries = 1;; ++tries) {
     std::unique_ptr<LostValues> found(new LostValues(source, filter));
     const Status read = found->ReadWal();

@@ -28,7 +28,8 @@ struct Coverage {
 class LostValues {
  public:
   // Reads the WAL. The source must outlive the result.
-  static Result<std::unique_ptr<LostValues>> Find(const DataSource& source, WalFilter filter);
+  static Result<std::unique_ptr<LostValues>> Find(const DataSource& source,
+                                                  const WalFilter& filter);
 
   const Deletions& wal() const { return wal_; }
   // Returns null for a key that the WAL neither deletes nor has a watched write of.

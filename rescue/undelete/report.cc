@@ -76,6 +76,7 @@ std::vector<Row> RowsOf(const Missing& missing) {
   for (const MissingObject& it : missing.objects)
     groups[{it.incident, GroupTitle(it)}].push_back(&it);
   std::vector<Row> rows;
+  rows.reserve(missing.terminating.size() + groups.size() + missing.recreated.size());
   for (const MissingObject& it : missing.terminating) {
     rows.push_back(
         {&it, it.Title(), "still terminating" + (it.detail.empty() ? "" : ": " + it.detail)});

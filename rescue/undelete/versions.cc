@@ -37,11 +37,14 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
                                                        const WantsKey& wants) {
   std::map<std::string, Copies> copies;
   std::map<std::string, std::size_t> sizes;
+  std::size_t count = 0;
   const auto keep = [&](std::string_view key, std::uint64_t revision, ByteView value) {
     if (!wants(key)) return;
     Copies& kept = copies[std::string(key)];
     std::size_t& size = sizes[std::string(key)];
-    if (kept.try_emplace(revision, ToBytes(value)).second) size += value.size();
+    if (!kept.try_emplace(revision, ToBytes(value)).second) return;
+    size += value.size();
+    ++count;
     while (size > kMaxCopyBytes) size -= kept.extract(kept.begin()).mapped().size();
   };
   const auto keep_all = [&](const ReadableFile& database) {
@@ -58,9 +61,9 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
   // A store may have weeks of backups: stop at the first snapshot that adds a version.
   bool is_done = false;
   const auto keep_snapshot = [&](const ReadableFile& snapshot) {
-    const auto before = sizes;
-    const Status read = keep_all(snapshot);
-    is_done = sizes != before;
+    const std::size_t before = count;
+    Status read = keep_all(snapshot);
+    is_done = count > before;
     return read;
   };
   RETURN_IF_ERROR(VisitBackups(source, {keep_snapshot, keep, [&] { return is_done; }}));
