@@ -32,8 +32,8 @@ std::string JoinCommands(const Outcome& outcome, const Member& survivor,
   const std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
   if (rejoin.empty()) return BringBack(survivor, lost, kind);
   if (kind.others.empty()) return rejoin;
-  return fmt::format("{}\nfor a new or reinstalled machine, etcd-rescue next has {}'s commands",
-                     rejoin, kind.name);
+  return fmt::format("{}\nfor a new machine, etcd-rescue next has {}'s commands", rejoin,
+                     kind.name);
 }
 
 // A new member copies the whole database, so this step comes before any joins. `revision` is the

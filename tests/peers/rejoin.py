@@ -53,6 +53,17 @@ def corrupt(_cluster, member):
         database.write(bytes(os.path.getsize(database.name) - 2 * 4096))
 
 
+def change_a_record(_cluster, member):
+    """etcd starts on this database and serves it. Only its hash differs."""
+    member.client().snapshot()   # commits the database
+    member.power_off()
+    with open(member.data + "/member/snap/db", "r+b") as database:
+        content = database.read()
+        check(b"/first/17" in content, "the record is not in the database")
+        database.seek(0)
+        database.write(content.replace(b"/first/17", b"/first/1?"))
+
+
 def found_own_cluster(cluster, member, key=b"/first/0"):
     empty(cluster, member)
     member.start("--initial-cluster=%s=%s" % (member.name, member.peer_url))
@@ -68,6 +79,8 @@ def broken_members(bench, version, breakages, **setup):
             member = bench.random.choice(cluster.members[1:])
             breakage(cluster, member)
             member.start()
+            if breakage is change_a_record:
+                member.wait_ready()
             result = json.loads(member.rejoin("--yes", "--json").stdout)["rejoin"]
             check(result["verified"] and result["voters"] == len(cluster.members), str(result))
             kept = [glob.glob(path + "/member/snap/db") for path in result["old_data"]]
@@ -305,7 +318,7 @@ def groups():
         return {"rejoin-%s-%s" % (name, version): functools.partial(case, version=version, **arguments)
                 for version in versions.all_versions()}
 
-    everything = (empty, remove, roll_back, corrupt, found_own_cluster)
+    everything = (empty, remove, roll_back, corrupt, change_a_record, found_own_cluster)
     kills = {}
     for part in range(KILL_PARTS):
         version = versions.all_versions()[part % len(versions.all_versions())]

@@ -12,7 +12,7 @@ from terminals import Pty, check, environment, to_review, word_of
 
 UNPRIVILEGED = ["setpriv", "--reuid=65534", "--clear-groups"]
 BOLD = b"\x1b[1m"
-JOIN = "for a new or reinstalled machine, etcd-rescue next has kubeadm's commands"
+JOIN = "for a new machine, etcd-rescue next has kubeadm's commands"
 MANIFEST = """apiVersion: v1
 kind: Pod
 metadata: {name: etcd, namespace: kube-system}
