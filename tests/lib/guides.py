@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc", "grep", "image/boot", "image/export",
-            "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh"}
+            "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh"}
 # {a command: what an account needs before it}
 NEEDS = {"aws ec2 import-snapshot": "aws iam get-role --role-name vmimport",
          "aws ec2-instance-connect send-serial-console-ssh-public-key": "aws ec2 enable-serial-console-access"}
