@@ -120,11 +120,18 @@ struct PeerSockets {
 
 PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
   PeerSockets found;
-  for (const host::Socket& socket : host::TcpSocketsOf(process)) {
+  const std::vector<host::Socket> sockets = host::TcpSocketsOf(process);
+  // etcd 3.6 dials its own address if its database still lists a removed member there.
+  const auto is_to_itself = [&](const host::Socket& socket) {
+    return std::ranges::any_of(sockets, [&](const host::Socket& other) {
+      return other.own_port == socket.peer_port && other.peer_port == socket.own_port;
+    });
+  };
+  for (const host::Socket& socket : sockets) {
     const bool to_own = ports.own.contains(socket.own_port);
     if (socket.state == host::Socket::State::kListens) {
       found.listens = found.listens || to_own;
-    } else if (to_own || ports.others.contains(socket.peer_port)) {
+    } else if ((to_own || ports.others.contains(socket.peer_port)) && !is_to_itself(socket)) {
       found.connected = fmt::format("port {} to port {}", socket.own_port, socket.peer_port);
     }
   }
