@@ -81,6 +81,8 @@ std::vector<UnixSocket> UnixSocketsOf(pid_t process) {
     const auto word = WordsOf(line);
     if (word.size() < 8 || !own.contains(word[6])) continue;
     const bool listens = word[3] == kAcceptsConnections;
+    // The other end holds a third reference until it closes. The state does not show that.
+    if (!listens && std::strtoul(word[1].c_str(), nullptr, 16) < 3) continue;
     found.push_back({listens ? Socket::State::kListens : Socket::State::kConnected, word[7]});
   }
   return found;

@@ -23,7 +23,7 @@ struct UnixSocket {
   Socket::State state = Socket::State::kConnected;
   std::string path;  // as it was bound; an accepted connection has the path of its listener
 };
-// Returns those that have a path.
+// Returns those that have a path, except connections whose other end is closed.
 std::vector<UnixSocket> UnixSocketsOf(pid_t process);
 // Whether anybody on this machine waits for connections on this port.
 bool IsListenedTo(unsigned port);
