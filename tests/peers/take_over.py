@@ -167,8 +167,8 @@ def living_cluster_case(bench, version):
     for living in (3, 2):
         for server in servers[living:]:
             server.kill()
-        done = bench.rescue.run("apply", bench.path("m0"), "--yes")
-        check(done.status == BUSY and "connected to another member" in done.stderr, done.describe())
+        done = bench.rescue.run("apply", bench.path("m0"), "--yes", "--json")
+        check(done.status == BUSY and done.json()["error"]["code"] == "in-use", done.describe())
         check(servers[0].process.poll() is None, "an etcd with a leader was ended")
         servers[0].wait_ready(SECONDS)
     just_started(bench, servers[0])
