@@ -123,13 +123,10 @@ Detected RevivedMembers(const Situation& s) {
   cause.summary =
       fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
   cause.note =
-      "do not use `etcdctl member remove`, which crashes etcd for these members, and do not "
-      "upgrade to "
-      "etcd 3.7, which counts them as voters";
-  cause.next = fmt::format(
-      "downgrade to etcd 3.5.26 or a later 3.5, which deletes the records:\n{} downgrade enable "
-      "3.5",
-      s.commands.etcdctl);
+      "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
+      "voters";
+  cause.next = "stop all members, give one a new member list, and let the others rejoin it:\n" +
+               s.Command("plan") + " --strategy restore";
   return cause;
 }
 

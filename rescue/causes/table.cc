@@ -214,7 +214,7 @@ std::vector<Row> MakeRows() {
        {{"lost TCP streaming connection with remote peer",
          "Another member has stopped, or the network to it has failed."}}},
       {"revived-members", RevivedMembers, "Removed members come back with the upgrade to etcd 3.6",
-       "Run etcd 3.5.26 or a later 3.5, after a downgrade if necessary."},
+       "Run etcd 3.5.26 or a later 3.5 before the upgrade."},
       {"unknown",
        UnknownFailure,
        "etcd exits with an error that matches no other row",

@@ -14,8 +14,10 @@
 namespace rescue::observe {
 namespace {
 
-constexpr int kMaxQuickInspections = 5;
-constexpr int kMaxFullInspections = 2;
+// Files that keep changing and seem damaged are read again. Beyond the minimum, there is a time limit.
+constexpr int kMinInspections = 2;
+constexpr int kMaxInspections = 5;
+constexpr std::chrono::milliseconds kForRetries{400};
 constexpr std::chrono::milliseconds kBeforeSecondOpinion{250};
 constexpr unsigned kEtcd35 = 3005;
 
@@ -122,6 +124,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   MemberData data;
   int inspections = 0;
   bool gave_up = false;
+  const auto deadline = std::chrono::steady_clock::now() + kForRetries;
   std::set<std::pair<std::string, std::uint64_t>> wal_ends;
   const bool is_unchanged = live::LookBeside(target, {}, [&] {
     data.findings = etcd::Inspect(*target.data, options);
@@ -129,7 +132,8 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
     if (data.findings && data.findings->log) {
       wal_ends.emplace(data.findings->log->end.path, data.findings->log->end.offset);
     }
-    gave_up = ++inspections == (check_database ? kMaxFullInspections : kMaxQuickInspections);
+    const bool is_late = check_database || std::chrono::steady_clock::now() > deadline;
+    gave_up = ++inspections >= (is_late ? kMinInspections : kMaxInspections);
     return gave_up;
   });
   data.is_settled = is_unchanged && !gave_up;
@@ -187,7 +191,7 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings, std
               causes::Data& data) {
   // It fails if etcd commits meanwhile, which it rarely does under the alarm.
   Result<etcd::Usage> usage;
-  for (int attempt = 0; attempt < kMaxFullInspections; ++attempt) {
+  for (int attempt = 0; attempt < kMinInspections; ++attempt) {
     const auto file = target.data->Open(findings.backend_path);
     usage = file ? etcd::MeasureUsage(**file) : Fail(file.error());
     if (usage) break;

@@ -262,9 +262,12 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   lines.push_back({lines.empty() ? "" : "data",
                    fmt::format("{}; {}.", what, damage.empty() ? "no damage" : "DAMAGED")});
   Say(lines, "damage", damage);
-  lines.push_back({"changed", fmt::format("last on {}, by the files' times (when they were copied, "
-                                          "perhaps that of the copy)",
-                                          FormatTime(findings.last_written))});
+  if (findings.last_written != 0) {
+    lines.push_back(
+        {"changed", fmt::format("last on {}, by the files' times (when they were copied, "
+                                "perhaps that of the copy)",
+                                FormatTime(findings.last_written))});
+  }
   SayBoot(outcome, lines);
   if (NewestToUndo(outcome.journals) != nullptr && !next.undo.empty()) {
     lines.push_back({"undo", next.undo, true});

@@ -205,6 +205,11 @@ void AddWarnings(const Context& context, const datadir::Target& target,
   outcome.lasting_warnings =
       live::CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
   std::ranges::copy(outcome.lasting_warnings, std::back_inserter(warnings));
+  // An alarm that the rescue leaves set keeps etcd from serving afterwards.
+  std::ranges::copy_if(
+      warnings, std::back_inserter(outcome.lasting_warnings), [](const std::string& warning) {
+        return warning.contains("etcdctl alarm disarm") && !warning.contains("NOSPACE");
+      });
   outcome.members_warning.clear();
   if (alive && !alive->refusal) {
     outcome.members_warning = alive->refusal.error().message;
