@@ -1,0 +1,151 @@
+"""Scenes with several members: membership, quorum, alarms and certificates."""
+
+import os
+import shutil
+import signal
+
+from lab import EtcdClient, Member, check, wait_until
+from node_scenes import fill_database, zero_leaf
+from scene import expect, follow, paste, scene, since
+from etcdlab import folder
+
+MAKE_CERTIFICATES = """cd %s; export OPENSSL_CONF=/dev/null
+new() { name=$1; shift; openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name -keyout $name.key "$@"; }
+sign() { openssl x509 -req -in peer.csr -extfile names "$@"; }
+for ca in ca other; do new $ca -x509 -addext basicConstraints=critical,CA:true -out $ca.crt; done
+new peer -out peer.csr
+echo subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3 > names
+sign -CA ca.crt -CAkey ca.key -out peer.crt
+sign -CA ca.crt -CAkey ca.key -not_before 20200101000000Z -not_after 20210101000000Z -out expired.crt
+sign -CA other.crt -CAkey other.key -out foreign.crt
+"""
+
+
+@scene("member-rolled-back", "member-emptied", "member-removed", "cluster-id-mismatch", "database-corrupt")
+def one_of_three_is_broken(lab):
+    member, leader, _ = lab.cluster(3)
+    member.stop()
+    folder.copy_folder(member.data, lab.path("older"))
+    member.restart()
+    lab.write("second", 10)
+    member.stop()
+    folder.copy_folder(member.data, lab.path("newest"))
+
+    def replace_data(source=None):
+        member.kill()
+        shutil.rmtree(member.data)
+        if source:
+            folder.copy_folder(lab.path(source), member.data)
+
+    replace_data("older")
+    member.crash()
+    expect(lab, "member-rolled-back", "rejoin", others_lead=True)
+
+    replace_data("newest")
+    zero_leaf(lab, member)
+    member.crash()
+    expect(lab, "database-corrupt", "rejoin", others_lead=True)
+
+    replace_data()
+    member.crash()
+    expect(lab, "member-emptied", "rejoin", others_lead=True)
+
+    replace_data()
+    member.flags["initial-cluster"] = "m1=" + member.peer_url
+    member.restart()
+    member.flags.clear()
+    member.restart()
+    expect(lab, "cluster-id-mismatch", "rejoin", others_lead=True)
+
+    replace_data("newest")
+    old_id = next(int(listed["id"], 16) for listed in leader.client.members()[1] if listed["name"] == "m1")
+    wait_until("the removal", lambda: leader.client.call("/v3/cluster/member/remove", {"ID": str(old_id)}))
+    member.crash()
+    follow(lab, expect(lab, "member-removed", "rejoin", others_lead=True))
+
+
+@scene("healthy", "member-down", "no-leader", "quorum-lost", only=since("3.5"))
+def members_fail_one_by_one(lab):
+    member, second, third = lab.cluster(3)
+    expect(lab, "healthy", "none")
+    refused = lab.rescue.run("plan", member.data)
+    check(refused.status == 7 and refused.stdout.startswith("The cluster is healthy") and not refused.stderr, refused.describe())
+
+    third.kill()
+    expect(lab, "member-down", names="m3")
+
+    # For this long, m3 refuses to vote for anyone but its last leader.
+    third.flags["election-timeout"] = 50000
+    third.restart()
+    lab.make_leader(second)
+    lab.write("second", 1)
+    second.kill()
+    expect(lab, "no-leader")
+
+    third.server.process.send_signal(signal.SIGSTOP)
+    expect(lab, "quorum-lost", names="no answer within")
+    third.kill()
+    del lab.members[1:]
+    follow(lab, expect(lab, "quorum-lost", "apply"))
+
+
+@scene("member-never-started", only=since("3.5"))
+def added_member_never_starts(lab):
+    """The database is full as well, and one command cures both."""
+    lab.flags["quota-backend-bytes"] = 2 << 20
+    member, = lab.cluster(1)
+    fill_database(member)
+    wait_until("the addition", lambda: member.client.member_add(Member(lab, 2).peer_url))
+    follow(lab, expect(lab, "member-never-started", "apply", names="--compact"))
+
+
+@scene("quota-exceeded", "corrupt-alarm")
+def alarms(lab):
+    lab.flags.update({"quota-backend-bytes": 2 << 20, "bcrypt-cost": 4})
+    member, leader, _ = lab.cluster(3)
+    fill_database(member)
+    lab.try_write()
+    expect(lab, "quota-exceeded", others_lead=True, names="history")
+
+    # With authentication, each printed command asks for the password.
+    lab.shell("etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable")
+    EtcdClient.user = ("root", "secret")
+    wait_until("authentication", lambda: "--user root" in lab.rescue.run("diagnose", member.data).stdout)
+    cause = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]["causes"][0]
+    paste(lab, {"next": cause["next"].replace("--user root", "--user root:secret")})
+    for _ in range(16):
+        wait_until("a write", lambda: member.client.put(b"/busy", bytes(32 << 10)))
+    check(not member.client.alarms(), "the alarm is back, so a member was not defragmented")
+    lab.shell("etcdctl --user root:secret auth disable")
+    EtcdClient.user = None
+    for each in lab.members:
+        each.client.token = None
+
+    leader.client.call("/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": member.id()})
+    lab.try_write()
+    follow(lab, expect(lab, "corrupt-alarm", "rejoin", others_lead=True))
+
+
+@scene("certificate-missing", "certificate-expired", "certificate-mismatch", only=since("3.5"))
+def certificates(lab):
+    os.mkdir(lab.path("pki"))
+    check(lab.shell(MAKE_CERTIFICATES % lab.path("pki")).returncode == 0, "openssl has failed")
+    lab.peer_scheme = "https"
+    lab.flags = {"peer-cert-file": lab.path("pki", "peer.crt"), "peer-key-file": lab.path("pki", "peer.key"),
+                 "peer-trusted-ca-file": lab.path("pki", "ca.crt"), "peer-client-cert-auth": "true"}
+    member, other = lab.cluster(2)
+    expect(lab, "healthy", "none")
+    member.stop()
+
+    for code, flag, name in (("certificate-missing", "peer-key-file", "gone.key"), ("certificate-mismatch", "peer-key-file", "other.key")):
+        member.flags = {flag: lab.path("pki", name)}
+        member.crash()
+        expect(lab, code, names=name)
+
+    member.flags = {}
+    for code, name in (("certificate-expired", "expired.crt"), ("certificate-mismatch", "foreign.crt")):
+        lab.flags["peer-cert-file"] = lab.path("pki", name)
+        for each in (other, member):
+            each.kill()
+            each.start()
+        expect(lab, code, names=name)

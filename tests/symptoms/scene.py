@@ -1,0 +1,125 @@
+"""What is checked in every scene, and the list of scenes."""
+
+import collections
+import os
+import re
+import shlex
+import subprocess
+
+from lab import check, tier, versions
+from etcdlab import folder
+
+PAGE = os.path.join(tier.REPOSITORY, "rescue", "manual", "troubleshooting.md")
+
+Scene = collections.namedtuple("Scene", "name play codes versions")
+SCENES = []
+
+
+def scene(*codes, only=lambda version: True):
+    """Declares a scene that shows these causes, with the etcd versions that `only` accepts."""
+    def declare(play):
+        SCENES.append(Scene(play.__name__.replace("_", "-"), play, codes, list(filter(only, versions.all_versions()))))
+        return play
+    return declare
+
+
+def since(series):
+    return lambda version: int(version.split(".")[1]) >= int(series.split(".")[1])
+
+
+def run_scene(lab, scene, version):  # pylint: disable=redefined-outer-name
+    lab.become_node()
+    lab.version = version
+    scene.play(lab)
+    check(lab.shown >= set(scene.codes), "declared, but not shown: %s" % sorted(set(scene.codes) - lab.shown))
+    return ", ".join(sorted(lab.shown))
+
+
+def read_table():
+    """Returns {code: [a regular expression for each message]} from the generated page."""
+    with open(PAGE, encoding="utf-8") as file:
+        *sections, index = file.read().split("\n## ")
+    table = {code: [] for code in re.findall(r"^\| `([a-z0-9-]+)` \|", index, re.MULTILINE)}
+    for section in sections:
+        if code := re.search(r"Cause:\s+`([a-z0-9-]+)`", section):
+            pieces = re.split(r"\.\.\.|\b[NM]\b", section.splitlines()[0].strip("`"))
+            table[code[1]].append(".*".join(map(re.escape, pieces)))
+    return table
+
+
+def _wizard(lab, directory):
+    """Returns the wizard's screens in line mode, up to its first result."""
+    done = subprocess.run([lab.program, "wizard", directory, "--ui", "line"], input="\n\n", text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120, check=False)
+    print("$ etcd-rescue wizard\n" + done.stdout)
+    return done.stdout
+
+
+def _check_text(done, is_healthy):
+    lines = (done.stdout + done.stderr).splitlines()
+    check(done.status == (0 if is_healthy else 1), done.describe())
+    check(len(lines) <= 10, "more than ten lines: " + done.stdout)
+    check([line for line in lines if not line.startswith(" ")][-1].startswith("next "), "no next line: " + done.stdout)
+    check(not re.search(r"[\x00-\x09\x0b-\x1f\x7f]", done.stdout), "control characters: %r" % done.stdout)
+
+
+def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=False, is_silent=False):
+    """Checks that all commands name this cause, and returns it as --json has it.
+
+    `names` must appear in the text. `is_silent` is for a state in which etcd has printed nothing.
+    """
+    messages = read_table()[code]
+    if messages and not is_silent:
+        print("%s: etcd printed: %s" % (code, lab.wait_for_output("|".join(messages))[:200]))
+    directory = directory or lab.members[0].data
+    is_at_rest = os.path.isdir(directory) and not any(member.runs() for member in lab.members[:1])
+    before = is_at_rest and folder.fingerprint(directory)
+    text = lab.rescue.run("diagnose", directory)
+    print(text.stdout + text.stderr)
+    check(not is_at_rest or before == folder.fingerprint(directory), "diagnose has changed files")
+    _check_text(text, code == "healthy")
+    check(names in " ".join(text.stdout.split()), "%r is not named: %s" % (names, text.stdout))
+
+    cause = None
+    for command in ("diagnose", "inspect", "plan", "next", "check"):
+        done = lab.rescue.run(command, directory, "--json")
+        diagnosis = done.json().get("diagnosis", {})
+        check(diagnosis.get("cause") == code, "%s names %s, not %s: %s" % (command, diagnosis.get("cause"), code, diagnosis or done.stdout))
+        cause = cause or diagnosis["causes"][0]
+        check(diagnosis["causes"][0]["cure"] == cure, "%s: the cure is not %s: %s" % (command, cure, diagnosis))
+    check(cause["summary"] in " ".join(_wizard(lab, directory).split()), "the wizard does not say: " + cause["summary"])
+    for command in ("diagnose", "inspect", "plan", "next", "check") if others_lead else ():
+        done = lab.rescue.run(command, directory)
+        check("etcd-rescue apply" not in done.stdout + done.stderr, "the others have a leader: " + done.describe())
+        check(cause["summary"] in " ".join((done.stdout + done.stderr).split()), "the cause is not shown: " + done.describe())
+    lab.shown.add(code)
+    lab.forget_output()
+    return cause
+
+
+def follow(lab, cause):
+    """Runs the cure as printed, restarts m1 as a supervisor would, and checks the cluster."""
+    program, *words = shlex.split(cause["next"])
+    check(program == "etcd-rescue", "not a command: " + cause["next"])
+    local = lab.members[0]
+    with subprocess.Popen([lab.program, *words, "--yes"], stdin=subprocess.DEVNULL) as cure:
+        is_supervised = words[0] == "rejoin" or local.runs()
+        while cure.poll() is None:
+            try:
+                cure.wait(1)
+            except subprocess.TimeoutExpired:
+                if is_supervised and not local.runs():
+                    local.start()
+    check(cure.returncode == 0, "%s exited with %d" % (cause["next"], cure.returncode))
+    if not local.runs():
+        local.start()
+    lab.check_serves()
+    lab.forget_output()
+
+
+def paste(lab, cause, text=""):
+    """Runs the commands of a printed step in one shell."""
+    commands = re.findall(r"^here: +(.*)$", cause["next"], re.MULTILINE) or cause["next"].splitlines()[-1:]
+    done = lab.shell("\n".join(commands), text)
+    check(done.returncode == 0, "the printed commands fail: " + done.stdout)
+    lab.forget_output()

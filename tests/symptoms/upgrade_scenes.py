@@ -1,0 +1,88 @@
+"""Scenes of the three things that break an upgrade from etcd 3.5 to 3.6."""
+
+import re
+import shutil
+import urllib.request
+
+from lab import Member, check, versions, wait_until
+from scene import expect, follow, scene
+from etcdlab import folder
+
+
+def is_35(version):
+    return versions.series(version) == "3.5"
+
+
+def is_early_35(version):
+    """Later patch releases correct the database's member records by themselves."""
+    return is_35(version) and int(version.split(".")[2]) < 20
+
+
+@scene("v2-data", only=is_35)
+def v2_keys(lab):
+    lab.flags = {"enable-v2": "true", "snapshot-count": 10}
+    member, = lab.cluster(1)
+    with urllib.request.urlopen(urllib.request.Request(member.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
+        lab.write("second", 30)
+    expect(lab, "v2-data", names="would fail", is_silent=True)
+    member.stop()
+    lab.version, lab.flags = versions.newest("3.6"), {}
+    member.crash()
+    expect(lab, "v2-data", names="cannot start")
+
+
+@scene("stale-learners", only=is_early_35)
+def promoted_learners(lab):
+    first, = lab.cluster(1)
+    for number in (2, 3):
+        joiner = Member(lab, number)
+        added = wait_until("the addition", lambda joiner=joiner: first.client.member_add(joiner.peer_url, learner=True))
+        lab.members.append(joiner)
+        joiner.flags["initial-cluster-state"] = "existing"
+        joiner.start()
+        wait_until("the promotion", lambda added=added: first.client.member_promote(added) is None)
+    lab.check_serves()
+    expect(lab, "stale-learners", names="would fail", is_silent=True)
+    first.stop()
+    lab.version = versions.newest("3.6")
+    first.crash()
+    expect(lab, "stale-learners", names="cannot start", others_lead=True)
+    lab.version = versions.newest("3.5")
+    first.restart()
+    first.client.call("/v3/maintenance/hash", {})
+    expect(lab, "healthy", "none")
+
+
+@scene("revived-members", only=is_early_35)
+def members_left_by_a_restore(lab):
+    """etcdctl 3.4 leaves the old members in the database that it restores."""
+    early_35, lab.version = lab.version, versions.newest("3.4")
+    member, = lab.cluster(1)
+    lab.shell("etcdctl snapshot save " + lab.path("saved.db"))
+    member.kill()
+    shutil.rmtree(member.data)
+    lab.shell("etcdctl snapshot restore %s --data-dir %s --name m1 --initial-cluster m1=%s --initial-cluster-token again "
+              "--initial-advertise-peer-urls %s" % (lab.path("saved.db"), member.data, member.peer_url, member.peer_url))
+
+    def upgrade(version):
+        lab.version = version
+        member.restart()
+        wait_until("the upgrade", lambda: member.client.cluster_version().startswith(versions.series(version)))
+        member.client.call("/v3/maintenance/hash", {})
+
+    upgrade(early_35)
+    expect(lab, "revived-members", names="would fail")
+    member.stop()
+    folder.copy_folder(member.data, lab.path("before"))
+    upgrade(versions.newest("3.5"))
+    expect(lab, "healthy", "none")
+
+    member.kill()
+    shutil.rmtree(member.data)
+    folder.copy_folder(lab.path("before"), member.data)
+    upgrade(versions.newest("3.6"))
+    check(len(member.client.members()[1]) == 2, "etcd 3.6 does not list the old member")
+    cause = expect(lab, "revived-members", names="--strategy restore")
+    member.stop()
+    planned = lab.rescue.run(*cause["next"].splitlines()[-1].split()[1:])
+    follow(lab, {"next": re.search(r"^next +(.*)$", planned.stdout, re.MULTILINE)[1]})
