@@ -1,4 +1,4 @@
-"""What is checked in every scene, and the list of scenes."""
+"""What is checked in every scene."""
 
 import collections
 import os
@@ -12,14 +12,12 @@ from etcdlab import folder
 PAGE = os.path.join(tier.REPOSITORY, "rescue", "manual", "troubleshooting.md")
 
 Scene = collections.namedtuple("Scene", "name play codes versions")
-SCENES = []
 
 
 def scene(*codes, only=lambda version: True):
     """Declares a scene that shows these causes, with the etcd versions that `only` accepts."""
     def declare(play):
-        SCENES.append(Scene(play.__name__.replace("_", "-"), play, codes, list(filter(only, versions.all_versions()))))
-        return play
+        return Scene(play.__name__.replace("_", "-"), play, codes, list(filter(only, versions.all_versions())))
     return declare
 
 
