@@ -4,6 +4,8 @@
 #include <thread>
 
 #include "rescue/base/side_by_side.h"
+#include "rescue/base/text_encoding.h"
+#include "rescue/host/processes.h"
 #include "rescue/live/certificate_checks.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
@@ -17,6 +19,8 @@ namespace rescue::observe {
 namespace {
 
 using causes::Reach;
+
+constexpr int kMaxProbesWhenStarved = 3;
 
 Reach ReachOf(const live::Peer& peer) {
   if (peer.has_leader) return *peer.has_leader ? Reach::kHasLeader : Reach::kNoLeader;
@@ -41,6 +45,22 @@ causes::MemberState StateOf(const live::Peer& peer) {
   if (state.reason.empty() && state.reach == Reach::kAlive)
     state.reason = "did not confirm a leader in time";
   return state;
+}
+
+// Whether far more threads are waiting to run than there are processors. The number is the fourth
+// field of /proc/loadavg, or the average of the last minute in the first.
+bool IsCpuStarved() {
+  const auto fields = WordsOf(host::FirstLine("/proc/loadavg"));
+  if (fields.size() < 4) return false;
+  const double runnable =
+      std::max(std::strtod(fields[0].c_str(), nullptr), std::strtod(fields[3].c_str(), nullptr));
+  return runnable > 2.0 * std::thread::hardware_concurrency();
+}
+
+bool HasTimeout(const live::MemberSurvey& survey) {
+  return std::ranges::any_of(survey.others, [](const live::Peer& peer) {
+    return peer.contact == live::Contact::kUnknown || peer.contact == live::Contact::kNoAnswer;
+  });
 }
 
 // One observation, step by step. The target has no `data` if its directory could not be opened.
@@ -82,7 +102,7 @@ class Observer {
   Observed Finish() {
     EtcdLog log;
     SideBySide(2, [&](std::size_t task) {
-      if (task == 0) Probe();
+      if (task == 0) ProbeUntilCertain();
       if (task == 1) log = ReadEtcdLog(target_, node_, process_);
     });
     seen().log = std::move(log.log);
@@ -107,6 +127,17 @@ class Observer {
     findings_ = &findings;
     is_database_checked_ = is_database_checked;
     seen().data = DescribeData(findings, is_settled);
+  }
+
+  // On a starved machine this program's own delays look like timeouts of healthy members. In a
+  // cluster that works, a longer wait is better than a false alarm.
+  void ProbeUntilCertain() {
+    for (int round = 0; round < kMaxProbesWhenStarved; ++round) {
+      seen().others.clear();
+      Probe();
+      const bool serves = seen().self.reach == Reach::kHasLeader || seen().process.commits;
+      if (!serves || !HasTimeout(survey_) || !IsCpuStarved()) return;
+    }
   }
 
   void Probe() {

@@ -27,7 +27,7 @@ bool Serves(const MemberNow& each) { return each.presence == Presence::kServes; 
 // Returns the commands that join a member to the survivor.
 std::string JoinCommands(const WayBack& way, const Member& survivor, const Member& member) {
   const node::NodeKind& kind = *way.kind;
-  const std::string rejoin = RejoinCommands(kind, survivor, {member});
+  std::string rejoin = RejoinCommands(kind, survivor, {member});
   if (kind.others.empty()) return rejoin;
   const std::string own = BringBack(survivor, {member}, kind);
   return rejoin.empty() ? own

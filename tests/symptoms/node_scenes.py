@@ -59,6 +59,7 @@ def running_and_stopped(lab):
 
     member.stop()
     lab.try_write()
+    lab.shell("ETCDCTL_API=2 etcdctl ls")  # the v3 client of etcd 3.4 does not print the reason
     expect(lab, "stopped", names="systemctl start etcd")
     folder.copy_folder(member.data, member.data + "-old")
     expect(lab, "other-directory", directory=member.data + "-old", names=member.data)

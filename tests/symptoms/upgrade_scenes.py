@@ -48,7 +48,9 @@ def promoted_learners(lab):
     first.crash()
     expect(lab, "stale-learners", names="cannot start", others_lead=True)
     lab.version = versions.newest("3.5")
-    first.restart()
+    for member in lab.members:
+        member.restart()
+    lab.check_serves()
     first.client.call("/v3/maintenance/hash", {})
     expect(lab, "healthy", "none")
 
