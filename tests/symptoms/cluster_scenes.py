@@ -120,6 +120,8 @@ def alarms(lab):
     EtcdClient.user = None
     for each in lab.members:
         each.client.token = None
+    # A new member would reach the small quota again.
+    lab.flags["quota-backend-bytes"] = 64 << 20
 
     leader.client.call("/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": member.id()})
     lab.try_write()
