@@ -128,6 +128,8 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   std::set<std::pair<std::string, std::uint64_t>> wal_ends;
   const bool is_unchanged = live::LookBeside(target, {}, [&] {
     data.findings = etcd::Inspect(*target.data, options);
+    // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
+    if (!data.findings && data.findings.error().code == "io") return false;
     if (data.findings && !ShowsDamage(*data.findings)) return true;
     if (data.findings && data.findings->log) {
       wal_ends.emplace(data.findings->log->end.path, data.findings->log->end.offset);
