@@ -51,7 +51,7 @@ TEST_CASE("AResponseCountsOnlyWithItsTrailers") {
                             FrameOf(0, 0, "c") + Trailers("0", "");
   CHECK(ReadFrom(whole) == "abc");
   for (std::size_t size = 0; size < whole.size(); ++size) {
-    CHECK_FALSE(ReadFrom(whole.substr(0, size)));
+    CHECK(!ReadFrom(whole.substr(0, size)));
   }
   // No value of any byte may crash the reader.
   for (std::size_t at = 0; at < whole.size(); ++at) {
@@ -65,7 +65,7 @@ TEST_CASE("AResponseCountsOnlyWithItsTrailers") {
 
 TEST_CASE("AnErrorOfEtcdKeepsItsText") {
   const auto response = ReadFrom(Trailers("14", "etcdserver: unhealthy%20cluster"));
-  REQUIRE_FALSE(response);
+  REQUIRE(!response);
   CHECK(response.error().code == kEtcdError);
   CHECK(response.error().message == "etcdserver: unhealthy cluster");
   CHECK(ReadFrom("HTTP/1.1 400 Bad Request\r\n\r\n").error().code == http::failure::kMalformed);

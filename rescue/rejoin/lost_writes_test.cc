@@ -35,17 +35,17 @@ TEST_CASE("OnlyWritesAfterTheSharedHistoryAreLost") {
   // The cluster has deleted "a" since.
   const std::vector history = {PutOf("gone", 1, 1), PutOf("b", 3, 1)};
   CHECK(CompareWith(history, 0, local).keys == Keys{"new", "gone"});
-  CHECK_FALSE(CompareWith(history, 0, local).is_uncertain);
+  CHECK(!CompareWith(history, 0, local).is_uncertain);
   CHECK(CompareWith(history, 1000, local).keys == Keys{"new", "gone"});
   CHECK(CompareWith(history, 1000, local).is_uncertain);
 }
 
 TEST_CASE("WhatTheClusterHasOrHasOverwrittenIsNotLost") {
   const auto local = NewestFirst({PutOf("a", 2, 1)});
-  CHECK_FALSE(CompareWith({PutOf("a", 9, 1)}, 0, local).any());
+  CHECK(!CompareWith({PutOf("a", 9, 1)}, 0, local).any());
   LocalWrite newer = {"a", {2, 2000, 2, 0, 7}, 2000};
-  CHECK_FALSE(CompareWith({PutOf("a", 2, 1), newer}, 0, local).any());
-  CHECK_FALSE(CompareWith({newer}, 1000, local).any());
+  CHECK(!CompareWith({PutOf("a", 2, 1), newer}, 0, local).any());
+  CHECK(!CompareWith({newer}, 1000, local).any());
   // The cluster's second version is not the second version that this member has.
   CHECK(CompareWith({newer}, 1000, NewestFirst({{"a", {2, 3, 2, 0, 8}, 3}})).any());
 }
@@ -53,16 +53,16 @@ TEST_CASE("WhatTheClusterHasOrHasOverwrittenIsNotLost") {
 TEST_CASE("AKeyWhoseLeaseMayHaveExpiredIsNotLost") {
   LocalWrite leased = PutOf("lease", 2, 1);
   leased.state.lease = 7;
-  CHECK_FALSE(CompareWith({}, 1000, NewestFirst({leased})).any());
+  CHECK(!CompareWith({}, 1000, NewestFirst({leased})).any());
 }
 
 TEST_CASE("CorruptionIsNoLossIfTheHistoryIsShared") {
   LocalWrites local = NewestFirst({PutOf("a", 2, 666)});
-  CHECK_FALSE(CompareWith({PutOf("a", 2, 1)}, 0, local, /*shares_history=*/true).any());
+  CHECK(!CompareWith({PutOf("a", 2, 1)}, 0, local, /*shares_history=*/true).any());
   CHECK(CompareWith({PutOf("a", 2, 1)}, 0, local).any());
   CHECK(CompareWith({}, 0, local, /*shares_history=*/true).any());
   local = {{}, false, "the database is corrupt"};
-  CHECK_FALSE(CompareWith({}, 0, local, /*shares_history=*/true).any());
+  CHECK(!CompareWith({}, 0, local, /*shares_history=*/true).any());
   CHECK(CompareWith({}, 0, local).any());
 }
 

@@ -87,26 +87,26 @@ TEST_CASE("ARunContinuesOnlyWithIntactDataOfTheListedMember") {
     return MakePlan(local, ClusterOf({1, 2, 3}, {1}), Health::kDown).value().continues;
   };
   LocalMember local = FirstMember();
-  CHECK_FALSE(continues(local));
+  CHECK(!continues(local));
   local.is_new = true;
   CHECK(continues(local));
   local.is_damaged = true;
-  CHECK_FALSE(continues(local));
+  CHECK(!continues(local));
   local.is_damaged = false;
   local.id = 7;
-  CHECK_FALSE(continues(local));
+  CHECK(!continues(local));
 }
 
 TEST_CASE("ARescueOrARestoreOnEitherSideEndsTheSharedHistory") {
   LocalMember local = FirstMember();
   CHECK(SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
   CHECK(SharesHistory(local, ClusterOf({2, 3}, {})));
-  CHECK_FALSE(SharesHistory(local, ClusterOf({2, 8}, {})));
+  CHECK(!SharesHistory(local, ClusterOf({2, 8}, {})));
   local.commit_index = 201;
-  CHECK_FALSE(SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
+  CHECK(!SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
   local = FirstMember();
   local.others.clear();
-  CHECK_FALSE(SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
+  CHECK(!SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ std::string JoinCommands(const Outcome& outcome, const Member& survivor,
     const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
     if (!configured.empty()) advertised.client_urls = configured;
   }
-  const std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
+  std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
   if (rejoin.empty()) return BringBack(survivor, lost, kind);
   if (kind.others.empty()) return rejoin;
   return fmt::format("{}\nfor a new machine, etcd-rescue next has {}'s commands", rejoin,

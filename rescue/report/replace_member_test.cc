@@ -24,7 +24,7 @@ TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
       continue;
     }
     CHECK(step.find(":\n") + 2 < step.size());
-    CHECK_FALSE(step.contains("there:"));
+    CHECK(!step.contains("there:"));
     CHECK(RejoinCommands(kind, MemberOnHost(1), {MemberOnHost(2)}).empty());
   }
   CHECK(rejoining == std::set<std::string_view>{

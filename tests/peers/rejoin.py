@@ -292,6 +292,9 @@ def killed(bench, version, part):
         for call in calls:
             counts[call] += 1
             points.append((call, counts[call]))
+        # The number of requests varies between runs. With them last, every part numbers the
+        # other calls alike.
+        points.sort(key=lambda point: point[0] == "connect")
         kills = 0
         for call, number in points[part::KILL_PARTS]:
             print("kill at %s %d" % (call, number), flush=True)

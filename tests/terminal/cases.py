@@ -282,7 +282,7 @@ def line_mode_transcript(bench):
         check(words in transcript, "the transcript lacks %r:\n%s" % (words, transcript))
     for text in transcript.splitlines():
         # A question may have a long value in it, and a command is never broken; everything else is wrapped.
-        check(len(text.rstrip("\r")) <= 80 or "]" in text or re.match(r" *(here|there): |later +etcd-rescue ", text), "a line of %d columns: %s" % (len(text), text))
+        check(len(text.rstrip("\r")) <= 80 or "]" in text or re.match(r" *(here|there|on \S+): |later +etcd-rescue ", text), "a line of %d columns: %s" % (len(text), text))
     return "%d lines of record" % len(transcript.splitlines())
 
 
