@@ -22,6 +22,15 @@ Status RedirectedFileSystem::Rename(std::string_view from, std::string_view to) 
       fmt::format("rename {} to {}: they lie in different places", Printable(from), Printable(to)));
 }
 
+Status RedirectedFileSystem::Exchange(std::string_view first, std::string_view second) {
+  RETURN_IF_ERROR(CheckChangeable("exchange", first));
+  RETURN_IF_ERROR(CheckChangeable("exchange", second));
+  ASSIGN_OR_RETURN(const Place one, Find(first));
+  ASSIGN_OR_RETURN(const Place other, Find(second));
+  return one.files == other.files ? one.files->Exchange(one.path, other.path)
+                                  : FileSystem::Exchange(first, second);
+}
+
 Result<RedirectedFileSystem::Place> MountedFileSystem::Find(std::string_view path) const {
   // "at/" is no clean path; without this it would come out as the mounted root.
   if (!IsWithin(path, at_) || path.size() == at_.size() + 1) {

@@ -56,6 +56,7 @@ class RedirectedFileSystem : public FileSystem {
   }
   // Error "across-file-systems" (kRefused) when the two lie in different ones.
   Status Rename(std::string_view from, std::string_view to) override;
+  Status Exchange(std::string_view first, std::string_view second) override;
   Status Remove(std::string_view path) override {
     RETURN_IF_ERROR(CheckChangeable("remove", path));
     return On(path, &FileSystem::Remove);

@@ -105,6 +105,32 @@ rescue undo undo --disk /dev/ubda --yes """ + FLAGS + "\n"
     return "restored from a second disk, and taken back"
 
 
+def round_trip_compact(bench):
+    """The compacted database has the old one's keys, owner and mode, and undo brings the old one back."""
+    steps = bench.guest(
+        fingerprints("before", "/dev/ubda") + f"""
+rescue keys keys --disk /dev/ubda --values {FLAGS}
+rescue apply apply --disk /dev/ubda --compact --yes {FLAGS}
+rescue keys-after keys --disk /dev/ubda --values {FLAGS}
+rescue usage keys --disk /dev/ubda --usage {FLAGS}
+{fingerprints("applied", "/dev/ubda")}
+rescue undo undo --disk /dev/ubda --yes {FLAGS}
+{fingerprints("undone", "/dev/ubda")}""", bench.disk("disk.img", integrity=False))
+    compaction = steps["apply"].expect(0).json()["plan"]["compaction"]
+    keys, keys_after = (steps[name].expect(0).json()["keys"]["keys"] for name in ("keys", "keys-after"))
+    check(keys and keys == keys_after, "the compacted database has other keys")
+    check(steps["usage"].expect(0).json()["keys"]["usage"]["history_bytes"] == 0, "history is left")
+    before, after = read_fingerprints(bench, "before"), read_fingerprints(bench, "applied")
+    name = next(name for name in before if name.endswith("member/snap/db"))
+    check(after[name]["size"] == compaction["size_after"], "the database has another size than planned")
+    check(all(before[name][aspect] == after[name][aspect] for aspect in ("mode", "owner", "attributes")),
+          "the database has another owner, mode or attribute")
+    steps["undo"].expect(0)
+    left = differences(before, read_fingerprints(bench, "undone"))
+    check(not left, "undo did not give everything back: %s" % "; ".join(left))
+    return "%d bytes became %d" % (compaction["size_before"], compaction["size_after"])
+
+
 def round_trip_integrity(bench):
     return round_trip(bench, integrity=True)
 
@@ -434,6 +460,7 @@ CASES = {
     "killed-in-full-write-integrity": killed_in_full_write_integrity,
     "killed-in-full-write-plain": killed_in_full_write_plain,
     "apply-and-undo-integrity": round_trip_integrity,
+    "apply-and-undo-compact": round_trip_compact,
     "apply-and-undo-plain": round_trip_plain,
     "unfinished-journal": unfinished_journal,
     "looking-writes-nothing": looking_writes_nothing,
@@ -466,10 +493,10 @@ CASES = {
     "automation-by-a-script": automation.run_from_a_script,
     "automation-by-the-protocol": protocol.plan_approve_run_report,
 }
-# Disks with and without integrity take turns.
+# Disks with and without integrity, and the round trip with a compaction, take turns.
 _TURNS = {}
 for _name, _case in CASES.items():
-    _TURNS.setdefault(_name.removesuffix("-integrity").removesuffix("-plain"), {})[_name] = _case
+    _TURNS.setdefault(_name.removesuffix("-integrity").removesuffix("-plain").removesuffix("-compact"), {})[_name] = _case
 GROUPS = [*_TURNS.values(), keys.GROUP, node_disks.GROUP, node_disks.SEVERAL, raid.GROUP, ways.GROUP, opened.GROUP, {
     "failing-calls": interrupted.failing_calls, "failing-writes": interrupted.failing_writes, "power-cuts": interrupted.power_cuts}]
 

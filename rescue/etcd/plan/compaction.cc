@@ -81,6 +81,11 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
   CompactionSummary& summary = *plan.compaction;
   ASSIGN_OR_RETURN(const std::string name, FreeName(data, {"member"}, kBeforeCompaction));
   summary.old_files = JoinPath("member", name);
+  if (name != kBeforeCompaction) {
+    plan.warnings.push_back(fmt::format(
+        "member/{} is left from an earlier compaction: remove it if you no longer need it",
+        kBeforeCompaction));
+  }
   const std::string fresh = JoinPath(summary.old_files, "new");
   const std::string old = JoinPath(summary.old_files, "snap");
   ASSIGN_OR_RETURN(const std::string marker, FreeName(data, {kSnapDirectory}, kCompactionMarker));
