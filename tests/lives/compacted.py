@@ -14,17 +14,21 @@ import os
 import signal
 
 from bench import check, process, versions
-from etcdlab import folder, model
+from etcdlab import LabError, folder, model
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
 from etcdlab.join import _hash as hash_of_member, join, repeat
 from refused import History, before_the_raise
 
-QUOTA = 4 << 20
+QUOTA = 2 << 20
 PROBE = b"probe"
 
 
 class FullHistory(History):
     """Adds the requests whose result depends on the alarm, or on old revisions."""
+
+    def __init__(self, bench, endpoint, version):
+        super().__init__(bench, [endpoint])
+        self.may_read_compacted = versions.series(version) not in ("3.4", "3.5")
 
     def nested(self):
         """Whether NOSPACE rejects this depends on etcd's patch release."""
@@ -33,6 +37,9 @@ class FullHistory(History):
 
     def read_old_and_write(self):
         revision = max(1, self.revision - self.draw.randrange(20))
+        # Before 3.5.17, etcd rejects a compacted revision only on the member whose client is waiting.
+        if not self.may_read_compacted:
+            revision = max(revision, self.compacted)
         read = {"requestRange": {"key": b64(self.keys[0]), "revision": str(revision)}}
         key = b64(self.draw.choice(self.keys))
         write = self.draw.choice(({"requestPut": self.put()}, {"requestDeleteRange": {"key": key}}))
@@ -59,9 +66,14 @@ class FullHistory(History):
 
     def flood(self):
         """Overwrites one key until etcd itself sets the alarm."""
-        while not self.admin.alarms():
-            self.ask("/v3/kv/put", {"key": b64(b"flood"), "value": b64(self.draw.randbytes(100000))})
-        self.is_full = True
+        value = b64(self.draw.randbytes(QUOTA // 20))
+        for _ in range(100):
+            if self.admin.alarms():
+                self.is_full = True
+                return
+            self.ask("/v3/kv/put", {"key": b64(b"flood"), "value": value})
+            self.admin.call("/v3/maintenance/hash", {})  # commits, and only that counts for the quota
+        raise LabError("the test itself: etcd never reaches its quota")
 
 
 class Cluster:
@@ -238,7 +250,7 @@ def compacted_history(bench, version):
                              "--backend-batch-interval=" + interval)
                for number in range(cluster.size)]
     members[0].wait_ready(60, EtcdClient.reads)
-    history = FullHistory(bench, [members[0].endpoint])
+    history = FullHistory(bench, members[0].endpoint, version)
     client = history.admin
     repeat("cluster version", lambda: check(client.knows_version(), "is not decided"))
     told = live(history, bench.random)
