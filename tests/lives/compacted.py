@@ -106,6 +106,7 @@ def live(history, draw):
     if with_users:
         history.ask(*history.users())
     history.run(draw.randrange(40), with_nested)
+    history.admin.reads()  # logs in, if the history has not done so
     ending = draw.choice(("quota", "alarm", "alarm", "alarm in the WAL", "any state"))
     if ending == "quota":
         history.flood()
