@@ -52,11 +52,11 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
 }
 
 Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Findings* findings,
-                                  etcd::PlanOptions options) {
+                                  const etcd::PlanOptions& options) {
   if (!options.compact) return {};
-  options.accepted.erase("members-answer");
-  const Status refusal = live::FindLiveMembers(target, findings, options).refusal;
-  if (refusal || !refusal.error().message.contains("the cluster is alive")) return {};
+  const live::MemberSurvey survey = live::SurveyMembers(target, findings, {.name = options.name});
+  if (!std::ranges::contains(survey.others, live::Presence::kServes, &live::Peer::presence))
+    return {};
   return Fail(ErrorKind::kRefused, "members-answer",
               "compact this member: its cluster has a leader, and must be compacted online",
               fmt::format("`etcd-rescue diagnose {}` prints the commands", target.words));

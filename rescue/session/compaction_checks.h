@@ -15,6 +15,6 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
 // Error kRefused "members-answer" if other members have a leader. No option overrides this: the
 // member would leave a cluster that can compact by itself. `findings` may be null.
 Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Findings* findings,
-                                  etcd::PlanOptions options);
+                                  const etcd::PlanOptions& options);
 
 }  // namespace rescue::session
