@@ -102,12 +102,22 @@ class MismatchFinder {
     }
   }
 
+  // The matched writer may be a rejected transaction that repeats an earlier put among others.
+  bool HasOtherWriter(const RevisionRecords& revision) const {
+    const std::size_t count = revision.records.size();
+    if (*revision.writer < certain_ || revision.records.front().revision.sub >= count) return false;
+    return std::ranges::any_of(window_.subspan(*revision.writer + 1), [&](const WalRequest& it) {
+      return CountCertainRecords(it.request.operation) <= count &&
+             NamedWrites(it.request).MayLeaveAll(revision.records);
+    });
+  }
+
   void CheckRecordCount(const RevisionRecords& revision) {
     if (revision.main <= context_.compacted || &revision == &revisions_.back()) return;
     const std::size_t expected =
         std::max<std::size_t>(CountCertainRecords(window_[*revision.writer].request.operation),
                               revision.records.front().revision.sub + 1);
-    if (revision.records.size() >= expected) return;
+    if (revision.records.size() >= expected || HasOtherWriter(revision)) return;
     found_.push_back({Mismatch::Kind::kCorruptRevision, revision.main, revision.main,
                       expected - revision.records.size(),
                       fmt::format("revision {} is incomplete", revision.main)});

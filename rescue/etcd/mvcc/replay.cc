@@ -380,11 +380,20 @@ KeyReplay::Fit KeyReplay::FitOf(const KeyRequest& request, const Effect& effect)
   return fits ? Fit::kSame : Fit::kDiffers;
 }
 
-// An equal request before it had been taken for the one that wrote.
+// An equal request before it was taken for the one that wrote, as when a client retries after it has
+// logged in. The effect then lacks the deletions that the replay has made already.
 bool KeyReplay::MadeTheNewest(const Effect& effect) const {
+  if (doubtful_ == 0) return false;
   const auto held = held_.Of(revision_);
-  return is_newest_in_doubt_ && held.size() == effect.records.size() &&
-         std::ranges::equal(effect.records, held, IsAlike);
+  auto written = effect.records.begin();
+  for (const HeldRecord& record : held) {
+    if (written != effect.records.end() && IsAlike(*written, record)) {
+      ++written;
+    } else if (record.state.created != 0) {
+      return false;
+    }
+  }
+  return written == effect.records.end() && effect.records.empty() == held.empty();
 }
 
 Applied KeyReplay::Apply(const KeyRequest& request) {
@@ -410,12 +419,20 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
     return applied;
   }
   applied.outcome = Applied::Outcome::kWrote;
-  applied.differs = FitOf(request, *did) == Fit::kDiffers;
-  // In a run of equal requests, the surplus one shows only at the end of the run.
+  const Fit fit = FitOf(request, *did);
+  applied.differs = fit == Fit::kDiffers;
+  // In a run of equal requests, the surplus ones show only at the end of the run.
   const bool repeats_newest = MadeTheNewest(*did);
+  if (repeats_newest && fit == Fit::kNotThere) {
+    // This is the surplus one, or its revision was compacted.
+    is_lost_ = true;
+    applied.outcome = Applied::Outcome::kUnknown;
+    return applied;
+  }
   if (applied.differs && repeats_newest) {
     applied.revision = revision_;
-    applied.differs = is_newest_in_doubt_ = false;
+    applied.differs = false;
+    --doubtful_;
     return applied;
   }
   applied.revision = ++revision_;
@@ -432,7 +449,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
     }
   }
   space_.Take(request, *did);
-  is_newest_in_doubt_ = !is_certain || repeats_newest;
+  doubtful_ = (repeats_newest ? doubtful_ : 0) + (is_certain ? 0 : 1);
   applied.records = std::move(did->records);
   return applied;
 }

@@ -161,8 +161,8 @@ class KeyReplay {
   KeySpace space_;
   std::uint64_t revision_;
   const HeldRecords& held_;
-  // Which of two equal requests made the newest revision only the backend has decided.
-  bool is_newest_in_doubt_ = false;
+  // In the run of equal requests up to the newest revision, so many may have been rejected.
+  std::uint64_t doubtful_ = 0;
   bool is_lost_ = false;
 };
 

@@ -71,6 +71,24 @@ TEST_CASE("AWriteWithALeaseThatHasEndedIsRefused") {
   CHECK(log.Keys() == "b");
 }
 
+TEST_CASE("SeveralRejectedRequestsInARunOfEqualOnesAreNoCorruption") {
+  HeldRecords held{{}, [](std::uint64_t) { return false; }};
+  for (std::uint64_t revision = 2; revision <= 4; ++revision) {
+    held.records.push_back(
+        {{revision, 0}, "a", {2, revision, revision - 1, 0, DigestOf(AsBytes("1"))}});
+  }
+  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
+  const auto differs = [&](const Text& request) {
+    return replay.Apply(DecodeKeyRequest(AsBytes(request)).value()).differs;
+  };
+  differs(Field(kAuthEnableField, Text()));
+  for (const char* user : {"guest", "guest", "root", "root", "root"}) {
+    const Text header = Field(kHeaderField, Field(2, Text(user)) + Field(3, 5));
+    CHECK_FALSE(differs(header + Field(4, Put("a", "1"))));
+  }
+  CHECK(replay.revision() == 4);
+}
+
 TEST_CASE("AComparisonChoosesTheBranch") {
   Log log;
   CHECK(log.Made(Field(4, Put("a", "1"))) == 2);
