@@ -3,8 +3,7 @@ file(GLOB sources CONFIGURE_DEPENDS support/*.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(test_support STATIC EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(test_support PUBLIC lib_base)
-target_compile_definitions(test_support PRIVATE RESCUE_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures"
-                                                RESCUE_SHARED="${PROJECT_SOURCE_DIR}/../shared/fixtures")
+target_compile_definitions(test_support PRIVATE RESCUE_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
 share_headers(test_support lib_base)
 
 if(RESCUE_TESTS)
@@ -16,10 +15,9 @@ if(RESCUE_TESTS)
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE lib_plan lib_backup lib_rpc lib_secret lib_disk
-                          test_support)
-    target_compile_options(${name} PRIVATE -fPIC)  # as the headers of a library were compiled
-    share_headers(${name} lib_base)
+    target_link_libraries(${name} PRIVATE lib_rpc test_support)
+    target_compile_options(${name} PRIVATE -fPIC -O0)  # as the headers of a library were compiled
+    share_headers(${name} lib_host)
   endforeach()
 endif()
 
@@ -30,5 +28,4 @@ add_executable(reshape-backend peers/reshape_backend.cc)
 target_link_libraries(reshape-backend PRIVATE lib_bolt)
 add_executable(check-speed bench/check_speed.cc)
 target_link_libraries(check-speed PRIVATE lib_bolt)
-set_target_properties(die-everywhere reshape-backend PROPERTIES EXCLUDE_FROM_ALL ${RESCUE_TESTS})
-set_target_properties(check-speed PROPERTIES EXCLUDE_FROM_ALL ON)
+set_target_properties(die-everywhere reshape-backend check-speed PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -6,7 +6,7 @@ target_compile_definitions(etcd-rescue PRIVATE ETCD_RESCUE_COMMIT="$ENV{ETCD_RES
 
 # Completion, manual page and the schema of a job come from the program itself.
 set(documents ${PROJECT_BINARY_DIR}/documents)
-set(make_documents /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/make-documents $<TARGET_FILE:etcd-rescue> ${documents})
+set(make_documents ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/make-documents $<TARGET_FILE:etcd-rescue> ${documents})
 install(TARGETS etcd-rescue RUNTIME DESTINATION bin)
 if(RESCUE_TESTS)
   set(alone /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py)

@@ -1,2 +1,1 @@
-add_subdirectory(../http ../http)
 rescue_library(store DEPENDS lib_http nlohmann_json::nlohmann_json OpenSSL::SSL)

@@ -33,8 +33,8 @@ Tree TreeOf(const FileView& view, std::string_view skip) {
       entry.content = DigestOfFile(view, path);
     }
     if (entry.status.type != FileType::kDirectory) continue;
-    for (const DirectoryEntry& name : view.List(path).value())
-      left.push_back(JoinPath(path, name.name));
+    const auto names = view.List(path).value();
+    for (const DirectoryEntry& name : names) left.push_back(JoinPath(path, name.name));
   }
   return tree;
 }
