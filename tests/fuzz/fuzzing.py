@@ -9,7 +9,8 @@ import seeds
 
 HERE = seeds.HERE
 REPOSITORY = os.path.realpath(os.path.join(HERE, "..", ".."))
-MAX_BYTES = {"bolt": 1 << 20, "member_json": 1 << 12, "raft": 1 << 12, "secret": 1 << 12, "tpm_blob": 1 << 12}  # of an input; 32 KiB for the others
+MAX_BYTES = {"bolt": 1 << 20, "member_json": 1 << 12, "raft": 1 << 12, "secret": 1 << 12, "tpm_blob": 1 << 12,
+             "shell_words": 1 << 10, "unit": 1 << 12}  # of an input; 32 KiB for the others
 DICTIONARIES = {"luks2_json": "json.dict", "store_json": "json.dict", "member_json": "json.dict", "snap": "json.dict"}
 INPUT_SECONDS = 20    # one input that takes longer is a finding
 MEMORY_MIB = 2048
@@ -46,8 +47,9 @@ class Outcome:
             self.log)
 
 
-def run(target, folder, seconds):
-    """Seeds and regressions first, then mutations for `seconds`. Corpus, inputs that fail and log lie in `folder`."""
+def run(target, folder, seconds, preset, seed=0):
+    """Seeds and regressions first, then mutations for `seconds`. Corpus, inputs that fail and log lie in `folder`.
+    With seed 0, libFuzzer chooses one."""
     made = os.path.join(folder, "seeds", target)
     corpus = os.path.join(folder, "corpus", target)
     crashers = os.path.join(folder, "crashers", target)
@@ -56,10 +58,10 @@ def run(target, folder, seconds):
     if not seeds.write(target, made):
         raise ValueError("no seeds for the target %s: tests/fuzz/seeds.py makes them" % target)
     inputs = [corpus, made] + [path for path in [os.path.join(HERE, "regressions", target)] if os.path.isdir(path)]
-    program = os.path.join(REPOSITORY, "build", "tests", "bin", target + "_fuzzer")
+    program = os.path.join(REPOSITORY, "build", preset, "bin", target + "_fuzzer")
     command = [program, "-max_total_time=%d" % seconds, "-max_len=%d" % MAX_BYTES.get(target, 1 << 15),
                "-timeout=%d" % INPUT_SECONDS, "-rss_limit_mb=%d" % MEMORY_MIB, "-print_final_stats=1",
-               "-artifact_prefix=%s/" % crashers]
+               "-artifact_prefix=%s/" % crashers, "-seed=%d" % seed]
     if target in DICTIONARIES:
         command.append("-dict=" + os.path.join(HERE, DICTIONARIES[target]))
     log = os.path.join(folder, "logs", target + ".log")

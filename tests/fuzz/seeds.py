@@ -4,16 +4,20 @@ import base64
 import glob
 import gzip
 import hashlib
+import io
 import json
 import lzma
 import os
 import struct
 import sys
+import tarfile
+import zipfile
 import zlib
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
+import text_seeds  # noqa: E402
 from etcdlab import lvm as lvm_disk, md  # noqa: E402
 from etcdlab.wal import first, frames  # noqa: E402
 
@@ -318,10 +322,41 @@ def lzw():
     yield b"\0" + zlib.compress(text)
 
 
+def archive():
+    """As K3s and k0s pack their snapshots, and a copied data directory. The snapshot is the start of a real database."""
+    snapshot = next(bolt())[:8192]
+    for files in ({"etcd-snapshot": snapshot}, {"pki/ca.crt": b"text", "a" * 120 + "/etcd-snapshot.db": snapshot},
+                  {"member/snap/db": snapshot, "member/wal/0-0.wal": b""}):
+        for method in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+            packed = io.BytesIO()
+            with zipfile.ZipFile(packed, "w") as out:
+                for name, content in files.items():
+                    out.writestr(zipfile.ZipInfo(name), content, method)
+            yield packed.getvalue()
+        for tar_format in (tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
+            packed = io.BytesIO()
+            with tarfile.open(fileobj=packed, mode="w", format=tar_format) as out:
+                for name, content in files.items():
+                    entry = tarfile.TarInfo(name)
+                    entry.size = len(content)
+                    out.addfile(entry, io.BytesIO(content))
+            yield packed.getvalue()
+            yield gzip.compress(packed.getvalue(), mtime=0)
+
+
+def http():
+    members = b'[{"id":7,"peerURLs":["https://10.0.0.1:2380"],"name":"m1"}]'
+    yield b"HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: cdf818194e3a8c32\r\nContent-Length: %d\r\n\r\n%s" % (len(members), members)
+    yield b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5;a=b\r\nhello\r\n0\r\nGrpc-Status: 0\r\n\r\n"
+    yield b"HTTP/1.1 206 Partial Content\r\nContent-Range: bytes 0-2/9\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc"
+    yield b"HTTP/1.1 204 No Content\r\n\r\n"
+    yield b"HTTP/1.0 404 Not Found\n\n404 page not found\n"
+
+
 def write(target, folder):
     """Writes the seeds of a target into a folder, named by their content. Returns how many."""
     os.makedirs(folder, exist_ok=True)
-    make = globals().get(target)
+    make = globals().get(target) or getattr(text_seeds, target, None)
     for seed in make() if make else ():
         if seed:
             with open(os.path.join(folder, hashlib.sha256(seed).hexdigest()[:16]), "wb") as out:
