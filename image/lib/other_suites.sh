@@ -3,12 +3,12 @@
 #
 # One etcd of each series that clusters run, /usr/lib/etcd/VERSION/{etcd,etcdctl,etcdutl}: Debian's suites have 3.4 and 3.5; those after
 # them are built from their published modules, with forky's Go, of which nothing stays. What was built is kept beside the downloaded packages.
-# Where modules can't be had the tree is made without these, and $lacks names them.
+# Where modules can't be had the tree is made without these, and tests/run counts them as skipped.
 #
 # A User-Mode Linux that runs on processors with AMX, which trixie's does not, and twice as fast: its package in /var/tmp, for image/workshop.
 set -euo pipefail
 
-uri=$1 kept=/var/cache/apt/archives/etcd lacks=/etc/etcd-rescue-workshop-lacks
+uri=$1 kept=/var/cache/apt/archives/etcd
 modules=(go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -64,11 +64,8 @@ unpack "$go-go" "$go-src"
 export GOPATH=$PWD/go GOCACHE=$PWD/cache GOFLAGS='-modcacherw -trimpath -buildvcs=false' GOTOOLCHAIN=local GOVCS='*:off' CGO_ENABLED=0
 PATH=$(echo "$PWD"/usr/lib/go-*/bin):$PATH
 unset GOROOT
-missing=()
 # Without the list, what was built before is still good.
 versions=$(released) || versions=$(ls -I '*.new' "$kept") || true
-[ -n "$versions" ] || missing=("3.6 and later")
 for version in $versions; do
-  if [ -e "$kept/$version" ] || build "$version"; then install_programs "$version" "$kept/$version"; else missing+=("$version"); fi
+  if [ -e "$kept/$version" ] || build "$version"; then install_programs "$version" "$kept/$version"; fi
 done
-echo "${missing[*]}" > "$lacks"
