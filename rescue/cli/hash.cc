@@ -30,6 +30,7 @@ const Command kHashCommand = {
   etcd-rescue hash /var/lib/etcd --rev 81234
   etcd-rescue hash snapshot.db
 The number that `etcdctl endpoint hashkv --rev N` and `etcdutl hashkv --rev N` print.)",
-    .declare = Own<HashCommand>};
+    .declare = Own<HashCommand>,
+    .for_experts = true};
 
 }  // namespace rescue::cli

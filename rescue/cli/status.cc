@@ -86,6 +86,7 @@ const Command kStatusCommand = {
   etcd-rescue status Full-00000000-00081234-1795252080.gz
   etcd-rescue status /var/lib/etcd --json
 The numbers of `etcdutl snapshot status`, after a check of every page.)",
-    .declare = Own<StatusCommand>};
+    .declare = Own<StatusCommand>,
+    .for_experts = true};
 
 }  // namespace rescue::cli
