@@ -1,5 +1,5 @@
 // A data directory of this machine, under the locks that etcd itself takes. Where an etcd runs that
-// has lost all others, it is read beside it, and the etcd is ended for the write (take_over.h).
+// has lost all others, it is read beside it, and the etcd is ended for the write (live/stop_etcd.h).
 // If etcd is in a crash loop, the locks are taken between two of its starts.
 #include <sys/stat.h>
 #include <unistd.h>

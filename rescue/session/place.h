@@ -1,6 +1,6 @@
 // Where a rescue happens: a data directory of this machine, or one on a disk. What lies between the
 // disk and its files, and who else works on them, is the place's own business: the pipeline sees an
-// open data directory (target.h). Private to this library.
+// open data directory (datadir/data_dir.h). Private to this library.
 #pragma once
 
 #include "rescue/session/stages.h"

@@ -102,7 +102,7 @@ struct Findings {
   // The last change of backend and log, by their files' times; seconds since 1970. Copying a file
   // without its times makes it younger.
   std::int64_t last_written = 0;
-  std::int64_t last_renewed = 0;  // what LastRenewal says (renewal.h)
+  std::int64_t last_renewed = 0;  // what LastRenewal says (lease_renewal.h)
 
   // The first error that is no damage (a read error, a limit), nullptr when there is none: it is
   // not known what is there, so nothing may be decided from these findings.
@@ -148,7 +148,7 @@ inline constexpr std::string_view kBackendPath = "member/snap/db";
 inline constexpr std::string_view kSnapDirectory = "member/snap";
 inline constexpr std::string_view kLogDirectory = "member/wal";
 // The last old segment while a restore is under way: a number that no log gets to, so that no etcd
-// starts (swap.cc). Left behind by an interruption.
+// starts (replace_wal.cc). Left behind by an interruption.
 inline constexpr std::string_view kGuardPath = "member/wal/ffffffffffffffff-ffffffffffffffff.wal";
 
 struct InspectOptions {

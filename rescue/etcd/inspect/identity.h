@@ -29,7 +29,7 @@ std::map<std::uint64_t, raftlog::Member> MembersAfter(const Findings& findings,
 // trust (seen with 3.5.16).
 std::vector<std::string> LoggedPeerUrls(const Findings& findings, std::uint64_t id);
 
-// True when the log does not belong to this backend (history.h).
+// True when the log does not belong to this backend (wal_continuity.h).
 bool LogIsForeign(const Findings& findings);
 // True when the backend lists the member whose log this is.
 bool IsMemberOfBackend(const Findings& findings);

@@ -2,7 +2,7 @@
 //
 // The places are written at different moments, so some differences are normal: a .snap knows
 // nothing of changes after its index, and etcd before 3.5.20 never updates a record in bucket
-// members (server/etcdserver/api/membership/cluster.go). What they mean for the next start, boot.h
+// members (server/etcdserver/api/membership/cluster.go). What they mean for the next start, startup_simulator.h
 // says.
 #pragma once
 

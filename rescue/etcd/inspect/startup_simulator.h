@@ -2,7 +2,7 @@
 // membership and log are concerned. Pure: it works on findings only.
 //
 // Sources: server.go NewServer and raft.go restartNode (3.4, 3.5), bootstrap.go (3.6 to 3.8),
-// raft/confchange. What etcd does with a configuration change, member_changes.h knows.
+// raft/confchange. What etcd does with a configuration change, conf_change.h knows.
 #pragma once
 
 #include "rescue/base/base.h"

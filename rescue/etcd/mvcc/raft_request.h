@@ -75,7 +75,7 @@ struct PublishedAttributes {
   bool operator==(const PublishedAttributes&) const = default;
 };
 
-// What both ways to read a request tell; the other one is KeyRequest (writes.h).
+// What both ways to read a request tell; the other one is KeyRequest (key_request.h).
 struct AnyRequest {
   RequestKind kind = RequestKind::kOther;
   std::optional<AlarmRequest> alarm;  // kAlarm only

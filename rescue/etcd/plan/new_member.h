@@ -1,5 +1,5 @@
 // What strategy restore makes of a backend and the log entries after it: the only member of a new
-// cluster. PlanRestore puts it in the place of the old one (swap.cc); backup/ builds it beside.
+// cluster. PlanRestore puts it in the place of the old one (replace_wal.cc); backup/ builds it beside.
 #pragma once
 
 #include "rescue/bolt/transaction.h"
@@ -38,7 +38,7 @@ Status BuildNewMember(FileSystem& place, const FileView& data, const Findings& f
 
 // Gives the plan its edits, which put the new member in the place of the old one.
 //
-// The order of the writes stands in swap.cc: as long as possible everything that was there is still
+// The order of the writes stands in replace_wal.cc: as long as possible everything that was there is still
 // in place, and an etcd that somebody starts in between finds the old state, the new one, or no log
 // to open. The old files go into before-restore/ in their directories. `tight_space`: there is no
 // room for two logs. The old files are removed first (their content goes to the journal, which then

@@ -191,7 +191,7 @@ struct Plan {
 };
 
 // `data` is what the findings were made from. Errors (kDataDamaged, hint with what would work) name
-// why the strategy cannot work on this data directory: the codes of Replay (boot.h),
+// why the strategy cannot work on this data directory: the codes of Replay (startup_simulator.h),
 // "backend-missing", "backend-damaged", "survivor-removed", "survivor-unknown",
 // "loss-not-accepted"; kUsage: "bad-peer-url", "no-peer-url", "no-name", "no-token",
 // "not-for-strategy", "bad-bump".
