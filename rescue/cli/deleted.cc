@@ -446,10 +446,9 @@ struct DeletedCommand {
 
 }  // namespace
 
-const Command kDeletedCommand = {
-    .name = "deleted",
-    .help = "list and restore Kubernetes objects that were deleted or overwritten",
-    .examples = R"(
+const Command kDeletedCommand = {.name = "deleted",
+                                 .help = "restore deleted or overwritten Kubernetes objects",
+                                 .examples = R"(
   etcd-rescue deleted
   etcd-rescue deleted shop widgets.example.com | kubectl create -f -
   etcd-rescue deleted --kind clusterrolebinding --since 10m | kubectl create -f -
@@ -457,6 +456,6 @@ const Command kDeletedCommand = {
   etcd-rescue deleted vault/db --older
   etcd-rescue deleted --prefix /service/
 etcd may be running. This command changes nothing: it prints documents for kubectl.)",
-    .declare = Own<DeletedCommand>};
+                                 .declare = Own<DeletedCommand>};
 
 }  // namespace rescue::cli

@@ -80,6 +80,8 @@ def wrong_command(program: str, words: list[str]) -> str:
             return "there is no such command"
     named = {word.partition("=")[0] for word in words if re.match("--[a-z]", word)}
     known = named
+    if words[:2] == ["snapshot", "missing"]:   # one of etcd's error messages
+        return ""
     if words and words[0] in commands(program):
         known = options(program, *words[:2 if words[0] == "snapshot" else 1])
     elif words and OURS.fullmatch(words[0]) and words[0] not in NOT_IN_A_CLONE:

@@ -10,6 +10,9 @@ void NoticeMovedManifest(const FileView& root, std::string_view top, int process
   std::string start;
   if (layout.stays_stopped) {
     layout.moved_manifest = "/" + layout.manifest.substr(top.empty() ? 0 : top.size() + 1);
+    // The node's root may be a directory of this machine. Commands name the node's own paths.
+    const std::string_view usual = kind.start.substr(3, kind.start.find(' ', 3) - 3);
+    if (layout.moved_manifest.ends_with(usual)) layout.moved_manifest = usual;
     const bool was_renamed = LastName(layout.manifest) != LastName(kind.manifest);
     start = fmt::format("mv {} {}", ShellWord(Printable(layout.moved_manifest, 400)),
                         ShellWord(was_renamed ? std::string(kind.manifest) : folder + "/"));

@@ -61,7 +61,7 @@ void StartNewerEtcd(FileSystem& data) {
 
 // Dies before operation `at`; false: it was over before.
 bool Die(const Unpacked& survivor, const edit::EditList& edits, std::uint64_t at) {
-  const Target target = datadir::OpenDirectory(survivor.data(), "").value();
+  const datadir::Target target = datadir::OpenDirectory(survivor.data(), "").value();
   FaultScript script;
   script.fail_at = at;
   script.after = FaultScript::After::kDead;

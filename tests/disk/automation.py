@@ -240,6 +240,7 @@ def _step_by_step(bench, line, consent):
     secret = {"secret_file": bench.secret}
     line.call("undo", 0, "undo", "header_identical", consent=consent, **secret)
     line.call("inspect", 0, "inspect", '"findings"', **secret)
+    line.call("diagnose", 1, "diagnose", '"causes"', **secret)
     plan = line.call("plan", 0, "plan", strategy="restore", **secret)["plan"]
     shown = {"consent": consent, "strategy": "restore", "initial-cluster-token": plan["token"],
              "report": {"console": False, "volume": False}}

@@ -154,6 +154,7 @@ done
 for verb in hash status members keys; do
   rescue $verb $verb --disk /dev/ubda """ + FLAGS + """
 done
+rescue diagnose diagnose --disk /dev/ubdb """ + FLAGS + """
 rescue deleted deleted --prefix / --disk /dev/ubda """ + FLAGS + """
 rescue compare compare --disk /dev/ubda --disk /dev/ubdb """ + FLAGS + """
 rescue apply apply --disk /dev/ubdb --yes """ + FLAGS + """
@@ -169,6 +170,9 @@ step getro blockdev --getro /dev/ubdb
         check(not steps["verify-" + disk].left, "verify left something behind")
     for verb in ("hash", "status", "members", "keys"):
         check(steps[verb].expect(0).json()[verb], "%s says nothing" % verb)
+    diagnosis = steps["diagnose"].json()["diagnosis"]
+    check(steps["diagnose"].status == 1 and diagnosis["cause"] == steps["plan-b"].json()["diagnosis"]["cause"],
+          "diagnose and plan disagree: %s" % steps["diagnose"].describe())
     check(steps["deleted"].expect(0).json()["deleted"]["objects"], "nothing was deleted there")
     compared = steps["compare"].expect(0).json()
     check([disk["path"] for disk in compared["disks"]] == ["/dev/ubda", "/dev/ubdb"], "two disks were to be compared")

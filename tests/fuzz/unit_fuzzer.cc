@@ -2,8 +2,6 @@
 // separated by zero bytes.
 //
 // Promise: variables that refer to each other cannot make the result grow without a limit.
-#include <ranges>
-
 #include "rescue/node/unit.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/memory_file_system.h"
@@ -14,9 +12,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   constexpr std::array kPaths = {"etc/systemd/system/etcd.service",
                                  "etc/systemd/system/etcd.service.d/10-local.conf", "etc/etcd.env"};
   testing::MemoryFileSystem root;
-  const auto contents = AsText(fuzz::Input(data, size)) | std::views::split('\0');
-  for (const auto [path, content] : std::views::zip(kPaths, contents)) {
-    root.AddFile(path, AsBytes(std::string_view(content)));
+  std::string_view rest = AsText(fuzz::Input(data, size));
+  for (const char* const path : kPaths) {
+    const std::string_view content = rest.substr(0, rest.find('\0'));
+    root.AddFile(path, AsBytes(content));
+    rest.remove_prefix(std::min(rest.size(), content.size() + 1));
   }
   const auto unit = node::ReadUnit(node::NodeFiles(root, node::NodeKinds().back(), ""), "etcd");
   if (!unit) return 0;

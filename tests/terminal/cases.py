@@ -155,7 +155,7 @@ def cancel_everywhere(bench):
     data = bench.survivor()
     before = tree_of(data)
     way = {"Welcome": ["Enter"], "Disks": ["Enter"], "Diagnosis": ["Down", "Enter"], "Other ways": ["Enter"],
-           "Settings": ["BTab", *["Tab"] * 5, "Enter"], "Review": []}
+           "Settings": ["BTab", *["Tab"] * 6, "Enter"], "Review": []}
     for stop in way:
         with bench.tmux("--data-dir", data) as screen:
             for title, keys in way.items():
@@ -197,7 +197,7 @@ def back_and_changed_answers(bench):
         screen.wait("Other ways")
         screen.press("Enter")
         screen.wait("192.0.2.7")
-        screen.press(*["Tab"] * 4, "Enter")
+        screen.press(*["Tab"] * 5, "Enter")
         screen.wait("Review", "to write")
         screen.type(name[:-1])
         screen.press("Enter")
