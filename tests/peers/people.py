@@ -208,9 +208,9 @@ class Cluster:
 
 
 def first_screen():
-    """The commands of the README's first screen, with what stands behind them as a comment."""
+    """The README's commands for quorum loss, with what stands behind them as a comment."""
     with open(README) as text:
-        section = text.read().partition("## On the surviving node, now")[2].partition("\n## ")[0]
+        section = text.read().partition("## After quorum loss")[2].partition("\n## ")[0]
     return [line.strip() for line in section.splitlines() if line.startswith("    ")]
 
 
