@@ -64,7 +64,9 @@ class EtcdClient:
         try:
             return self._call(path, body)
         except EtcdError as error:
-            if not self.user or not _ASKS_WHO.search(str(error)):
+            # With TLS, the gateway may connect with the server's certificate, whose name is not a user.
+            is_unknown = self.token is None and re.search("permission denied|user name not found", str(error))
+            if not self.user or not (is_unknown or _ASKS_WHO.search(str(error))):
                 raise
         self.token = None
         self.token = self._call("/v3/auth/authenticate", dict(zip(("name", "password"), self.user)))["token"]
