@@ -36,7 +36,6 @@ else()
 endif()
 
 if(RESCUE_STATIC)
-  set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
   add_compile_definitions(RESCUE_STATIC)
   add_compile_options(-ffunction-sections -fdata-sections)
   add_link_options(-static-pie -Wl,--gc-sections,--icf=all,-O2,-z,pack-relative-relocs,-s)

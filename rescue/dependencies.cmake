@@ -13,6 +13,10 @@ if(RESCUE_TESTS AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "RESCUE_TESTS needs clang, for libFuzzer. Use -D CMAKE_CXX_COMPILER=clang++.")
 endif()
 
+if(RESCUE_STATIC)
+  set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
+endif()
+
 set(missing "")
 
 macro(require found what debian_package)
