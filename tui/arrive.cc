@@ -41,11 +41,10 @@ bool AsksForPin(Model& model, const Error& error) {
     model.notice.clear();
   } else if (error.code == "tpm-last-try") {
     model.spend_last_try = true;
-    model.notice = {
-        Text("error: " + error.message, Style::kBad),
-        Text("This is the last try. Type the PIN only if you are sure of it; Esc goes back. The "
-             "TPM forgets wrong tries as time passes.",
-             Style::kWarn)};
+    model.notice = {Text("error: " + error.message, Style::kBad),
+                    Text("This is the last attempt. Type the PIN only if you are sure of it, or "
+                         "press Esc to go back. The TPM forgets failed attempts over time.",
+                         Style::kWarn)};
   } else {
     return false;
   }
@@ -66,7 +65,7 @@ Effects Refused(Model& model, const Error& error) {
     model.notice = ErrorLines(said);
     if (model.setup.appliance && model.step == SecretStep::kTyping) {
       model.notice.push_back(
-          Text("On the machine's own screen, keys are those of a US keyboard.", Style::kWarn));
+          Text("The machine's local console uses the US keyboard layout.", Style::kWarn));
     }
   }
   if (error.code == "tpm-wrong-pin") model.spend_last_try = false;
@@ -78,8 +77,8 @@ Effects Refused(Model& model, const Error& error) {
   GoTo(model, for_undo ? Screen::kReport : Screen::kDisks);
   model.notice = notice;
   model.notice.push_back(
-      Text("Three tries did not open the disk. Look for the right secret, and "
-           "for the right disk.",
+      Text("Three attempts to unlock the disk failed. Check that you have the right secret and the "
+           "right disk.",
            Style::kWarn));
   return With(ForgetKeys{});
 }

@@ -281,7 +281,7 @@ class Painter {
     std::string text;
     if (above > 0) text += fmt::format("{} above (PgUp, k)", above);
     if (below > 0) text += fmt::format("{}{} below (PgDn, j)", text.empty() ? "" : ", ", below);
-    const std::u32string cells = ToCells(" lines: " + text + " ");
+    const std::u32string cells = ToCells(" more lines: " + text + " ");
     frame_.cells.Put(row, kMargin, Repeated(U'─', width_), Style::kRule);
     frame_.cells.Put(row, kMargin + width_ - static_cast<int>(cells.size()) - 1, cells,
                      Style::kDim);

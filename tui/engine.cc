@@ -57,10 +57,11 @@ void Engine::Forget() {
 Status Engine::Do(const FindTask& task, session::Observer&) {
   const auto deadline = std::chrono::steady_clock::now() + kToStart;
   if (!task.after.empty() && !disk::WaitForFile(task.after, deadline)) {
-    return Fail(ErrorKind::kOther, "machine-not-ready",
-                fmt::format("look for disks: the machine has not finished starting ({} is missing)",
-                            task.after),
-                "look at the messages (l); then look again (r)");
+    return Fail(
+        ErrorKind::kOther, "machine-not-ready",
+        fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",
+                    task.after),
+        "press l to check the log, then r to scan again");
   }
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
   ASSIGN_OR_RETURN(finished_.disks, session::FindDisks(task.disks));

@@ -124,7 +124,7 @@ std::string LineMode::PrintView(const View& view) {
       for (const auto& detail : choice.details) Print(detail, 5, width_, out);
     }
     for (const auto& field : view.fields) {
-      out += fmt::format("     {}: {} (/{} TEXT changes it)\n", field.label, Value(field),
+      out += fmt::format("     {}: {} (to change it, type /{} TEXT)\n", field.label, Value(field),
                          field.label);
     }
   }
@@ -143,9 +143,9 @@ std::string LineMode::Prompt(const Model& model, const View& view) {
     if (!field.note.empty()) Print(Text(field.note), 0, width_, out);
     if (!field.error.empty()) Print(Text("! " + field.error), 0, width_, out);
     return out + fmt::format("{} [{}] ({}): ", field.label, Value(field),
-                             field.kind == Field::Kind::kToggle ? "yes or no, /b back, /q quit"
-                                                                : "Enter keeps it, - empties it, "
-                                                                  "/b back, /q quit");
+                             field.kind == Field::Kind::kToggle
+                                 ? "yes or no, /b back, /q quit"
+                                 : "Enter to keep, - to clear, /b back, /q quit");
   }
   const std::string commands = CommandsText(view, "");
   std::string fallback;
@@ -220,6 +220,12 @@ std::string LineMode::Update(const Model& model) {
 }
 
 bool LineMode::MayShow(const Model& model, std::string_view line) const {
+  if (IsAnswer(model, line)) return true;
+  if (pasting_ || hidden_ || typed_ahead_) return false;
+  return !Show(model).takes_secret && !LooksLikeSecret(line);
+}
+
+bool LineMode::IsAnswer(const Model& model, std::string_view line) const {
   const View view = Show(model);
   if (pasting_ || hidden_ || WantsSecret(model)) return false;
   const bool in_field = IsForm(view) && field_ < view.fields.size();
@@ -268,6 +274,7 @@ Effects LineMode::Press(Model& model, const Key& key, std::string& out) {
       break;
     default:
       if (std::exchange(hidden_, false)) input_.Clear();  // nobody goes on with what he cannot see
+      if (input_.line().empty()) typed_ahead_ = model.work.running;
       out += input_.Edit(key, may_show);
       return {};
   }
@@ -282,7 +289,7 @@ Effects LineMode::Press(Model& model, const Key& key, std::string& out) {
 Effects LineMode::EndPaste(Model& model, bool more_may_follow, std::string& out) {
   const std::string_view text = input_.line();
   const std::string_view line = text.substr(0, text.find_last_not_of('\n') + 1);
-  const bool is_answer = !line.empty() && MayShow(model, line);
+  const bool is_answer = !line.empty() && IsAnswer(model, line);
   if (!is_answer && Show(model).takes_secret) {
     (void)tui::Press(model, Key{Key::Kind::kPasteBegin});
     model.secret.Add(text);
@@ -330,7 +337,7 @@ Effects LineMode::AnswerField(Model& model, const View& view, std::string_view l
   if (!line.empty() && field.kind == Field::Kind::kToggle) {
     const auto answer = YesOrNo(line);
     if (!answer) {
-      text += "yes or no\n";
+      text += "Please answer yes or no.\n";
       return {};
     }
     effects = Fill(model, field_, *answer ? "yes" : "no");
@@ -374,7 +381,7 @@ Effects LineMode::AnswerChoices(Model& model, const View& view, std::string_view
       BeginSecret(model);
       return AnswerSecret(model, line);
     }
-    text += "That is no answer here.\n";
+    text += "That is not a valid answer.\n";
     return {};
   }
   if (!view.multiple) return Choose(model, numbers.front());
@@ -402,7 +409,7 @@ Effects LineMode::Answer(Model& model, std::string_view line, std::string& typed
     return effects;
   }
   if (model.work.running && model.overlay == Overlay::kNone) {
-    if (!line.empty()) typed_text += "still working\n";
+    if (!line.empty()) typed_text += "Please wait: a task is still running.\n";
     return {};
   }
   return in_field ? AnswerField(model, view, line, typed_text)

@@ -29,7 +29,9 @@ class LineMode {
   Effects AnswerField(Model& model, const View& view, std::string_view line, std::string& text);
   Effects AnswerChoices(Model& model, const View& view, std::string_view line, std::string& text);
   Effects EndPaste(Model& model, bool more_may_follow, std::string& out);
-  // Only what can become an answer may be seen, and of a text only what looks like no secret.
+  // Whether `line` is the start of a valid answer. Text that looks like a secret never is.
+  bool IsAnswer(const Model& model, std::string_view line) const;
+  // Whether typed text is echoed. A wrong answer is, unless it may be a secret.
   bool MayShow(const Model& model, std::string_view line) const;
 
   std::string PrintView(const View& view);
@@ -46,7 +48,8 @@ class LineMode {
   bool prompt_due_ = true;
   LineInput input_;
   bool pasting_ = false;
-  bool hidden_ = false;  // the line was pasted, and might be a secret
+  bool hidden_ = false;       // the line was pasted, and might be a secret
+  bool typed_ahead_ = false;  // the line was started while a task was running
 };
 
 // "y" and the like. Nothing for anything else.

@@ -68,7 +68,7 @@ Effects DoInOverlay(Model& model, Action action) {
 }  // namespace
 
 std::string_view Title(Screen screen) {
-  return WordFor(screen, {"Welcome", "Disks", "Secret", "Compare", "Diagnosis", "Other ways",
+  return WordFor(screen, {"Welcome", "Disks", "Secret", "Compare", "Diagnosis", "Strategies",
                           "Settings", "Review", "Apply", "Report"});
 }
 
@@ -85,9 +85,9 @@ View Show(const Model& model) {
   AddUsual(view);
   for (std::size_t i = 0; i < view.fields.size(); ++i) {
     Field& field = view.fields[i];
-    field.hidden = model.hidden_fields.contains({model.screen, i});
+    field.hidden = !field.value.empty() && model.hidden_fields.contains({model.screen, i});
     // The reason would quote it.
-    if (field.hidden && !field.error.empty()) field.error = "what was pasted is no answer here";
+    if (field.hidden && !field.error.empty()) field.error = "the pasted text is not a valid value";
   }
   return view;
 }
@@ -164,7 +164,7 @@ Effects Hear(Model& model, Report report) {
   work.running = false;
   work.stage.reset();
   if (work.abandoned) {
-    model.notice = {Text("Stopped; nothing was changed.")};
+    model.notice = {Text("Stopped. Nothing was changed.")};
     return {};
   }
   return Arrive(model, std::move(finished));
@@ -175,7 +175,8 @@ Effects Tick(Model& model) {
     model.refused_until = 0;
     ++model.refused;
     model.notice = {
-        Text("What was pasted is no answer here; nothing of it was shown or kept.", Style::kWarn)};
+        Text("The pasted text is not a valid answer here. It was discarded without being shown.",
+             Style::kWarn)};
   }
   if (model.secret_ends == 0 || model.now < model.secret_ends) return {};
   model.secret_ends = 0;

@@ -11,7 +11,7 @@ View Over(const Model& model, std::string title) {
   view.title = std::move(title);
   view.boxed = true;
   view.scroll = model.overlay_spot.scroll;
-  view.question = "Enter closes";
+  view.question = "Press Enter to close";
   view.commands = {{Action::kContinue, 0, 0, "Close"}, {Action::kBack, 'b', 0, ""}};
   return view;
 }
@@ -20,54 +20,55 @@ View Over(const Model& model, std::string title) {
 View ShowHelp(const Model& model) {
   // By screen.
   static const std::vector<const char*> kHelp[] = {
-      {"The way through: Disks, Secret, Diagnosis, Review, Apply, Report. Up to Review everything "
-       "is only looked at, on a view of the disk in memory: the disk itself stays as it is, to the "
-       "byte.",
-       "What is written after your confirmation is a few hundred bytes, after an undo journal. "
-       "Undo gives every byte back."},
-      {"A disk is known by its content, never by size or position: there is an etcd on it, or it "
-       "is encrypted. Disks that this system uses itself are never candidates.",
-       "Mark several survivors of the same cluster with Space to have them compared: the one whose "
-       "log is ahead loses least."},
-      {"Most disks open with a passphrase, or with what their own machine has. Where the key is "
-       "derived from a cluster's master secret, taken are: the JSON file {\"key\": ..., \"salt\": "
-       "...}, the URI kms://cluster-kms?key=...&salt=..., or the disk's key of 32 bytes in hex or "
-       "base64.",
-       "Nothing that is typed is shown or kept. After three wrong ones you are back at the "
-       "disks. Opening takes some seconds: the disk's key derivation is meant to be slow."},
-      {"The higher term of the last log entry wins, then the higher index: that survivor "
-       "lacks the least of what was acknowledged. Healthy ones come before damaged ones.",
-       "Equal hashes at the common revision mean equal data. Where data that must be equal "
-       "differs, that is said as DIVERGENCE, and no program should decide for you."},
-      {"The first lines say whether this survivor can lead alone, and what would be lost. d "
-       "shows all that was found: members, backend, log, and what they mean.",
-       "The recommended way has been planned and rehearsed already; choosing it writes nothing "
-       "yet. Undo takes the last rescue back, to the byte."},
-      {"Every way was planned, and what it would lose is said with it.",
-       "Keep this cluster: the log goes on under the same IDs. A new log after the survivor's "
-       "own backend carries the log's entries over; with new IDs no former member can ever "
-       "come back."},
-      {"What is filled in comes from the disk; leave it unless you know better. Below each "
-       "field stands what it does; these are the options of the command line.",
-       "Tab and arrows move, Space sets and clears a box, Enter goes on. Letters go into the "
-       "field with the cursor."},
-      {"What will be done, already rehearsed. d shows each edit, all that is kept, and where "
-       "the undo journal will lie.",
-       "To write it, type the word that is asked for, and Enter. Anything else "
-       "writes nothing. The plan is made again on the disk itself; if it is not this very "
-       "plan, nothing is written either.",
-       "PgUp, PgDn and the arrows scroll. Tab leaves the field: letters are keys there, as on "
-       "the other screens."},
-      {"The plan is rehearsed once more on a view in memory, applied and taken back there; "
-       "then the disk is opened, the journal written, the edits done, and everything "
-       "verified and closed.",
-       "It cannot be stopped half-way. After a power failure the journal says what to take "
-       "back."},
-      {"next says what to do now, with commands. Start etcd with its old flags, without "
-       "--force-new-cluster; never start the other members with their old data; add new ones "
+      {"The steps are Disks, Secret, Diagnosis, Review, Apply and Report. Until you confirm on the "
+       "Review screen, the wizard works on a copy-on-write overlay in memory and does not change "
+       "the disk.",
+       "After you confirm, it saves an undo journal and then writes the changes, usually a few "
+       "hundred bytes. Undo restores every changed byte."},
+      {"You can select a disk if it contains etcd data or is encrypted; its size and position do "
+       "not matter. Disks that the running system uses cannot be selected.",
+       "To compare several surviving members of one cluster, mark them with Space. The member with "
+       "the most recent Raft log loses the least data."},
+      {"Most disks unlock with a passphrase, or with a key from their own machine. If the disk key "
+       "is derived from a cluster's master secret, you can enter the JSON file {\"key\": ..., "
+       "\"salt\": ...}, the URI kms://cluster-kms?key=...&salt=..., or the 32-byte disk key in hex "
+       "or base64.",
+       "What you type is never shown or stored. After three failed attempts you return to the list "
+       "of disks. Unlocking takes a few seconds, because key derivation is slow by design."},
+      {"The best survivor is the one whose last Raft log entry has the highest term, and then the "
+       "highest index. It is missing the fewest acknowledged writes. Healthy members rank above "
+       "corrupt ones.",
+       "Equal hashes at a common revision mean equal data. If members differ where they should be "
+       "equal, the screen shows DIVERGENCE, and you must decide which one to keep."},
+      {"The first lines show whether this member can be recovered as a single-member cluster, and "
+       "which data is at risk. Press d for details of the members, the database and the WAL.",
+       "The recommended strategy has already been planned and rehearsed (tried in a dry run). "
+       "Choosing it does not write anything yet. Undo rolls back the last rescue, byte for byte."},
+      {"Each strategy has been planned. If a strategy would lose data, the loss is shown below it.",
+       "The first strategy keeps the WAL and the cluster and member IDs. The others start a new "
+       "WAL from this member's database and keep the entries of the old WAL. With new IDs, the old "
+       "members can never reconnect."},
+      {"The values shown were read from the disk; change them only if you need to. Each field is a "
+       "command-line option, and is explained below its value.",
+       "Tab and the arrow keys move between fields, Space toggles a checkbox, and Enter continues. "
+       "Letters are typed into the selected field."},
+      {"This screen shows the plan, which has already passed a rehearsal (a dry run). Details (F3) "
+       "lists each change, the data that is kept, and the location of the undo journal.",
+       "To apply the plan, type the requested confirmation and press Enter. With any other input, "
+       "nothing is written. The wizard then computes the plan again from the disk, and stops "
+       "without writing if the result differs.",
+       "PgUp, PgDn and the arrow keys scroll. Press Tab to leave the field and use the letter "
+       "shortcuts."},
+      {"The plan is first applied and undone on a copy-on-write overlay in memory. Then the wizard "
+       "opens the disk, saves the undo journal, writes the changes, verifies them and closes the "
+       "disk.",
+       "This step cannot be interrupted. After a power failure, use undo to roll back the partial "
+       "changes."},
+      {"Follow the steps listed under \"next\". Start etcd with its usual flags, without "
+       "--force-new-cluster. Never start the other members with their old data. Add new members "
        "one at a time.",
-       "The report was also kept beside the journal on the disk. s saves a copy, u takes "
-       "everything back."}};
+       "The report is also stored on the disk, next to the undo journal. Press s to save a copy, "
+       "or u to undo the rescue."}};
   static_assert(std::size(kHelp) == CountOf<Screen>());
   View view = Over(model, fmt::format("Help: {}", Title(model.screen)));
   for (const char* const text : kHelp[static_cast<std::size_t>(model.screen)]) {
@@ -75,17 +76,17 @@ View ShowHelp(const Model& model) {
     view.body.push_back(Text(""));
   }
   const std::pair<const char*, const char*> keys[] = {
-      {"Enter", "goes on, or takes what is marked with >"},
-      {"arrows, Tab", "move; at the end they scroll"},
-      {"Space", "sets and clears a box; pages through text"},
-      {"b, Esc, Left", "one screen back, with everything as you left it"},
-      {"h, F1", "this help"},
-      {"l, F2", "the log: stages, kernel, libraries"},
-      {"d, F3", "details"},
-      {"j k, PgDn PgUp", "a page down, a page up"},
-      {"t, F9", "line mode: the same questions, one at a time"},
-      {"Ctrl-L", "draws the screen anew, and asks the terminal for its size"},
-      {"q, F10, Ctrl-C", "leave, after a question"},
+      {"Enter", "continue, or choose the item marked with >"},
+      {"arrows, Tab", "move between items, then scroll"},
+      {"Space", "toggle a checkbox, or scroll down one page"},
+      {"b, Esc, Left", "go back one screen; your answers are kept"},
+      {"h, F1", "show this help"},
+      {"l, F2", "show the log (stages, kernel and library messages)"},
+      {"d, F3", "show details"},
+      {"j k, PgDn PgUp", "page down, page up"},
+      {"t, F9", "switch to line mode (one question at a time)"},
+      {"Ctrl-L", "redraw the screen and detect the terminal size"},
+      {"q, F10, Ctrl-C", "quit (asks for confirmation)"},
   };
   for (const auto& [key, what] : keys) {
     view.body.push_back(Text(fmt::format("{:<16} {}", key, what)));
@@ -96,7 +97,7 @@ View ShowHelp(const Model& model) {
 View ShowLog(const Model& model) {
   View view = Over(model, "Log");
   for (const auto& line : model.log) view.body.push_back(Text(line));
-  if (view.body.empty()) view.body.push_back(Text("Nothing has happened yet."));
+  if (view.body.empty()) view.body.push_back(Text("The log is empty."));
   view.at_end = true;
   return view;
 }
@@ -111,19 +112,20 @@ View ShowDetails(const Model& model) {
 }
 
 View ShowQuit(const Model& model) {
-  View view = Over(model, "Leave?");
+  View view = Over(model, "Quit?");
   const bool written = model.applied || model.undone;
-  view.body = {Text("Leave the wizard?", Style::kStrong),
-               Text(!written         ? "Nothing was changed. What was typed is forgotten."
-                    : CanUndo(model) ? "What was written stays; undo works until etcd runs again."
-                                     : "What was written stays.")};
-  view.choices = {{model.setup.appliance ? "Yes, back to the start" : "Yes, leave"}, {"No, go on"}};
+  view.body = {Text("Quit the wizard?", Style::kStrong),
+               Text(!written ? "Nothing was changed. Your answers will be discarded."
+                    : CanUndo(model)
+                        ? "The changes stay in place. You can undo them until etcd starts again."
+                        : "The changes stay in place.")};
+  view.choices = {{model.setup.appliance ? "Yes, start over" : "Yes, quit"}, {"No, continue"}};
   view.commands = {{Action::kYes, 'y', 0, "Yes"},
                    {Action::kNo, 'n', 0, "No"},
                    {Action::kBack, 0, 0, ""},
                    {Action::kQuit, 0, 0, ""}};
   if (model.setup.appliance) {
-    view.choices.push_back({"Power the machine off"});
+    view.choices.push_back({"Power off the machine"});
     view.commands.push_back({Action::kPowerOff, 'o', 8, "Power off"});
   }
   view.focus = model.overlay_spot.focus;
@@ -132,10 +134,11 @@ View ShowQuit(const Model& model) {
 }
 
 std::string_view StageWord(session::Stage stage) {
-  return WordFor(stage, {"checking the disk's header", "opening the disk",
-                         "reading log and backend", "planning", "rehearsing the whole plan",
-                         "writing", "verifying what was written", "taking back", "closing the disk",
-                         "reading log and backend", "waiting until etcd is started again"});
+  return WordFor(
+      stage, {"checking the disk header", "opening the disk", "reading the WAL and the database",
+              "planning", "rehearsing the plan (dry run)", "writing", "verifying the changes",
+              "rolling back the changes", "closing the disk", "reading the WAL and the database",
+              "waiting for etcd to restart"});
 }
 
 std::string RateText(const Model& model) {
@@ -173,19 +176,20 @@ View ShowWork(const Model& model) {
     gauge.text = fmt::format("{}: {}", report::Name(*work.stage), StageWord(*work.stage));
     if (work.total > 0) gauge.text += ", " + RateText(model);
   }
-  gauge.text += fmt::format("; {} s in all", (model.now - work.began) / 1000);
+  gauge.text += fmt::format("; {} s elapsed", (model.now - work.began) / 1000);
   view.gauge = std::move(gauge);
   if (work.stage == session::Stage::kStart) {
     view.notice = {
-        Text("All is written and verified. This waits a minute at most: etcd starts without it.")};
+        Text("The changes are written and verified. The wizard waits up to a minute for etcd, but "
+             "etcd starts whether or not it waits.")};
   } else if (work.writes()) {
     view.notice = {
-        Text("This cannot be stopped half-way: what is written has been rehearsed, and will be "
-             "verified. If the power fails meanwhile, the journal takes it back.")};
+        Text("This step cannot be interrupted. The changes are rehearsed before they are written, "
+             "and verified afterwards. If the power fails, undo can roll them back.")};
   } else if (work.abandoned) {
-    view.notice = {Text("Going back as soon as this step has ended.")};
+    view.notice = {Text("The wizard will go back when this step has finished.")};
   } else {
-    view.notice = {Text("Nothing is changed on the disk by this.")};
+    view.notice = {Text("This step does not change the disk.")};
     view.commands = {{Action::kBack, 'b', 0, "Stop and go back"}};
   }
   view.commands.push_back({Action::kHelp, 'h', 1, "Help"});
@@ -206,32 +210,32 @@ View ShowMirror(const Model& model, std::string_view owner, bool asking) {
   view.notice.clear();
   if (owner.empty()) {
     view.title = "Welcome";
-    view.body = {Text("etcd-rescue waits for you on every console.", Style::kStrong),
-                 Text("Press Enter to use it on this one.")};
+    view.body = {Text("etcd-rescue is available on every console.", Style::kStrong),
+                 Text("Press Enter to use this console.")};
     view.question = "Enter";
     view.commands = {{Action::kContinue, 0, 0, "Use this console"}};
     return view;
   }
   view.body = {Text(fmt::format("The wizard is in use on {}.", owner), Style::kStrong),
-               Labelled("there", fmt::format("{}, step {} of {}", Title(model.screen), view.step,
-                                             view.steps))};
-  if (!model.place.Name().empty()) view.body.push_back(Labelled("rescue", model.place.Name()));
+               Labelled("screen", fmt::format("{}, step {} of {}", Title(model.screen), view.step,
+                                              view.steps))};
+  if (!model.place.Name().empty()) view.body.push_back(Labelled("target", model.place.Name()));
   if (model.work.running) {
     const View work = ShowWork(model);
     for (const auto& line : work.body) view.body.push_back(line);
     view.gauge = work.gauge;
   }
   if (asking) {
-    view.notice = {Text(fmt::format("Take the wizard over from {}? It goes on here, at the same "
-                                    "step, and {} only watches.",
+    view.notice = {Text(fmt::format("Take over the wizard from {}? It will continue here at the "
+                                    "same step, and {} will become read-only.",
                                     owner, owner),
                         Style::kWarn)};
     view.commands = {{Action::kYes, 'y', 0, "Yes, take over"}, {Action::kNo, 'n', 0, "No"}};
     view.question = "Take over? y or n";
   } else {
-    view.notice = {Text("This console watches. Press t to take the wizard over.")};
+    view.notice = {Text("This console is read-only. Press t to take over the wizard.")};
     view.commands = {{Action::kLines, 't', 0, "Take over"}};
-    view.question = "t takes over";
+    view.question = "Type t to take over";
   }
   return view;
 }

@@ -23,7 +23,13 @@ std::optional<Effects> Insert(Model& model, const View& view, bool typed_keys) {
   const Field& target = view.fields[field];
   const std::string value = (target.hidden ? "" : target.value) + std::string(text);
   Effects effects = Fill(model, field, value);
-  if (target.kind == Field::Kind::kText && !IsSurelyNoSecret(text)) {
+  const auto begins_with_value = [&](const std::string& word) { return word.starts_with(value); };
+  const bool may_show = target.kind == Field::Kind::kConfirm
+                            ? std::ranges::any_of(target.words, begins_with_value)
+                            : IsSurelyNoSecret(text);
+  if (may_show) {
+    model.hidden_fields.erase({model.screen, field});
+  } else {
     model.hidden_fields.emplace(model.screen, field);
   }
   WipeSecret(model);
@@ -76,7 +82,7 @@ bool IsSurelyNoSecret(std::string_view text) {
 }
 
 std::string HiddenText(std::string_view value) {
-  return fmt::format("({} characters, pasted: not shown)", ToCells(value).size());
+  return fmt::format("({} characters pasted, not shown)", ToCells(value).size());
 }
 
 void RefusePaste(Model& model, bool more_may_follow) {

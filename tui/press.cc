@@ -125,7 +125,8 @@ Effects EndSecretLine(Model& model) {
   // The braces of pasted JSON tell whether more lines are to come.
   const std::string_view text = model.secret.text();
   if (std::ranges::count(text, '{') > std::ranges::count(text, '}')) {
-    model.notice = {Text("More lines are expected: the braces are not closed yet. Ctrl-U clears.")};
+    model.notice = {Text(
+        "Waiting for more lines: the closing brace is missing. Press Ctrl-U to clear the input.")};
   } else {
     model.secret_ends = model.now + kQuietMilliseconds;
   }

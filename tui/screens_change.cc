@@ -32,8 +32,9 @@ std::string KnownText(const Model& model, const session::Option& option) {
 
 void AddAcceptance(Setting setting, const std::string& worst_case, std::vector<Setting>& settings) {
   setting.field.kind = Field::Kind::kToggle;
-  setting.field.note = "at worst, " + worst_case;
-  if (!setting.field.on) setting.field.error = "this way needs your yes: " + setting.field.note;
+  setting.field.note = "in the worst case, " + worst_case;
+  if (!setting.field.on)
+    setting.field.error = "you must accept this risk to continue: " + setting.field.note;
   settings.push_back(std::move(setting));
 }
 
@@ -68,7 +69,7 @@ std::vector<Setting> Settings(const Model& model) {
       setting.field.on = setting.field.value == "yes";
       if (!option.WorstCase().empty()) {
         if (session::OptionText(option.slot(with_way)) != "yes") continue;
-        const std::string loss = option.name == "accept-loss" ? "; it loses " : "";
+        const std::string loss = option.name == "accept-loss" ? "; this strategy loses " : "";
         AddAcceptance(
             std::move(setting),
             std::string(option.WorstCase()) + (loss.empty() ? "" : loss + etcd::Describe(way.loss)),
@@ -96,9 +97,9 @@ std::vector<Setting> Settings(const Model& model) {
 
 View ShowSettings(const Model& model) {
   View view = Blank(model);
-  view.body = {Labelled("way", Chosen(model).flags, Style::kStrong)};
+  view.body = {Labelled("options", Chosen(model).flags, Style::kStrong)};
   for (auto& setting : Settings(model)) view.fields.push_back(std::move(setting.field));
-  view.choices = {{"Make the plan and rehearse it; nothing is written"}};
+  view.choices = {{"Create the plan and rehearse it (nothing is written)"}};
   view.question = "Continue";
   view.commands = {{Action::kContinue, 0, 0, "Next"},
                    {Action::kBack, 'b', 0, "Back"},
@@ -145,15 +146,15 @@ std::vector<std::string> Words(const Model& model) {
 
 void DescribeUndoPlan(const Model& model, View& view) {
   view.body = {
-      Text("Taking the last apply back", Style::kStrong),
-      Labelled("where", model.place.Name()),
+      Text("Undo the last rescue", Style::kStrong),
+      Labelled("target", model.place.Name()),
       Labelled("journal",
                model.applied && model.result.applied
                    ? model.result.applied->journal_name + " in " + model.result.journal_path
                    : LastRescue(model)->name + " in " + model.look.journal_path),
       Text(""),
-      Text("Every touched file gets back the bytes, size, owner, mode and time that it had before. "
-           "If anything has changed it since, nothing is written."),
+      Text("Every changed file is restored to its previous content, size, owner, mode and "
+           "modification time. If a file has been modified since the rescue, nothing is written."),
   };
 }
 
@@ -164,21 +165,21 @@ View ShowReview(const Model& model) {
     DescribeUndoPlan(model, view);
   } else {
     view.body = FromAnswer(report::Answer(session::Command::kPlan, model.plan));
-    if (!nothing) view.body.push_back(Labelled("where", model.place.Name()));
+    if (!nothing) view.body.push_back(Labelled("target", model.place.Name()));
   }
   if (!nothing) {
     Field field;
     field.words = Words(model);
     field.label =
-        fmt::format("Type {} to {}", field.words.front(), model.review_undo ? "start" : "write");
+        fmt::format("Type {} to {}", field.words.front(), model.review_undo ? "confirm" : "write");
     field.kind = Field::Kind::kConfirm;
     field.value = model.typed_confirmation;
     const bool has_name = !model.review_undo && field.words.size() > 2;
-    field.note = has_name ? "the survivor's name; then Enter" : "then Enter";
+    field.note = has_name ? "type the member's name, then press Enter" : "then press Enter";
     view.question = field.label + ", or /b to go back";
     view.fields.push_back(std::move(field));
     // Off the field letters are keys again, for lines that swallow function keys.
-    view.choices = {{"Show all of it first"}};
+    view.choices = {{"Show the details first"}};
   } else {
     view.question = "Continue";
   }
@@ -212,8 +213,8 @@ Effects ContinueFromReview(Model& model) {
   const auto words = Words(model);
   if (!std::ranges::contains(words, model.typed_confirmation)) {
     if (!model.typed_confirmation.empty()) {
-      model.notice = {
-          Text(fmt::format("That is not {}; nothing was written.", words.front()), Style::kWarn)};
+      model.notice = {Text(fmt::format("You did not type {}. Nothing was written.", words.front()),
+                           Style::kWarn)};
       model.typed_confirmation.clear();
     }
     return {};
@@ -226,16 +227,8 @@ Effects ContinueFromReview(Model& model) {
   return Start(model, TaskKind::kApply, "Applying the plan", std::move(task));
 }
 
-// Only what is right is kept, and shown: anything else may be a secret.
 Effects FillConfirmation(Model& model, std::size_t, std::string_view value) {
-  constexpr char kWrong = '?';
-  std::string& typed = model.typed_confirmation;
-  typed.clear();
-  const auto words = Words(model);
-  for (const char c : value) {
-    const auto goes_on = [&](const auto& word) { return word.starts_with(typed + c); };
-    typed += std::ranges::any_of(words, goes_on) ? c : kWrong;
-  }
+  model.typed_confirmation = value;
   return {};
 }
 
@@ -286,7 +279,7 @@ std::vector<ReportChoice> ReportChoices(const Model& model) {
     choices.push_back({Action::kPowerOff, "Power off"});
     choices.push_back({Action::kReboot, "Reboot"});
   } else {
-    choices.push_back({Action::kQuit, "Leave the wizard"});
+    choices.push_back({Action::kQuit, "Quit the wizard"});
     choices.push_back({Action::kSave, model.report_saved ? "Save the report again"
                                                          : "Save the report to the path above"});
   }
@@ -295,7 +288,7 @@ std::vector<ReportChoice> ReportChoices(const Model& model) {
         {Action::kSave, fmt::format("Save the report on {} ({})", disk.path, disk.content), disk});
   }
   if (CanUndo(model)) {
-    choices.push_back({Action::kUndo, "Undo: take the apply back, to the byte"});
+    choices.push_back({Action::kUndo, "Undo the rescue (restores every changed byte)"});
   }
   return choices;
 }
@@ -304,12 +297,12 @@ View ShowReport(const Model& model) {
   View view = Blank(model);
   view.body = FromAnswer(Outcome(model));
   view.body.front().style = model.result_status ? Style::kGood : Style::kBad;
-  view.body.push_back(Labelled(
-      "where", model.place.Name() + (model.result.closed ? ": closed, nothing left open" : "")));
+  view.body.push_back(
+      Labelled("target", model.place.Name() + (model.result.closed ? " (safely closed)" : "")));
   Field path{.label = "report", .value = model.report_path};
-  path.note = model.report_saved      ? "saved: .txt and .json"
-              : model.setup.appliance ? "name on the disk below; .txt and .json are added"
-                                      : ".txt and .json are added";
+  path.note = model.report_saved      ? "saved as .txt and .json"
+              : model.setup.appliance ? "file name on the disk; .txt and .json are appended"
+                                      : ".txt and .json are appended to this path";
   // An appliance has no place of its own where a report would stay.
   const bool can_save = !model.setup.appliance || !OtherDisks(model).empty();
   if (can_save) view.fields.push_back(std::move(path));
@@ -408,17 +401,17 @@ Effects MakePlan(Model& model) {
     GoTo(model, Screen::kSettings);
     model.by_settings = true;
     model.spots[Screen::kSettings].focus = static_cast<int>(i);
-    model.notice = {Text("This field has to be put right first.", Style::kWarn)};
+    model.notice = {Text("Correct this field before you continue.", Style::kWarn)};
     return {};
   }
   session::ChangeRequest& change = model.form.request.change;
   change.recommend = !change.backup.from.empty();
-  return Start(model, TaskKind::kPlan, "Making the plan",
+  return Start(model, TaskKind::kPlan, "Creating the plan",
                RunTask{session::Command::kPlan, {model.place}, change, {}});
 }
 
 Effects Undo(Model& model, std::optional<SecretFrom> secret) {
-  return Start(model, TaskKind::kUndo, "Taking the last apply back",
+  return Start(model, TaskKind::kUndo, "Undoing the last rescue",
                RunTask{session::Command::kUndo, {model.place}, {}, std::move(secret)});
 }
 

@@ -58,9 +58,10 @@ Effects ActOnCompare(Model& model, Action action) {
 // ---- Diagnosis ----
 
 std::string WhatItDoes(const etcd::PlanOptions& options) {
-  if (options.strategy == etcd::Strategy::kForceNewCluster) return "Keep this cluster";
-  return options.keep_ids ? "Keep this cluster's IDs, with a new log"
-                          : "Begin a new cluster with this data";
+  if (options.strategy == etcd::Strategy::kForceNewCluster)
+    return "Recover this cluster (same IDs, same WAL)";
+  return options.keep_ids ? "Recover this cluster (same IDs, new WAL)"
+                          : "Create a new cluster from this data (new IDs)";
 }
 
 // What can be done with the survivor, in the order of the choices.
@@ -90,12 +91,12 @@ Choice DescribeAlternative(const etcd::Advice& advice, std::size_t position) {
 Choice Describe(const Model& model, Way way) {
   const auto& advice = model.look.advice;
   if (way == Way::kRecommended) return DescribeAlternative(*advice, *advice->recommended);
-  if (way == Way::kOthers) return {"Other ways and settings"};
+  if (way == Way::kOthers) return {"Other strategies and settings"};
   const auto& journal = *LastRescue(model);
   const bool ended = journal.state == edit::JournalState::kApplied;
   return {"Undo the last rescue",
-          {Text(fmt::format("its journal has {}{}", FormatSize(journal.size),
-                            ended ? "" : "; it did not come to its end"))}};
+          {Text(fmt::format("undo journal of {}{}", FormatSize(journal.size),
+                            ended ? "" : "; that rescue was interrupted"))}};
 }
 
 View AskForWay(View view) {
@@ -115,7 +116,7 @@ View ShowDiagnosis(const Model& model) {
     view.body.push_back(Text(""));
     std::ranges::move(ErrorLines(model.look_status.error()), std::back_inserter(view.body));
   }
-  view.body.push_back(Labelled("where", model.place.Name()));
+  view.body.push_back(Labelled("target", model.place.Name()));
   for (const Way way : FirstWays(model)) view.choices.push_back(Describe(model, way));
   return AskForWay(std::move(view));
 }
@@ -123,7 +124,7 @@ View ShowDiagnosis(const Model& model) {
 View ShowOtherWays(const Model& model) {
   View view = Blank(model);
   const etcd::Advice& advice = *model.look.advice;
-  std::string label = "because";
+  std::string label = "advice";
   for (const auto& reason : advice.reasons) {
     view.body.push_back(Labelled(std::exchange(label, ""), reason));
   }

@@ -28,15 +28,15 @@ Choice Explained(std::string label, std::string detail) {
 }
 
 Choice DescribeTpm(const Model& model) {
-  Choice choice{"the TPM of this machine"};
+  Choice choice{"this machine's TPM"};
   if (model.sealed && !*model.sealed) {
     choice.selectable = false;
-    choice.details = {Text("found, but of no use: " + model.sealed->error().message, Style::kDim)};
+    choice.details = {Text("not usable: " + model.sealed->error().message, Style::kDim)};
     return choice;
   }
-  const std::string place = model.sealed ? " from " + model.sealed->value() : "";
-  choice.details = {Text("found: it gives the sealed secret" + place +
-                         " away while this very image runs; its PIN, if it has one, is asked for")};
+  const std::string place = model.sealed ? " in " + model.sealed->value() : "";
+  choice.details = {Text("holds a sealed secret" + place +
+                         "; only this image can unseal it, and it may ask for a PIN")};
   return choice;
 }
 
@@ -44,11 +44,11 @@ Choice DescribeTyping(const disk::FoundDisk* opened) {
   std::string what = "constellation-mastersecret.json, or its key as a kms:// URI, hex or base64";
   if (!IsConstellation(opened)) {
     what = secret::IsTalosVolume(opened->partition)
-               ? "the machine's UUID, as its hypervisor shows it, or the passphrase in Talos' "
+               ? "the machine's UUID as shown by its hypervisor, or the passphrase from the Talos "
                  "configuration"
                : "the disk's passphrase";
   }
-  Choice typed = Explained("type or paste it", "nothing of it is shown; " + what);
+  Choice typed = Explained("type or paste it", "input is hidden; enter " + what);
   typed.takes_secret = true;
   return typed;
 }
@@ -70,24 +70,25 @@ std::vector<Source> Sources(const Model& model) {
       (secret::IsTalosVolume(opened->partition) || disk::HasTpmToken(*opened->inside.header))) {
     sources.push_back(
         {kNothing,
-         Explained("what this machine and the disk itself have",
-                   "its TPM, its UUID, and a configuration that is not encrypted are tried")});
+         Explained("keys available on this machine or the disk",
+                   "tries the TPM, the machine's UUID and any unencrypted configuration")});
   }
   if (const std::string& file = model.setup.secret_file; !file.empty()) {
     sources.push_back(
-        {kFile, Explained("the file " + file, "named when the wizard was started"), file});
+        {kFile, Explained("the file " + file, "specified when the wizard was started"), file});
   }
   if (const std::string& file = model.setup.credential; !file.empty()) {
     sources.push_back(
         {kFile,
-         Explained("the credential etcd-rescue.master-secret", "found: it came with this machine"),
+         Explained("the credential etcd-rescue.master-secret", "passed to this machine at startup"),
          file});
   }
   const bool sealed = !model.sealed || model.sealed->has_value();
   if (model.setup.tpm && sealed) sources.push_back({kTpm, DescribeTpm(model)});
   sources.push_back({kTyped, DescribeTyping(opened)});
   for (const auto& disk : OtherDisks(model)) {
-    const std::string detail = "a disk with " + disk.content + "; it is mounted to read the file";
+    const std::string detail =
+        "file system: " + disk.content + "; the disk is mounted to read the file";
     sources.push_back({kOtherDisk, Explained("a file on " + disk.path, detail), "", disk});
   }
   // Said, so that nobody looks for it.
@@ -104,7 +105,7 @@ std::string PlacesText(const Model& model) {
 
 // What is typed into it is never shown.
 void AddHiddenField(std::string label, View& view) {
-  view.question = label + " (nothing is shown)";
+  view.question = label + " (input is hidden)";
   view.fields = {{.label = std::move(label), .kind = Field::Kind::kSecret}};
   view.focus = 0;
 }
@@ -112,47 +113,48 @@ void AddHiddenField(std::string label, View& view) {
 void AskForSecret(const disk::FoundDisk* disk, View& view) {
   view.body.push_back(Text(""));
   const bool own_words = !IsConstellation(disk) && !secret::IsTalosVolume(disk->partition);
-  view.body.push_back(
-      Text(own_words ? "Type the disk's passphrase. Nothing of it is shown, not even its length; "
-                       "Enter ends it, Ctrl-U clears it. It is in a file: Esc."
-                     : "Nothing of it is shown, not even its length. Line breaks inside are "
-                       "welcome: it ends when nothing follows the last Enter. Ctrl-U clears it."));
+  view.body.push_back(Text(
+      own_words ? "Type the disk's passphrase and press Enter. Your input is hidden, including its "
+                  "length. Press Ctrl-U to clear it, or Esc to read it from a file instead."
+                : "Type or paste the secret and press Enter. Your input is hidden, including its "
+                  "length, and may have several lines. Press Ctrl-U to clear it."));
   AddHiddenField(own_words ? "Passphrase" : "Secret", view);
 }
 
 void AskForPath(const Model& model, View& view) {
-  const std::string note = fmt::format("of the file on {}", model.secret_disk->path);
+  const std::string note =
+      fmt::format("location of the secret file on {}", model.secret_disk->path);
   view.fields = {{.label = "path", .value = model.secret_path, .note = note}};
-  view.choices = {{"Read it and open the disk"}};
+  view.choices = {{"Read the file and unlock the disk"}};
 }
 
 void AskForPin(const Model& model, View& view) {
   if (model.pin_tries) {
     view.body.push_back(
-        Labelled("tries", fmt::format("{} of {} left until the TPM locks", model.pin_tries->left,
-                                      model.pin_tries->allowed)));
+        Labelled("attempts", fmt::format("{} of {} left before the TPM locks",
+                                         model.pin_tries->left, model.pin_tries->allowed)));
   }
   view.body.push_back(Text(""));
   view.body.push_back(
-      Text("The secret was sealed to the TPM with a PIN. Nothing of it is shown, not even its "
-           "length; Enter ends it, Ctrl-U clears it."));
+      Text("The secret in the TPM is protected by a PIN. Type the PIN and press Enter. Your input "
+           "is hidden, including its length. Press Ctrl-U to clear it."));
   AddHiddenField("PIN", view);
 }
 
 View ShowSecret(const Model& model) {
   View view = Blank(model);
-  const std::string what = model.for_undo ? "open the disk once more, for undo" : "open the disk";
-  view.body = {Text(fmt::format("What is to {}?", what), Style::kStrong),
-               Labelled("disk", PlacesText(model))};
+  const std::string what = model.for_undo ? "Unlock the disk again to undo the rescue."
+                                          : "How do you want to unlock the disk?";
+  view.body = {Text(what, Style::kStrong), Labelled("disk", PlacesText(model))};
   if (const disk::FoundDisk* disk = EncryptedDisk(model); !IsConstellation(disk)) {
     const auto known = disk::CheckKeysAreKnown(*disk, *disk->inside.header);
     if (!known) std::ranges::move(ErrorLines(known.error()), std::back_inserter(view.body));
   }
   if (model.for_undo) {
-    view.body.push_back(Text("Its key was wiped from memory when the rescue was done."));
+    view.body.push_back(Text("The disk key was wiped from memory when the rescue finished."));
   }
   if (model.tries > 0) {
-    view.body.push_back(Labelled("try", fmt::format("{} of 3", model.tries + 1), Style::kWarn));
+    view.body.push_back(Labelled("attempt", fmt::format("{} of 3", model.tries + 1), Style::kWarn));
   }
   view.question = "Number";
   switch (model.step) {
@@ -239,7 +241,7 @@ Effects ContinueFromSecret(Model& model) {
     model.secret.Shorten(model.secret.text().find_last_not_of('\n') + 1);
     if (model.secret.text().contains('\n')) {
       WipeSecret(model);
-      model.notice = {Text("A PIN is one line. Nothing was tried.", Style::kWarn)};
+      model.notice = {Text("A PIN must be a single line. No attempt was used.", Style::kWarn)};
       return {};
     }
   }

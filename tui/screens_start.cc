@@ -10,21 +10,23 @@ namespace {
 View ShowWelcome(const Model& model) {
   View view = Blank(model);
   view.body = {
-      Text("This rescues etcd from the last survivor of a cluster that lost its quorum."),
+      Text("This wizard recovers an etcd cluster that has lost quorum, using one surviving member "
+           "(the survivor)."),
       Text(""),
-      Text("  1  It looks: which disk, which member, what log and backend hold."),
-      Text("  2  It plans: every change, what is kept and what is lost, in numbers."),
-      Text("  3  It asks you to confirm that plan by typing a word."),
-      Text("  4  It writes, behind a journal that can take it all back, and verifies."),
+      Text("  1  It inspects the disk, the member, its WAL and its database."),
+      Text("  2  It plans the changes and shows which data is kept or lost."),
+      Text("  3  It asks you to confirm the plan."),
+      Text("  4  It saves an undo journal, applies the plan and verifies the result."),
       Text(""),
-      Text("Nothing is changed before you confirm. Until then you can go back on every screen.",
+      Text("Nothing is changed until you confirm. Before that, you can always go back.",
            Style::kStrong),
       Text(""),
       Text(NeedsSecret(model)
-               ? "If its disk is encrypted, have its passphrase or master secret ready."
-               : "An etcd that still runs here is ended for the write, and then starts again."),
-      Text("All other members are given up for good: they must never start again with their old "
-           "data."),
+               ? "If the disk is encrypted, have its passphrase or master secret ready."
+               : "If etcd is running here, it is killed (SIGKILL) before the write and then "
+                 "restarts."),
+      Text(
+          "All other members are removed permanently. Never start them again with their old data."),
   };
   view.question = "Continue";
   view.commands = {{Action::kContinue, 0, 0, "Continue"}};
@@ -35,7 +37,7 @@ Effects Rescan(Model& model) {
   // Who does not want the directories of this machine is after a disk.
   model.setup.data_directories.clear();
   model.setup.found_here = false;
-  return Start(model, TaskKind::kFind, "Looking for disks",
+  return Start(model, TaskKind::kFind, "Scanning for disks",
                FindTask{model.setup.disks, model.setup.tpm, model.setup.after});
 }
 
@@ -96,27 +98,27 @@ View ShowDisks(const Model& model) {
   }
   if (candidates == 0) {
     view.body = {Text("No disk was found that can be rescued.", Style::kBad),
-                 Text("Attach the broken node's disk to this machine, then look again (r). "
-                      "Every disk that is there is listed below with the reason why it is none.")};
+                 Text("Attach the broken node's disk to this machine, then press r to scan again. "
+                      "The list below shows why each attached disk cannot be used.")};
     if (!model.setup.appliance) {
-      view.body.push_back(Text("When only a backup is left, leave the wizard, and type:"));
+      view.body.push_back(Text("If you only have a backup, quit the wizard and run:"));
       view.body.push_back(Text("etcd-rescue plan /var/lib/etcd --from BACKUP", Style::kStrong));
     }
   } else {
-    view.body = {
-        Text(disks ? "Which disk is to be rescued?" : "Which data directory is to be rescued?",
-             Style::kStrong)};
+    view.body = {Text(
+        disks ? "Which disk do you want to rescue?" : "Which data directory do you want to rescue?",
+        Style::kStrong)};
     if (Places(model) > 1) {
       view.body.push_back(
-          Text("With several survivors of one cluster mark all of them: they are compared first, "
-               "and one is chosen. The others are never changed."));
+          Text("If several members of the cluster survived, mark them all. The wizard compares "
+               "them and you choose one. The others are not changed."));
     }
   }
   view.question = "Numbers, separated by commas";
   if (candidates > 0) view.commands.push_back({Action::kContinue, 0, 0, "Continue"});
-  if (candidates > 1) view.body.push_back(Text("Space marks, Enter continues."));
-  if (disks) view.commands.push_back({Action::kRescan, 'r', 5, "Look again"});
-  if (model.setup.found_here) view.commands.push_back({Action::kRescan, 'r', 5, "Look at disks"});
+  if (candidates > 1) view.body.push_back(Text("Press Space to mark, Enter to continue."));
+  if (disks) view.commands.push_back({Action::kRescan, 'r', 5, "Scan again"});
+  if (model.setup.found_here) view.commands.push_back({Action::kRescan, 'r', 5, "Scan disks"});
   view.commands.push_back({Action::kBack, 'b', 0, "Back"});
   return view;
 }
@@ -132,7 +134,7 @@ Effects ContinueFromDisks(Model& model) {
     }
   }
   if (model.places.empty()) {
-    model.notice = {Text("Mark a disk first: Space marks.", Style::kWarn)};
+    model.notice = {Text("Press Space to mark at least one entry first.", Style::kWarn)};
     return {};
   }
   model.comparison.reset();
@@ -170,7 +172,7 @@ const ScreenFunctions kDisksScreen = {ShowDisks, ChooseDisk, MarkDisk, nullptr, 
 
 Effects LookAt(Model& model, std::vector<Place> places, std::optional<SecretFrom> secret) {
   const char* const what =
-      places.size() > 1 ? "Comparing the survivors" : "Looking at the survivor";
+      places.size() > 1 ? "Comparing the survivors" : "Inspecting the survivor";
   RunTask task{session::Command::kPlan, std::move(places), {}, std::move(secret)};
   task.change.recommend = true;
   task.diagnose = true;

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxMethod = 64;
 std::unexpected<BadCall> Bad(int code, json id, std::string_view word, const std::string& reason) {
   return std::unexpected<BadCall>(
       BadCall{std::move(id),
-              {code, Error{ErrorKind::kUsage, word, "read the message: " + reason,
+              {code, Error{ErrorKind::kUsage, word, "invalid request: " + reason,
                            "see rescue/rpc/PROTOCOL.md"}}});
 }
 
@@ -118,7 +118,7 @@ LiftedSecrets LiftSecrets(SecretBytes& message) {
 std::expected<Call, BadCall> ReadCall(Record record) {
   if (record.too_long) {
     return Bad(kInvalidRequest, nullptr, "record-too-long",
-               fmt::format("it has more than {} bytes", kMaxRecord));
+               fmt::format("the record is larger than {} bytes", kMaxRecord));
   }
   Call call;
   call.mark = MarkOf(std::as_const(record.text).Reveal());
@@ -127,14 +127,16 @@ std::expected<Call, BadCall> ReadCall(Record record) {
   if (!parsed) return Bad(kParseError, nullptr, "bad-json", parsed.error().message);
   const json& message = *parsed;
   if (message.is_array()) {
-    return Bad(kInvalidRequest, nullptr, "no-batches", "it is a batch; send one call a record");
+    return Bad(kInvalidRequest, nullptr, "no-batches",
+               "batches are not supported; send one call per record");
   }
-  if (!message.is_object()) return Bad(kInvalidRequest, nullptr, "bad-call", "it is not an object");
+  if (!message.is_object())
+    return Bad(kInvalidRequest, nullptr, "bad-call", "expected a JSON object");
   if (const auto id = message.find("id"); id != message.end()) {
     if (id->is_string() ? id->get_ref<const std::string&>().size() > kMaxId
                         : !id->is_number_integer()) {
       return Bad(kInvalidRequest, nullptr, "bad-call",
-                 fmt::format("id: not a whole number or a text of at most {} bytes", kMaxId));
+                 fmt::format("id: must be an integer or a string of at most {} bytes", kMaxId));
     }
     call.id = *id;
   }
@@ -146,14 +148,14 @@ std::expected<Call, BadCall> ReadCall(Record record) {
         field == "jsonrpc" || field == "id" || field == "method" || field == "params";
     if (!known) return bad(Printable(field, 60) + ": unknown field");
   }
-  if (message.value("jsonrpc", json()) != "2.0") return bad("jsonrpc: not \"2.0\"");
+  if (message.value("jsonrpc", json()) != "2.0") return bad("jsonrpc: must be \"2.0\"");
   const json method = message.value("method", json());
   if (!method.is_string() || method.get_ref<const std::string&>().size() > kMaxMethod) {
-    return bad("method: not a name");
+    return bad("method: must be a method name");
   }
   call.method = method;
   call.params = message.value("params", json::object());
-  if (!call.params.is_object()) return bad("params: not an object");
+  if (!call.params.is_object()) return bad("params: must be an object");
   if (lifted.count == 0) return call;
 
   const bool in_place =
@@ -163,8 +165,8 @@ std::expected<Call, BadCall> ReadCall(Record record) {
   const auto size = call.method == "unlock" ? secret.size() : DecodeBase64(AsText(secret), secret);
   if (lifted.count > 1 || !in_place || !size) {
     return Bad(kInvalidParams, call.id, "bad-secret",
-               in_place && lifted.count == 1 ? "params.secret: not base64"
-                                             : "a secret is only taken as params.secret");
+               in_place && lifted.count == 1 ? "params.secret: invalid base64"
+                                             : "a secret is only accepted in params.secret");
   }
   lifted.first.Shrink(*size);
   call.secret = std::move(lifted.first);

@@ -47,16 +47,17 @@ Result<std::string> ChoosePort(const PortFacts& facts) {
   const std::string_view asked = facts.asked;
   if (!asked.empty() && asked != kRpc && !asked.starts_with(kNamed)) {
     return Fail(ErrorKind::kUsage, "bad-console",
-                fmt::format("take {} from {}: it is neither rpc nor rpc:DEVICE",
+                fmt::format("invalid value {} for {}: expected rpc or rpc:DEVICE",
                             Printable(asked, 40), kConsoleWord),
-                "write rpc, or rpc:ttyS1");
+                "use rpc, or name a device as in rpc:ttyS1");
   }
   if (asked.starts_with(kNamed)) {
     const std::string_view name = asked.substr(kNamed.size());
     if (name.empty() || name.find('/') != std::string_view::npos || name[0] == '.') {
       return Fail(ErrorKind::kUsage, "bad-console",
-                  fmt::format("take the line {}: it is no name below /dev", Printable(name, 40)),
-                  "write rpc:ttyS1");
+                  fmt::format("invalid JSON-RPC port {}: expected the name of a device in /dev",
+                              Printable(name, 40)),
+                  "use a value such as rpc:ttyS1");
     }
     return "/dev/" + std::string(name);
   }
@@ -65,10 +66,10 @@ Result<std::string> ChoosePort(const PortFacts& facts) {
     return facts.serial_lines[facts.serial_lines.size() > 1 ? 1 : 0];
   }
   return Fail(ErrorKind::kUsage, "no-port",
-              asked == kRpc ? "find a line for JSON-RPC: the machine has no serial line"
-                            : "find a line for JSON-RPC: there is no virtio-serial port "
-                              "org.etcd-rescue.0, and no other line was asked for",
-              "add the port to the machine, or name a line with --port");
+              asked == kRpc ? "cannot find a port for JSON-RPC: the machine has no serial port"
+                            : "cannot find a port for JSON-RPC: the virtio-serial port "
+                              "org.etcd-rescue.0 does not exist, and no other port was specified",
+              "add the port to the machine, or specify a device with --port");
 }
 
 Line::~Line() { Close(); }

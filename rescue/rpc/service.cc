@@ -73,7 +73,7 @@ unattended::Job SaidBy(unattended::Job job, const session::Outcome& outcome) {
 }
 
 std::unexpected<RpcError> BadParams(const std::string& reason) {
-  return Refuse(kInvalidParams, {ErrorKind::kUsage, "bad-params", "read the params: " + reason,
+  return Refuse(kInvalidParams, {ErrorKind::kUsage, "bad-params", "invalid params: " + reason,
                                  "see rescue/rpc/PROTOCOL.md"});
 }
 
@@ -140,7 +140,7 @@ void Service::HandleRecord(Record record) {
   progress_ = json::object();
   end_.reset();
   phase_ = Phase::kCancellable;
-  hooks_.show_line(method + ": asked for by JSON-RPC");
+  hooks_.show_line(method + ": requested over JSON-RPC");
   worker_.Start([this, work = *std::move(work)](session::Observer& observer) {
     try {
       result_ = work(observer);
@@ -152,7 +152,7 @@ void Service::HandleRecord(Record record) {
 
 std::optional<Answer> Service::AnswerNow(const Call& call) {
   if (call.method == "status" || call.method == "cancel") {
-    if (!call.params.empty()) return BadParams(call.method + " takes none");
+    if (!call.params.empty()) return BadParams(call.method + " takes no parameters");
     if (call.method == "cancel") return Cancel();
     json state = State();
     state["final"] = final_;
@@ -160,8 +160,9 @@ std::optional<Answer> Service::AnswerNow(const Call& call) {
   }
   if (running_) {
     return Refuse(kBusy, {ErrorKind::kRefused, "busy",
-                          fmt::format("do {}: {} is running", Printable(call.method, 40), method_),
-                          "wait for it, or cancel it"});
+                          fmt::format("cannot start {}: {} is still running",
+                                      Printable(call.method, 40), method_),
+                          "wait for the running call to finish, or cancel it"});
   }
   if (call.method == "power") return Power(call.params);
   if (call.method == "seal") return Seal(call.params);
@@ -173,13 +174,14 @@ void Service::OpenJob() {
 }
 
 Answer Service::Seal(const json& params) {
-  if (!params.empty()) return BadParams("seal takes none");
+  if (!params.empty()) return BadParams("seal takes no parameters");
   if (!job_open_ && !said_) {
-    return Refuse(2, {ErrorKind::kUsage, "no-job", "seal the disk: no job is open",
-                      "every call closes the disk by itself; seal ends a job of several calls"});
+    return Refuse(
+        2, {ErrorKind::kUsage, "no-job", "cannot close the disk: no job is open",
+            "call seal only to end a job of several calls; every call closes the disk itself"});
   }
   const json sealed = result_ ? result_->value("sealed", json()) : json();
-  EndSteps("sealed: the disk is closed, its keys are forgotten");
+  EndSteps("sealed: the disk is closed and its keys are wiped from memory");
   return json{{"sealed", sealed}, {"exit", exit_code()}};
 }
 
@@ -209,7 +211,7 @@ json Service::State() const {
 Answer Service::Cancel() {
   if (!running_) return json{{"cancelling", false}, {"reason", "nothing is running"}};
   if (Enter(Phase::kCancelled)) return json{{"cancelling", true}};
-  return json{{"cancelling", false}, {"reason", "writing has begun, and is carried to its end"}};
+  return json{{"cancelling", false}, {"reason", "writing has started and cannot be interrupted"}};
 }
 
 bool Service::Enter(Phase phase) {
@@ -220,14 +222,14 @@ bool Service::Enter(Phase phase) {
 Answer Service::Power(const json& params) {
   const json action = params.value("action", json());
   if (params.size() != 1 || (action != "power-off" && action != "reboot")) {
-    return BadParams("action: not \"power-off\" or \"reboot\"");
+    return BadParams("action: must be \"power-off\" or \"reboot\"");
   }
   if (!hooks_.appliance) {
-    return Refuse(7,
-                  {ErrorKind::kRefused, "not-an-appliance",
-                   "power the machine off: it is not there for this only", "power it off by hand"});
+    return Refuse(7, {ErrorKind::kRefused, "not-an-appliance",
+                      "cannot power off or reboot: this machine is not running the rescue image",
+                      "power off or reboot the machine manually"});
   }
-  if (job_open_) EndSteps("the machine was told to " + action.get<std::string>());
+  if (job_open_) EndSteps("the client requested a " + action.get<std::string>());
   wanted_end_ = action == "reboot" ? unattended::AtEnd::kReboot : unattended::AtEnd::kPowerOff;
   return json{{"action", action}};
 }
@@ -236,7 +238,7 @@ Answer Service::Power(const json& params) {
 
 std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   if (call.method == "find") {
-    if (!call.params.empty()) return BadParams("find takes none");
+    if (!call.params.empty()) return BadParams("find takes no parameters");
     return Work([this](session::Observer&) { return Find(); });
   }
   const Method* const method = FindMethod(call.method);
@@ -244,18 +246,18 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
     return Refuse(
         kMethodNotFound,
         {ErrorKind::kUsage, "no-such-method",
-         "do " + Printable(call.method, 40) + ": there is no such method",
-         "there are find, diagnose, inspect, plan, verify, run, undo, status, cancel and power"});
+         "cannot call " + Printable(call.method, 40) + ": method not found",
+         "use find, diagnose, inspect, plan, verify, run, undo, status, cancel or power"});
   }
   const json secret_is = call.params.value("secret-is", json("master-secret"));
   if (secret_is != "master-secret" && secret_is != "passphrase") {
-    return BadParams("secret-is: not \"master-secret\" or \"passphrase\"");
+    return BadParams("secret-is: must be \"master-secret\" or \"passphrase\"");
   }
   call.params.erase("secret-is");
   call.params.emplace("version", 1);
   auto job = unattended::ReadJob(call.params, method->use);
   if (!job) return Refuse(kInvalidParams, job.error());
-  if (job->seal && call.method != "run") return BadParams("seal: only run seals");
+  if (job->seal && call.method != "run") return BadParams("seal: only allowed with the method run");
   const bool unlocks = call.method == "unlock";
   // Only clients of version 2 give a secret to another method, and they say everything each time.
   if (call.secret && !unlocks) ForgetSteps();
@@ -263,7 +265,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   if (unlocks) unlocked_.Clear();
   if (said_ && !unlocks && (method->is_step || steps_)) TakeOver(*said_, call.params, *job);
   if (call.method == "apply" && job->request.change.confirmed_plan.empty()) {
-    return BadParams("plan: missing; it is the fingerprint of the plan that was looked at");
+    return BadParams("plan: missing; set it to the fingerprint of the plan that you reviewed");
   }
   asked_ = *job;
 
@@ -282,7 +284,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   request.command = method->command;
   request.diagnose = !report::WritesData(method->command);
   request.look = [](const datadir::Target&) -> Result<std::string> {
-    return "opened and closed; its key is kept for this job";
+    return "unlocked and closed again; the disk key is kept for this job";
   };
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");
   return Work(
@@ -329,7 +331,7 @@ Answer Service::DoJob(const unattended::Job& job, session::Observer& observer) {
 // What was told to stop and had nothing left to ask has done nothing either.
 Status Service::NotCancelled(Status status) const {
   if (!status || phase_ != Phase::kCancelled) return status;
-  return Fail(ErrorKind::kRefused, "cancelled", "go on: it was cancelled");
+  return Fail(ErrorKind::kRefused, "cancelled", "the call was cancelled");
 }
 
 void Service::Collect() {
@@ -415,7 +417,7 @@ void Service::End() {
   (void)Enter(Phase::kCancelled);
   worker_.Join();
   Collect();
-  if (job_open_) EndSteps("the line was closed");
+  if (job_open_) EndSteps("the connection was closed");
 }
 
 }  // namespace rescue::rpc

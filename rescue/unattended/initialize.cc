@@ -53,30 +53,31 @@ DirectoryVerdict JudgeFindings(const etcd::Findings& findings, Validation valida
                    findings.backend_error->message);
   }
   if (findings.recovery.method != etcd::Recovery::Method::kNone) {
-    return Verdict(DirectoryState::kCorrupt, "backend: " + findings.recovery.cause);
+    return Verdict(DirectoryState::kCorrupt, "database: " + findings.recovery.cause);
   }
   const report::SurvivorRevisions survivor = report::RevisionsOf(findings);
   if (survivor.backend + survivor.log_only < backup_revision) {
     return Verdict(
         DirectoryState::kBehindBackup,
-        fmt::format("it ends at revision {}, with its log at {} at most; the backup "
-                    "reaches {}",
+        fmt::format("the database is at revision {} (at most {} with the WAL), but the backup is "
+                    "at revision {}",
                     survivor.backend, survivor.backend + survivor.log_only, backup_revision));
   }
   if (validation == Validation::kFull) {
     if (findings.log_error) return Verdict(DirectoryState::kCorrupt, findings.log_error->message);
     // etcd passes over damaged .snap files as long as one is left.
     if (findings.snaps.empty() && !findings.unreadable_snaps.empty()) {
-      return Verdict(DirectoryState::kCorrupt, "none of its .snap files can be read");
+      return Verdict(DirectoryState::kCorrupt, "none of the .snap files can be read");
     }
     if (findings.check && !findings.check->clean()) {
-      return Verdict(DirectoryState::kCorrupt,
-                     fmt::format("backend: {} damaged page(s)", findings.check->problem_count));
+      return Verdict(DirectoryState::kCorrupt, fmt::format("the database has {} corrupt page(s)",
+                                                           findings.check->problem_count));
     }
   }
   if (survivor.backend < backup_revision) {
-    return Verdict(DirectoryState::kValid,
-                   "its log may lead to the backup's revision: etcd shows it when it starts");
+    return Verdict(
+        DirectoryState::kValid,
+        "the database is behind the backup, but may catch up when etcd starts and replays the WAL");
   }
   return Verdict(DirectoryState::kValid, "");
 }
@@ -123,7 +124,7 @@ Result<DirectoryVerdict> Validate(const Request& request, const InitializeReques
   std::error_code error;
   if (!request.disk && !fs::exists(request.data_directory, error) && !error) {
     verdict =
-        Verdict(DirectoryState::kMissing, fmt::format("there is no {}", request.data_directory));
+        Verdict(DirectoryState::kMissing, fmt::format("{} does not exist", request.data_directory));
   } else {
     Request look = request;
     look.command = Command::kReadOnlyTask;
@@ -146,7 +147,7 @@ Result<DirectoryVerdict> Validate(const Request& request, const InitializeReques
 }
 
 std::string Found(const DirectoryVerdict& verdict) {
-  return fmt::format("validate the data directory: {} ({}): {}", Name(verdict.state),
+  return fmt::format("the data directory failed validation: {} ({}): {}", Name(verdict.state),
                      EtcdbrctlName(verdict.state), verdict.reason);
 }
 
@@ -154,10 +155,10 @@ std::string Found(const DirectoryVerdict& verdict) {
 Status RefuseState(const DirectoryVerdict& verdict) {
   constexpr std::tuple<DirectoryState, std::string_view, std::string_view> kRefused[] = {
       {DirectoryState::kWrongVolume, "wrong-volume",
-       "attach the volume of this etcd; nothing was changed"},
+       "attach the volume that belongs to this etcd; nothing was changed"},
       {DirectoryState::kInUse, "in-use", "stop etcd first"},
       {DirectoryState::kUnknown, "initialize-unknown",
-       "look at the kernel's log: the disk may fail; nothing was changed"}};
+       "check the kernel log, because the disk may be failing; nothing was changed"}};
   for (const auto& [state, code, next] : kRefused) {
     if (state == verdict.state) return Fail(ErrorKind::kRefused, code, Found(verdict), next);
   }
@@ -173,8 +174,10 @@ Status RefuseVolume(const Request& request) {
   }
   return Fail(
       ErrorKind::kUsage, "backup-on-volume",
-      fmt::format("initialize a disk from {}: it names no disk", request.change.backup.from),
-      "name the disk with the backups (LABEL=NAME:/PATH), or restore with apply --from");
+      fmt::format("cannot initialize a disk from {}: the path does not specify which disk holds "
+                  "the backups",
+                  request.change.backup.from),
+      "specify the disk that holds the backups (LABEL=NAME:/PATH), or restore with apply --from");
 }
 
 }  // namespace
@@ -187,7 +190,8 @@ Result<DirectoryVerdict> JudgeDirectory(const FileView& files, Validation valida
       const auto status = data.Stat(folder);
       if (!status && !IsNotFound(status.error())) return Fail(status.error());
       if (!status || status->type != FileType::kDirectory) {
-        return Verdict(DirectoryState::kBadStructure, fmt::format("{} is no folder", folder));
+        return Verdict(DirectoryState::kBadStructure,
+                       fmt::format("{} is missing or is not a directory", folder));
       }
     }
     etcd::InspectOptions options;
@@ -216,8 +220,8 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
   if (!done.found.restore) return {};
   if (request.change.backup.from.empty() || done.found.backup.revision == 0) {
     return Fail(ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
-                "there is no backup to restore: name one with --from, or rescue what is left "
-                "(plan says what would be lost)");
+                "specify a backup with --from (none was found), or run plan to see what can be "
+                "recovered without one");
   }
   // 3. Restore, or say what that would do.
   place.command = wanted.may_restore ? Command::kApply : Command::kPlan;
@@ -227,10 +231,11 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
   RETURN_IF_ERROR(Run(place, observer, done.restore.emplace()));
   done.restored = wanted.may_restore;
   if (done.restored) return {};
-  return Fail(ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
-              fmt::format("run the same command with --yes: it restores revision {} from {}; "
-                          "nothing was changed",
-                          done.found.backup.revision, request.change.backup.from));
+  return Fail(
+      ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
+      fmt::format(
+          "run the same command with --yes to restore revision {} from {}; nothing was changed",
+          done.found.backup.revision, request.change.backup.from));
 }
 
 }  // namespace rescue::unattended

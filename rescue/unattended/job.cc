@@ -15,12 +15,13 @@ using session::DiskUuid;
 using session::OneOf;
 using session::Slot;
 
-constexpr std::string_view kReadJob = "read the job: ";
+constexpr std::string_view kReadJob = "invalid job: ";
 
 std::unexpected<Error> BadJob(std::string_view field, std::string_view reason) {
-  return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("{}{}{}{}", kReadJob, field, field.empty() ? "" : ": ", reason),
-              "etcd-rescue run --schema describes all fields; check the document with run --check");
+  return Fail(
+      ErrorKind::kUsage, "bad-job",
+      fmt::format("{}{}{}{}", kReadJob, field, field.empty() ? "" : ": ", reason),
+      "run etcd-rescue run --schema to list all fields, and run --check to validate the job");
 }
 
 // What a job has besides a request.
@@ -36,32 +37,37 @@ OneOf EndWords(std::optional<AtEnd>& end) {
 
 constexpr JobField kJobFields[] = {
     {"undo-unfinished",
-     "where an earlier rescue was interrupted: take back first what it has written, then go on",
+     "if an earlier rescue was interrupted, roll back its changes first and then continue",
      [](Job& job) -> Slot { return &job.undo_unfinished; }},
-    {"seal.to", "where the sealed secret is kept",
+    {"seal.to", "where to store the sealed secret",
      [](Job& job) -> Slot {
        return Choice(job.seal->to, {SealJob::To::kNv, SealJob::To::kEsp, SealJob::To::kConsole});
      }},
-    {"seal.disk-key", "only the key of the disk with this LUKS UUID",
+    {"seal.disk-key", "seal only the key of the disk with this LUKS UUID",
      [](Job& job) -> Slot { return &job.seal->disk_key; }},
     {"seal.any-system",
-     "seal without Secure Boot and without a PIN; at worst, whoever starts another system on this "
-     "machine gets the secret",
+     "seal without Secure Boot and without a PIN; in the worst case, anyone who boots another "
+     "system on this machine can read the secret",
      [](Job& job) -> Slot { return &job.seal->any_system; }},
-    {"seal.pin", "also ask for a PIN", [](Job& job) -> Slot { return &job.seal->pin; }},
-    {"seal.replace", "replace what is there", [](Job& job) -> Slot { return &job.seal->replace; }},
+    {"seal.pin", "protect the sealed secret with a PIN",
+     [](Job& job) -> Slot { return &job.seal->pin; }},
+    {"seal.replace", "replace an existing sealed secret",
+     [](Job& job) -> Slot { return &job.seal->replace; }},
     {"report.console",
-     "all of it on the console (default); stages and result are shown in any case",
+     "print the full report on the console (default); the stages and the result are always printed",
      [](Job& job) -> Slot { return &job.report.console; }},
-    {"report.disk", "also on this disk, with vfat or ext4 and no state disk",
+    {"report.disk",
+     "also save the report on this disk, which must have a vfat or ext4 file system and must not "
+     "be etcd's disk",
      [](Job& job) -> Slot { return DiskName{&job.report.disk}; }},
-    {"report.path", "there, as PATH.txt and PATH.json; default: etcd-rescue-report",
+    {"report.path",
+     "save the report on that disk as PATH.txt and PATH.json; default: etcd-rescue-report",
      [](Job& job) -> Slot { return &job.report.path; }},
     {"at-end",
-     "what the appliance does when the job is done; default: power-off (wait, when the job came by "
-     "JSON-RPC)",
+     "what the rescue image does after the job succeeds; default: power-off (wait, if the job was "
+     "sent over JSON-RPC)",
      [](Job& job) -> Slot { return EndWords(job.at_end); }},
-    {"at-failure", "what it does when the job failed; default: wait",
+    {"at-failure", "what the rescue image does after the job fails; default: wait",
      [](Job& job) -> Slot { return EndWords(job.at_failure); }},
 };
 
@@ -78,11 +84,11 @@ Status ForEachField(Job& job, const Act& act) {
     RETURN_IF_ERROR(act(field.field, std::string(field.help), field.slot(job)));
   }
   std::string schema;
-  RETURN_IF_ERROR(act("$schema", "where this schema is, for editors", &schema));
+  RETURN_IF_ERROR(act("$schema", "location of this schema, for editors", &schema));
   bool ignored = false;
   for (const session::FormerOption& option : session::kFormerOptions) {
     RETURN_IF_ERROR(
-        act(option.field, fmt::format("changes nothing any more: {}", option.why), &ignored));
+        act(option.field, fmt::format("no longer has any effect: {}", option.why), &ignored));
   }
   return {};
 }
@@ -107,13 +113,14 @@ constexpr std::pair<std::string_view, std::string_view> kDiskNames[] = {{"path",
 // ---- reading ----
 
 Result<std::string> ReadText(std::string_view field, const json& value) {
-  if (!value.is_string()) return BadJob(field, "must be a text in quotes");
-  if (value.get_ref<const std::string&>().empty()) return BadJob(field, "it is empty");
+  if (!value.is_string()) return BadJob(field, "must be a string");
+  if (value.get_ref<const std::string&>().empty()) return BadJob(field, "must not be empty");
   return value.get<std::string>();
 }
 
 Result<std::vector<std::string>> ReadTextList(std::string_view field, const json& value) {
-  if (!value.is_array() || value.empty()) return BadJob(field, "must be a list of texts");
+  if (!value.is_array() || value.empty())
+    return BadJob(field, "must be a non-empty list of strings");
   std::vector<std::string> texts;
   for (std::size_t i = 0; i < value.size(); ++i) {
     ASSIGN_OR_RETURN(texts.emplace_back(), ReadText(fmt::format("{}[{}]", field, i), value[i]));
@@ -132,7 +139,7 @@ struct FieldReader {
     return {};
   }
   Status operator()(std::optional<std::uint64_t>* into) const {
-    if (!value.is_number_unsigned()) return BadJob(field, "must be a whole number");
+    if (!value.is_number_unsigned()) return BadJob(field, "must be a non-negative integer");
     *into = value.get<std::uint64_t>();
     return {};
   }
@@ -168,7 +175,8 @@ struct FieldReader {
   }
   Status operator()(const DiskName& disk) const {
     if (value.size() != 1) {
-      return BadJob(field, value.empty() ? "names no disk" : "names one in more than one way");
+      return BadJob(field, value.empty() ? "must identify a disk"
+                                         : "must identify the disk by exactly one field");
     }
     for (const auto& [name, tag] : kDiskNames) {
       const auto found = value.find(name);
@@ -181,21 +189,21 @@ struct FieldReader {
     return {};
   }
   Status operator()(const DiskUuid& disk) const {
-    if (value.size() > 1) return BadJob(field, "names both a luks-uuid and a uuid");
+    if (value.size() > 1) return BadJob(field, "must have either luks-uuid or uuid, not both");
     for (const auto& [name, item] : value.items()) {
       const std::string path = fmt::format("{}.{}", field, name);
       ASSIGN_OR_RETURN(const std::string text, ReadText(path, item));
       if (name == "luks-uuid") {
         const auto uuid = ParseUuid(text);
         if (!uuid)
-          return BadJob(path, "has to be a UUID, such as 78587c41-ed99-4337-8022-dc28be882f72");
+          return BadJob(path, "must be a UUID, such as 78587c41-ed99-4337-8022-dc28be882f72");
         *disk.uuid = *uuid;
       } else {
         // Those of vfat and others are shorter, LVM's have all letters.
         const std::string digits = UuidDigits(text);
         const bool is_hex = digits.find_first_not_of("0123456789abcdef") == std::string::npos;
         if (digits.empty() || (!is_hex && digits.size() != 32)) {
-          return BadJob(path, "has to be a UUID, as blkid prints it");
+          return BadJob(path, "must be a UUID as printed by blkid");
         }
         *disk.uuid = text;
       }
@@ -236,7 +244,7 @@ std::string Instead(const std::string& unknown, const json& properties) {
   for (const auto& [name, schema] : properties.items()) names.push_back(name);
   const std::string closest = Closest(unknown, names);
   if (!closest.empty()) return fmt::format("; did you mean {}?", closest);
-  return names.size() > 8 ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
+  return names.size() > 8 ? "" : fmt::format("; valid fields are {}", fmt::join(names, ", "));
 }
 
 // Objects are objects and have no unknown fields.
@@ -245,7 +253,7 @@ Status CheckFields(const json& value, const json& schema, const std::string& whe
   if (properties == schema.end()) return {};
   if (!value.is_object()) {
     return BadJob(where,
-                  where.empty() ? "it must be a JSON object: {...}" : "must be an object: {...}");
+                  where.empty() ? "expected a JSON object: {...}" : "must be an object: {...}");
   }
   for (const auto& [name, inner] : value.items()) {
     const std::string path = (where.empty() ? "" : where + ".") + Printable(name, 60);
@@ -262,9 +270,10 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
   const session::ChangeRequest& change = job.request.change;
   const session::DiskRequest& disk = *job.request.disk;
   if (document.contains("backup")) {
-    if (change.backup.from.empty()) return BadJob("backup.from", "missing: it names the backup");
+    if (change.backup.from.empty())
+      return BadJob("backup.from", "missing; set it to the location of the backup");
     if (change.options.strategy != etcd::Strategy::kRestore) {
-      return BadJob("strategy", "must be \"restore\" beside a backup");
+      return BadJob("strategy", "must be \"restore\" when a backup is specified");
     }
   }
   for (const session::Option& option : session::AllOptions()) {
@@ -272,33 +281,34 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
     if (job.seal || change.options.strategy != etcd::Strategy::kForceNewCluster) break;
     if (value == nullptr || *value == false || IsNoToken(option.field, *value)) continue;
     if (!IsOfRestore(option)) continue;
-    return BadJob(option.field, "it belongs to strategy restore");
+    return BadJob(option.field, "requires the strategy \"restore\"");
   }
   // By itself only a survivor's revision is raised.
   if (!job.seal && change.options.mark_compacted && change.options.bump() == 0 &&
       (change.options.bump_revision || document.contains("backup"))) {
-    return BadJob("mark-compacted", "needs bump-revision, and more than 0");
+    return BadJob("mark-compacted", "requires a bump-revision greater than 0");
   }
   if (change.confirmed_plan.find_first_not_of("0123456789abcdef+") != std::string::npos) {
-    return BadJob("plan", "must be the fingerprint of a plan, as plan --json says it");
+    return BadJob("plan", "must be a plan fingerprint as printed by plan --json");
   }
   if (job.report.disk.empty() && FindField(document, "report.path") != nullptr) {
-    return BadJob("report.path", "needs report.disk, which it is on");
+    return BadJob("report.path", "requires report.disk");
   }
   if (!job.seal) {
     if (!disk.consent_uuid.empty() || use == JobUse::kLook) return {};
-    return BadJob("consent.luks-uuid", "missing: it names the disk that the job may change");
+    return BadJob("consent.luks-uuid",
+                  "missing; set it to the UUID of the disk that the job may change");
   }
   if (FindField(document, "seal.to") == nullptr) {
-    return BadJob("seal.to", "missing: \"nv\", \"esp\" or \"console\"");
+    return BadJob("seal.to", "missing; set it to \"nv\", \"esp\" or \"console\"");
   }
   for (const char* field : {"disk", "consent", "report", "backup"}) {
-    if (document.contains(field))
-      return BadJob(field, "does not belong in a job that seals, which names no disk");
+    if (document.contains(field)) return BadJob(field, "not allowed in a job that seals a secret");
   }
   if (disk.secret_from == "tpm" || disk.use_token) {
-    return BadJob("secret.from",
-                  "must be credential or prompt: what is sealed cannot come from the TPM");
+    return BadJob(
+        "secret.from",
+        "must be credential or prompt, because the secret to be sealed cannot come from the TPM");
   }
   return {};
 }
@@ -352,7 +362,7 @@ struct SlotSchema {
 constexpr std::string_view kFrame = R"({
   "$schema": "https://json-schema.org/draft/2020-12/schema",
   "title": "etcd-rescue job",
-  "description": "What an unattended run is to do. It holds no secret.",
+  "description": "Describes an unattended run of etcd-rescue. A job contains no secrets.",
   "type": "object", "additionalProperties": false, "required": ["version"],
   "dependentSchemas": {
     "backup": {"required": ["strategy"], "properties": {"strategy": {"const": "restore"}}},
@@ -415,7 +425,7 @@ AtEnd AtFailureOf(std::string_view text) {
 }
 
 Result<Job> ParseJob(std::string_view text) {
-  if (Trimmed(text).empty()) return BadJob("", "it is empty");
+  if (Trimmed(text).empty()) return BadJob("", "the document is empty");
   const auto parsed = ParseDocument(text);
   if (!parsed) return BadJob("", parsed.error().message);
   auto job = ReadJob(*parsed, JobUse::kChange);
@@ -450,7 +460,7 @@ Result<Job> ReadJob(const json& document, JobUse use, session::Request said) {
       }));
   for (const session::FormerOption& option : session::kFormerOptions) {
     if (FindField(document, option.field) == nullptr) continue;
-    job.notes.push_back(fmt::format("{} changes nothing any more: {}", option.field, option.why));
+    job.notes.push_back(fmt::format("{} no longer has any effect: {}", option.field, option.why));
   }
   if (job.seal) job.seal->disk_key = LowerCase(job.seal->disk_key);
   RETURN_IF_ERROR(CheckTogether(document, job, use));

@@ -54,7 +54,7 @@ struct Job {
 };
 
 // JSON, or the same as YAML. Errors: kUsage "bad-job"; the message names the line, and the field with the objects that it is
-// in: "line 4 of the job: report.disk.label: must be a text in quotes".
+// in: "line 4 of the job: report.disk.label: must be a string".
 Result<Job> ParseJob(std::string_view text);
 // Of a document that is no job: what it says the machine is to do then, as far as that can be read.
 AtEnd AtFailureOf(std::string_view text);

@@ -13,15 +13,15 @@ using nlohmann::json;
 Result<disk::FoundDisk> FindReportDisk(const ReportOptions& wanted) {
   const auto wrong = [&](const std::string& reason) {
     return Fail(ErrorKind::kUsage, "bad-report-disk",
-                fmt::format("keep the report on {}: {}", Printable(wanted.disk, 80), reason),
-                "attach a disk with vfat or ext4 for it, or take report.disk out of the job");
+                fmt::format("cannot save the report on {}: {}", Printable(wanted.disk, 80), reason),
+                "attach a vfat or ext4 disk for the report, or remove report.disk from the job");
   };
   auto found = disk::ExamineDisk(wanted.disk);
   if (!found) return wrong(found.error().message);
   if (!session::CanHoldFiles(*found))
-    return wrong("it has neither vfat nor ext4, or is a state disk");
-  if (session::IsBootDisk(*found)) return wrong("this system was started from it");
-  if (found->read_only) return wrong("it cannot be written");
+    return wrong("the disk has no vfat or ext4 file system, or it is etcd's disk");
+  if (session::IsBootDisk(*found)) return wrong("this system was booted from that disk");
+  if (found->read_only) return wrong("the disk is read-only");
   return found;
 }
 
@@ -31,15 +31,15 @@ void KeepReport(const disk::FoundDisk& disk, const std::string& path, JobEnd& en
   text += fmt::format("RESULT exit={} {}\n", end.exit_code(), end.text);
   const Status saved = session::SaveReportOn(
       disk, path, text, JsonText(ToJson(Command::kApply, end.outcome, end.status)) + "\n");
-  if (!saved) end.warnings.push_back("the report could not be kept: " + saved.error().message);
+  if (!saved) end.warnings.push_back("the report could not be saved: " + saved.error().message);
 }
 
 // One line: what a good run did.
 std::string ResultText(const Outcome& outcome) {
-  std::string text = "nothing to do: the survivor already is the only member";
+  std::string text = "nothing to do: the survivor is already the only member";
   if (!outcome.plan->nothing_to_do()) {
     const std::string& name = outcome.plan->survivor.name;
-    text = fmt::format("rescued: {} leads alone; undo journal {} in {}",
+    text = fmt::format("rescued: {} is now a single-member cluster; undo journal {} in {}",
                        name.empty() ? "the survivor" : Printable(name, 40),
                        outcome.applied->journal_name, outcome.journal_path);
   }
@@ -61,11 +61,12 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
   Status status = run(Command::kApply);
   if (!status && status.error().code == "unfinished-journal") {
     if (!job.undo_unfinished) {
-      status.error().hint = R"(a job with "undo-unfinished": true takes it back, and goes on)";
+      status.error().hint =
+          R"(set "undo-unfinished": true in the job to roll it back and continue)";
       return status;
     }
     RETURN_IF_ERROR(run(Command::kUndo));
-    end.warnings.emplace_back("an interrupted rescue was taken back first");
+    end.warnings.emplace_back("an interrupted rescue was rolled back first");
     status = run(Command::kApply);
   }
   RETURN_IF_ERROR(std::move(status));
