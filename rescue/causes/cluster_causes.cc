@@ -17,15 +17,15 @@ bool WaitsForAddedMembers(const Situation& s) {
 // Sets the cure for a cluster without quorum, in which this member's data is usable.
 Cause WithQuorumCure(const Situation& s, Cause cause) {
   if (!s.silent.empty()) {
-    cause.note = "a member that hangs may have newer data";
+    cause.note = "a hung member may have newer data";
     cause.next = fmt::format(
         "restart etcd on {}; if {} lost for good, power {} off and run this "
         "command again",
         NamesOf(s.silent), Verb(s.silent, "it is", "they are"), Verb(s.silent, "it", "them"));
   } else if (!s.waiting.empty()) {
     cause.note = fmt::format(
-        "if {} lost for good, stop etcd on {} and rescue the member that "
-        "`etcd-rescue compare` recommends",
+        "if {} lost for good, stop etcd on {} and recover the member that `etcd-rescue compare` "
+        "recommends",
         Verb(s.down, "it is", "they are"), NamesOf(s.waiting));
     cause.next = "start etcd on " + NamesOf(s.down);
   } else {
@@ -97,11 +97,12 @@ Detected ClusterIdMismatch(const Situation& s) {
   cause.summary = fmt::format("etcd on {} has no quorum: it is in a different cluster than {}.",
                               s.name, NamesOf(s.foreign));
   cause.note =
-      "keep the member that `etcd-rescue compare` recommends, and let the others rejoin it";
+      "keep the member that `etcd-rescue compare` recommends, and run `etcd-rescue rejoin` on the "
+      "others";
   if (other->reach != Reach::kHasLeader) return WithQuorumCure(s, std::move(cause));
   // Only the operator knows whether that cluster replaces this one, or merely uses its machines.
   cause.note =
-      fmt::format("{} has a leader; if its data is the one to keep, let this member rejoin it",
+      fmt::format("{} has a leader; to keep its data instead, run `etcd-rescue rejoin` here",
                   NameOf(other->member));
   cause.next = s.Command("plan");
   return cause;
@@ -137,7 +138,7 @@ Detected QuorumLost(const Situation& s) {
       {.summary = s.process.is_running
                       ? fmt::format("etcd on {} has lost quorum.", s.name)
                       : fmt::format("etcd on {} is not running, and would have no quorum.", s.name),
-       .evidence = fmt::format("{} of {} voting members {} left, and a majority is {}", left,
+       .evidence = fmt::format("{} of {} voting members {} available, and quorum requires {}", left,
                                s.voters, left == 1 ? "is" : "are", s.voters / 2 + 1)});
 }
 
@@ -158,13 +159,14 @@ Detected MemberDown(const Situation& s) {
   const MemberState& first = *std::ranges::find(s.others, missing.front(), &MemberState::member);
   const std::string state = first.reach == Reach::kDown       ? "is down"
                             : first.reach == Reach::kNoLeader ? "has no leader"
-                            : first.reach == Reach::kNoAnswer ? "gives " + first.reason
-                                                              : "cannot be reached";
+                            : first.reach == Reach::kNoAnswer
+                                ? "does not respond (" + first.reason + ")"
+                                : "cannot be reached";
   Cause cause{
       .severity = Severity::kDegraded,
       .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {}.",
                              s.name, NameOf(first.member), state),
-      .evidence = fmt::format("{} of {} voting members take part, and a majority is {}", left,
+      .evidence = fmt::format("{} of {} voting members are available, and quorum requires {}", left,
                               s.voters, s.voters / 2 + 1),
       .next = DiagnoseOn(first.member)};
   if (first.reach <= Reach::kDown) {
@@ -179,20 +181,19 @@ Detected UnknownFailure(const Situation& s) {
   if (s.responds() || s.log.last_fatal.empty()) return {};
   // The disk has free space again, or there would be an outage already.
   if (s.Logs("disk-full")) return {};
-  return Cause{
-      .summary = fmt::format("etcd on {} has exited with an error of unknown cause.", s.name),
-      .evidence = "its last fatal log line: " + s.log.last_fatal,
-      .note = s.IfAlreadyCorrected(),
-      .next = ShowLog(s)};
+  return Cause{.summary = fmt::format("etcd on {} has exited with an unrecognized error.", s.name),
+               .evidence = "its last fatal log line: " + s.log.last_fatal,
+               .note = s.IfAlreadyCorrected(),
+               .next = ShowLog(s)};
 }
 
 Detected Stopped(const Situation& s) {
   if (s.process.is_running) return {};
   Cause cause{
-      .summary =
-          s.is_copy ? fmt::format("The data of {} is intact; etcd does not run on it here.", s.name)
-                    : fmt::format("etcd on {} is not running.", s.name),
-      .evidence = "nothing was found that would keep it from starting",
+      .summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd is running on it here.",
+                                         s.name)
+                           : fmt::format("etcd on {} is not running.", s.name),
+      .evidence = "no problem was found that would prevent it from starting",
       .next = s.commands.start};
   if (s.others_lead && s.commands.rejoin.starts_with("etcd-rescue")) {
     cause.note = "if it exits again, replace this member:\n" + s.commands.rejoin;
@@ -204,13 +205,14 @@ Detected Stopped(const Situation& s) {
 Detected NoAnswer(const Situation& s) {
   if (s.responds() || s.self.reach == Reach::kNotProbed) return {};
   const bool is_starting = s.process.age && *s.process.age < kStartupTime;
-  return Cause{.summary = fmt::format("etcd on {} is {}, but does not respond.", s.name,
-                                      is_starting ? "starting" : "running"),
-               .evidence = "its peer port: " + s.self.reason,
-               .note = "it may be replaying its WAL, or be stalled by its disk or by a lack of CPU",
-               .next = is_starting
-                           ? "wait a minute, and run this command again"
-                           : "check the disk and the load; if it stays like this, restart etcd"};
+  return Cause{
+      .summary = fmt::format("etcd on {} is {}, but does not respond.", s.name,
+                             is_starting ? "starting" : "running"),
+      .evidence = "its peer port: " + s.self.reason,
+      .note = "it may be replaying its WAL, or be stalled by its disk or by a lack of CPU",
+      .next = is_starting
+                  ? "wait a minute, and run this command again"
+                  : "check the disk and the load; if etcd still does not respond, restart it"};
 }
 
 Detected NoLeader(const Situation& s) {
@@ -223,13 +225,14 @@ Detected NoLeader(const Situation& s) {
                      "check that the other members can reach this member's peer port; then "
                      "restart etcd here"};
   }
-  Cause cause{.summary = fmt::format("etcd on {} has no leader.", s.name),
-              .evidence = s.not_probed.empty()
-                              ? "a majority of the members is running, but elects none"
-                              : "whether the other members are running is unknown",
-              .next =
-                  "wait a minute; if it stays like this, check the disks of all members and "
-                  "the network between them"};
+  Cause cause{
+      .summary = fmt::format("etcd on {} has no leader.", s.name),
+      .evidence = s.not_probed.empty()
+                      ? "enough members for quorum are running, but they have not elected a leader"
+                      : "the state of the other members is unknown",
+      .next =
+          "wait a minute; if there is still no leader, check the disks of all members and the "
+          "network between them"};
   if (!s.not_probed.empty()) cause.next = NotProbedNote(s);
   return cause;
 }

@@ -31,7 +31,7 @@ Detected UnfinishedRepair(const Situation& s) {
   if (s.access.unfinished_rejoin) {
     return s.WithRejoin(
         {.summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
-         .evidence = "its marker is still in the data directory"});
+         .evidence = "its marker file is still in the data directory"});
   }
   if (!s.access.unfinished_apply) return {};
   return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),
@@ -52,7 +52,7 @@ Detected NoData(const Situation& s) {
   return Cause{.summary = fmt::format("etcd on {} has no data.", s.name),
                .evidence = "its data directory is empty or missing, and no other member responds",
                .cure = Cure::kApply,
-               .note = "if another member still has its data, rescue that one instead",
+               .note = "if another member still has its data, recover that member instead",
                .next = s.Command("apply") + " --from BACKUP"};
 }
 
@@ -74,7 +74,7 @@ Detected MemberRolledBack(const Situation& s) {
   const bool is_logged = s.Logs("member-rolled-back");
   if (!is_logged && s.data.newer_history.empty()) return {};
   Cause cause{.summary = fmt::format("The data of {} was rolled back to an older state.", s.name),
-              .evidence = is_logged ? "the leader knows of entries that its WAL no longer has"
+              .evidence = is_logged ? "its WAL lacks entries that it had acknowledged to the leader"
                                     : s.data.newer_history};
   if (is_logged || s.others_lead) return s.WithRepair(std::move(cause));
   cause.next = s.Command("plan");
@@ -87,8 +87,8 @@ Detected V2Data(const Situation& s) {
   const bool fails = is_logged || (IsUpgrading(s) && !s.responds());
   Cause cause{
       .severity = fails ? Severity::kOutage : Severity::kWarning,
-      .summary = fails ? s.Failing("") + ": etcd 3.6 rejects its data of the v2 API."
-                       : BlocksUpgrade(s, "it has data of the v2 API"),
+      .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
+                       : BlocksUpgrade(s, "it has v2 API keys"),
       .evidence = s.data.upgrade.v2_data,
       .next = fmt::format("{}delete the v2 keys, and upgrade only after etcd's next snapshot "
                           "(--snapshot-count):\nETCDCTL_API=2 etcdctl ls --recursive",
@@ -104,8 +104,8 @@ Detected StaleLearners(const Situation& s) {
   return Cause{
       .severity = fails ? Severity::kOutage : Severity::kWarning,
       .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
-      .evidence = fmt::format("{} {}, but the database, which etcd 3.6 reads, says learner",
-                              NamesOf(learners), Verb(learners, "votes", "vote")),
+      .evidence = fmt::format("{} {}, but the database, which etcd 3.6 reads, records a learner",
+                              NamesOf(learners), Verb(learners, "is a voter", "are voters")),
       .next = "run etcd 3.5.26 or a later 3.5 on every member first, which corrects the records"};
 }
 
@@ -125,8 +125,9 @@ Detected RevivedMembers(const Situation& s) {
   cause.note =
       "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
       "voters";
-  cause.next = "stop all members, give one a new member list, and let the others rejoin it:\n" +
-               s.Command("plan") + " --strategy restore";
+  cause.next =
+      "stop all members, restore one with a new member list, and run rejoin on the others:\n" +
+      s.Command("plan") + " --strategy restore";
   return cause;
 }
 
@@ -146,14 +147,15 @@ Detected CorruptAlarm(const Situation& s) {
   });
   if (other != s.others.end()) {
     differs(NameOf(other->member));
-    cause.note = "replace that member; the alarm must stay until then";
+    cause.note = "replace that member, and do not disarm the alarm before that";
     cause.next = DiagnoseOn(other->member);
   } else if (std::ranges::contains(named, 0U) && s.voters > 1) {
-    cause.evidence = "the members' data differs, and etcd could not tell which member is wrong";
-    cause.note = "replace the member with the odd hash, then disarm the alarm";
+    cause.evidence =
+        "the members' data differs, and etcd could not determine which member is corrupt";
+    cause.note = "replace the member whose hash differs, then disarm the alarm";
     cause.next = s.commands.etcdctl + " endpoint hashkv --cluster";
   } else {
-    cause.evidence = "it names no other member of today's cluster";
+    cause.evidence = "the alarm does not refer to any other current member";
     if (!s.process.is_running) cause.note = "first " + s.commands.start;
     cause.next = s.commands.etcdctl + " alarm disarm";
   }
@@ -163,7 +165,7 @@ Detected CorruptAlarm(const Situation& s) {
 Detected QuotaExceeded(const Situation& s) {
   if (!s.data.alarms.no_space) return {};
   Cause cause{.summary = "etcd rejects all writes: its database has reached the quota (NOSPACE).",
-              .evidence = fmt::format("the database of {} has {}, and the quota is {}", s.name,
+              .evidence = fmt::format("the database size on {} is {}, and the quota is {}", s.name,
                                       FormatSize(s.data.size), FormatSize(s.configuration.quota)),
               .details = s.data.usage,
               .next = s.commands.free_quota};

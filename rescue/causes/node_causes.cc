@@ -28,23 +28,23 @@ Detected DataUnreadable(const Situation& s) {
     return Cause{
         .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),
         .evidence = s.access.unreadable,
-        .next =
-            s.access.needs_root
-                ? "sudo " + s.Command("diagnose")
-                : "look for disk errors; copy a failing disk with ddrescue:\ndmesg | tail -n 50"};
+        .next = s.access.needs_root
+                    ? "sudo " + s.Command("diagnose")
+                    : "check for disk errors, and copy a failing disk with ddrescue:\n"
+                      "dmesg | tail -n 50"};
   }
   if (s.responds() || (s.access.unusable.empty() && !s.Logs("data-unreadable"))) return {};
   const std::string& user = s.access.etcd_user;
   const bool is_owner_wrong = !s.access.unusable.empty() && !user.empty();
-  return Cause{
-      .summary = s.Failing("") + ": its data directory is not readable and writable for it.",
-      .evidence = s.access.unusable,
-      .note = s.access.unusable.empty() ? s.IfAlreadyCorrected() : "",
-      .next = is_owner_wrong ? fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
-                                           ShellWord(user), s.commands.directory)
-                             : fmt::format("correct the owner, the mode or the mount options:\n"
-                                           "ls -lR {0}; findmnt -T {0}",
-                                           s.commands.directory)};
+  return Cause{.summary = s.Failing("") + ": it cannot read or write its data directory.",
+               .evidence = s.access.unusable,
+               .note = s.access.unusable.empty() ? s.IfAlreadyCorrected() : "",
+               .next = is_owner_wrong
+                           ? fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}", ShellWord(user),
+                                         s.commands.directory)
+                           : fmt::format("correct the owner, the mode or the mount options:\n"
+                                         "ls -lR {0}; findmnt -T {0}",
+                                         s.commands.directory)};
 }
 
 Detected FilesDeleted(const Situation& s) {
@@ -60,7 +60,7 @@ Detected FilesDeleted(const Situation& s) {
 Detected Sqlite(const Situation& s) {
   if (s.access.sqlite.empty()) return {};
   if (s.data.state == DataState::kEmpty) {
-    return Cause{.summary = "This node keeps its data in SQLite: there is no etcd here.",
+    return Cause{.summary = "This node stores its data in SQLite, not in etcd.",
                  .evidence = s.access.sqlite + " exists, and etcd's data directory is empty",
                  .next = fmt::format("check the SQLite database, and the server's own log:\n"
                                      "sqlite3 -readonly {} 'PRAGMA integrity_check'",
@@ -69,7 +69,8 @@ Detected Sqlite(const Situation& s) {
   // A server that joined other servers may still have the file from before.
   if (s.serves || s.voters > 1) return {};
   return Cause{.summary = "The migration from SQLite to etcd on this node did not finish.",
-               .evidence = s.access.sqlite + " is renamed when it finishes, and still has all data",
+               .evidence = s.access.sqlite +
+                           " still exists and has all data; a finished migration renames it",
                .next = fmt::format("stop the server, move etcd's data away, and start it again:\n"
                                    "{0}; mv {1} {1}.unfinished\n{2}",
                                    s.commands.stop, s.commands.directory, s.commands.start)};
@@ -78,14 +79,13 @@ Detected Sqlite(const Situation& s) {
 Detected NoVolume(const Situation& s) {
   if (!s.access.no_volume.empty()) {
     return Cause{
-        .summary = fmt::format("etcd on {} loses its data with its container: the data directory "
-                               "is in no volume.",
+        .summary = fmt::format("etcd on {} will lose its data with its container: the data "
+                               "directory is not on a volume.",
                                s.name),
         .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
                                 s.access.no_volume),
         .note = "if the container is running, save a snapshot before you change anything",
-        .next =
-            fmt::format("make --data-dir and the volume's mountPath agree {}", InConfiguration(s))};
+        .next = fmt::format("make --data-dir match the volume's mountPath {}", InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
   return Cause{
@@ -97,9 +97,9 @@ Detected NoVolume(const Situation& s) {
 
 Detected OtherDirectory(const Situation& s) {
   if (s.access.other_directory.empty()) return {};
-  return Cause{.summary = "The etcd of this node does not use this data directory.",
+  return Cause{.summary = "etcd on this node does not use this data directory.",
                .evidence = "it uses " + Printable(s.access.other_directory, 200),
-               .next = s.is_copy ? "name that directory with --data-dir"
+               .next = s.is_copy ? "specify that directory with --data-dir"
                                  : "etcd-rescue diagnose " + ShellWord(s.access.other_directory)};
 }
 
@@ -121,12 +121,12 @@ Detected DiskFull(const Situation& s) {
       .summary = is_fatal ? fmt::format("etcd on {} cannot run: its disk is full.", s.name)
                           : fmt::format("The disk of etcd on {} is full or nearly full.", s.name),
       .evidence = "the file system has no free inodes",
-      .next =
-          fmt::format("delete files that are not etcd's; this finds the largest numbers of them:\n"
-                      "du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
-                      s.commands.directory)};
+      .next = fmt::format("delete files that do not belong to etcd; this lists the directories "
+                          "with the most files:\n"
+                          "du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
+                          s.commands.directory)};
   if (!s.access.free_bytes) return cause;
-  cause.evidence = FormatSize(*s.access.free_bytes) + " are free";
+  cause.evidence = FormatSize(*s.access.free_bytes) + " of free space is left";
   cause.next = s.commands.free_disk;
   return cause;
 }
@@ -143,7 +143,7 @@ Detected WrongVersion(const Situation& s) {
   Cause cause{.summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
               .next = "install the etcd version that the other members run, and start it"};
   if (s.data.version == 0 || installed == s.data.version) return cause;
-  cause.evidence = "the data is from " + Release(s.data.version);
+  cause.evidence = "the data was written by " + Release(s.data.version);
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
   cause.note = is_too_new ? "upgrade by one minor version at a time"
                           : "a downgrade has to be enabled first, with etcdctl downgrade";
@@ -157,12 +157,14 @@ Detected AddressChanged(const Situation& s) {
   if (!s.responds() && (!configuration.foreign_address.empty() || s.Logs("address-changed"))) {
     return Cause{
         .summary = s.Failing("") + ": the address of this machine has changed.",
-        .evidence = configuration.foreign_address.empty()
-                        ? ""
-                        : fmt::format("etcd is to listen on {}, which this machine does not have",
-                                      Printable(configuration.foreign_address)),
+        .evidence =
+            configuration.foreign_address.empty()
+                ? ""
+                : fmt::format(
+                      "etcd is configured to listen on {}, which this machine does not have",
+                      Printable(configuration.foreign_address)),
         .note = configuration.foreign_address.empty() ? s.IfAlreadyCorrected() : "",
-        .next = fmt::format("give the machine its old address again, or write the new one {}; "
+        .next = fmt::format("give the machine its old address again, or set the new address {}; "
                             "then run this command again",
                             InConfiguration(s))};
   }
@@ -193,7 +195,7 @@ Detected CertificateMissing(const Situation& s) {
   // etcd reads its certificate and key again for each connection.
   return Cause{
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
-      .summary = s.Failing("fails new TLS connections") + ": a certificate file is missing.",
+      .summary = s.Failing("rejects new TLS connections") + ": a certificate file is missing.",
       .evidence = problem->text,
       .next =
           fmt::format("restore or reissue that file, or correct its path {}", InConfiguration(s))};
@@ -217,7 +219,7 @@ Detected CertificateExpired(const Situation& s) {
 Detected CertificateMismatch(const Situation& s) {
   if (const CertificateProblem* const problem = FindProblem(s, {Kind::kWrongKey})) {
     return Cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
-                 .summary = s.Failing("fails new TLS connections") +
+                 .summary = s.Failing("rejects new TLS connections") +
                             ": a certificate and its key do not match.",
                  .evidence = problem->text,
                  .next = "restore the matching pair of files, or reissue both; then start etcd"};

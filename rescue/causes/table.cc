@@ -8,7 +8,7 @@ namespace {
 constexpr std::string_view kRepair =
     "If the other members have a leader, `etcd-rescue rejoin` replaces this member. Otherwise "
     "`etcd-rescue apply` repairs it from its own data. Do not delete anything. This prints the "
-    "right one, with its options:\n"
+    "command to use, with its options:\n"
     "    etcd-rescue diagnose";
 
 constexpr std::string_view kRejoin =
@@ -20,8 +20,8 @@ std::vector<Row> MakeRows() {
       {"data-unreadable",
        DataUnreadable,
        "The data directory is not readable or not writable",
-       "Give the files back to the user that etcd runs as, or mount the file system writable. This "
-       "names the file:\n"
+       "Make etcd's user the owner of the files again, or remount the file system read-write. This "
+       "shows which file is affected:\n"
        "    etcd-rescue diagnose",
        {{"cannot access data directory: ... permission denied",
          "etcd's user may not write to the data directory, often after a restore as root."},
@@ -29,40 +29,41 @@ std::vector<Row> MakeRows() {
         {"member/...: permission denied", "A file in the data directory belongs to another user."},
         {"read-only file system",
          "The file system is mounted read-only, often by the kernel after a disk error."}}},
-      {"files-deleted", FilesDeleted, "The database was deleted under a running etcd",
-       "Do not stop etcd: it has the only copy."},
+      {"files-deleted", FilesDeleted, "The database was deleted while etcd is running",
+       "Do not stop etcd, because it has the only copy open."},
       {"sqlite", Sqlite, "K3s or k0s keeps its data in SQLite, or did not finish moving it to etcd",
        "etcd-rescue does not repair SQLite."},
-      {"no-volume", NoVolume, "The data directory is in no volume, or its volume is not mounted",
+      {"no-volume", NoVolume, "The data directory is not on a volume, or its volume is not mounted",
        "Correct the manifest, or mount the volume."},
       {"other-directory", OtherDirectory, "The node's etcd uses another data directory",
-       "Diagnose that one."},
+       "Run `diagnose` on that directory."},
       {"unfinished-repair", UnfinishedRepair, "An earlier `apply` or `rejoin` was interrupted",
-       "Undo the first; run the second again."},
+       "Undo an interrupted `apply`. Run an interrupted `rejoin` again."},
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
-       "Wait for that process, or end it. This names it:\n"
+       "Wait for that process to exit, or kill it. This shows which process it is:\n"
        "    etcd-rescue diagnose",
        {{"db file is flocked by another process",
          "A second etcd or a backup tool has the database open, and etcd waits for it."}}},
       {"disk-full",
        DiskFull,
        "The disk is full",
-       "Free at least 64 MB, and never delete anything in `member/`. This lists what can go:\n"
+       "Free at least 64 MB, but never delete anything in `member/`. This lists files that can be "
+       "deleted:\n"
        "    etcd-rescue diagnose",
        {{"no space left on device", "etcd cannot extend its database or its WAL, and exits."}}},
       {"wrong-version",
        WrongVersion,
-       "The etcd version does not fit the data or the cluster",
-       "Install the version that wrote the data. This names it:\n"
+       "The etcd version is incompatible with the data or the cluster",
+       "Install the etcd version that wrote the data. This shows which version that is:\n"
        "    etcd-rescue diagnose",
        {{"invalid downgrade; server version is lower than determined cluster version",
          "An older etcd was started on the data of a newer one."},
-        {"cluster cannot be downgraded", "The same, as etcd 3.4 says it."},
+        {"cluster cannot be downgraded", "etcd 3.4 was started on the data of a newer etcd."},
         {"version ... is not supported", "The database has the storage version of a newer etcd."},
         {"incompatible with current running cluster",
-         "A joining member has another minor version than its cluster."}}},
+         "A joining member runs a different minor version than its cluster."}}},
       {"member-removed",
        MemberRemoved,
        "This member was removed from its cluster",
@@ -77,10 +78,10 @@ std::vector<Row> MakeRows() {
        "    etcd-rescue diagnose",
        {{"request cluster ID mismatch",
          "A member started a cluster of its own, or was restored separately."},
-        {"cluster ID mismatch", "The same, as the sending member logs it."}}},
+        {"cluster ID mismatch", "This member sent a request to a member of a different cluster."}}},
       {"member-emptied",
        MemberEmptied,
-       "The data directory was emptied, and the cluster is alive",
+       "The data directory is empty, but the cluster is running",
        kRejoin,
        {{"member ... has already been bootstrapped",
          "The member has lost its data, and the cluster still knows it by its old ID."}}},
@@ -95,7 +96,7 @@ std::vector<Row> MakeRows() {
          "A page never reached the disk, usually because of a power cut."},
         {"panic: page N already freed", "Two parts of the database use the same page."},
         {"slice bounds out of range [:8] with capacity 5",
-         "A page of another bucket is linked into the keys."},
+         "The database is corrupt: a page of another bucket is linked into the `key` bucket."},
         {"invalid database", "Both meta pages at the start of the database are corrupt."},
         {"cannot unmarshal event", "The record of a key is corrupt."}}},
       {"database-behind-snapshot",
@@ -104,7 +105,8 @@ std::vector<Row> MakeRows() {
        kRepair,
        {{"failed to find database snapshot file (snap: snapshot file doesn't exist)",
          "The database lost its newest writes in a power cut, or was replaced by an older copy."},
-        {"failed to recover v3 backend from snapshot", "The same; etcd logs both lines."}}},
+        {"failed to recover v3 backend from snapshot",
+         "The database is older than the newest Raft snapshot."}}},
       {"wal-corrupt",
        WalCorrupt,
        "The WAL is corrupt or incomplete",
@@ -118,35 +120,36 @@ std::vector<Row> MakeRows() {
        kRejoin,
        {{"tocommit(N) is out of range [lastIndex(M)]. Was the raft log corrupted, truncated, or "
          "lost?",
-         "The member came back under its old ID with empty or older data, as after the restore of "
-         "a VM snapshot."}}},
+         "The member was started under its old ID with empty or older data, for example after a VM "
+         "snapshot was restored."}}},
       {"address-changed",
        AddressChanged,
        "The address of the node has changed",
-       "Give the machine its old address again, or write the new one into etcd's configuration. "
-       "This then prints how the cluster learns of it:\n"
+       "Give the machine its old address again, or set the new address in etcd's configuration. "
+       "This then prints the command that updates the member list:\n"
        "    etcd-rescue diagnose",
        {{"bind: cannot assign requested address",
          "etcd is configured to listen on an address that the machine does not have."}}},
       {"certificate-missing",
        CertificateMissing,
        "A certificate or key file is missing",
-       "Restore or reissue the file. This names it:\n"
+       "Restore or reissue the file. This shows which file is missing:\n"
        "    etcd-rescue diagnose",
        {{"open ...: no such file or directory",
          "If the path is that of a certificate or a key, etcd cannot set up TLS."}}},
       {"certificate-expired",
        CertificateExpired,
        "A certificate has expired, or the clock is wrong",
-       "Renew the certificates; no member is lost. This names the file, and the command for this "
-       "kind of node:\n"
+       "Renew the certificates. No member has to be replaced. This shows the expired file, and the "
+       "renewal command for this kind of node:\n"
        "    etcd-rescue diagnose",
        {{"x509: certificate has expired or is not yet valid",
          "A certificate or its CA has expired, or the machine's clock is wrong."}}},
       {"certificate-mismatch",
        CertificateMismatch,
        "A certificate does not match its key, its CA or its address",
-       "Reissue the certificate from the cluster's CA, and restart etcd. This names the file:\n"
+       "Reissue the certificate from the cluster's CA, and restart etcd. This shows which file is "
+       "affected:\n"
        "    etcd-rescue diagnose",
        {{"tls: private key does not match public key",
          "The certificate and the key file are from different pairs."},
@@ -155,28 +158,30 @@ std::vector<Row> MakeRows() {
          "The certificate does not include the address at which the member is reached."}}},
       {"v2-data",
        V2Data,
-       "Data of the v2 API breaks the upgrade to etcd 3.6",
+       "Keys of the v2 API break the upgrade to etcd 3.6",
        "Start etcd 3.5 again with `--enable-v2`, delete the v2 keys, and upgrade after its next "
-       "snapshot. Without quorum, this offers a rescue that drops them:\n"
+       "snapshot. If quorum is lost, this suggests a recovery that drops those keys:\n"
        "    etcd-rescue diagnose",
        {{"detected disallowed custom content in v2store",
          "etcd 3.6 found keys of the v2 API in the newest snapshot."}}},
       {"stale-learners",
        StaleLearners,
        "Promoted members are recorded as learners, which breaks the upgrade to etcd 3.6",
-       "Run etcd 3.5.26 or a later 3.5 on every member, and upgrade when this is silent about it:\n"
+       "Run etcd 3.5.26 or a later 3.5 on every member. Upgrade only when this command no longer "
+       "reports the problem:\n"
        "    etcd-rescue check",
        {{"too many learner members",
-         "At startup: etcd before 3.5.20 did not record promotions in the database, which etcd "
-         "3.6 reads. From `member add`: another learner has to be promoted or removed first."}}},
+         "If etcd logs this at startup, a release before 3.5.20 did not record promotions in the "
+         "database, which etcd 3.6 reads. If `member add` prints it, another learner has to be "
+         "promoted or removed first."}}},
       {"member-never-started",
        MemberNeverStarted,
        "A member was added and never started",
        "Start the new member. If that is impossible and quorum is lost, this removes it:\n"
        "    etcd-rescue apply",
        {{"prober detected unhealthy status",
-         "Another member does not respond. If it was just added to a cluster of one, the cluster "
-         "has no quorum until it starts."}}},
+         "Another member does not respond. If it was just added to a single-member cluster, the "
+         "cluster has no quorum until it starts."}}},
       {"quorum-lost",
        QuorumLost,
        "Quorum is lost",
@@ -184,25 +189,25 @@ std::vector<Row> MakeRows() {
        "single-member cluster; it shows its plan and asks first:\n"
        "    etcd-rescue apply",
        {{"... is starting a new election at term N",
-         "If this repeats without end, the member cannot reach a majority of the voters."},
+         "If this message keeps repeating, the member cannot reach a quorum of the voting "
+         "members."},
         {"etcdserver: request timed out",
          "While etcd is publishing its attributes at startup, this means that it has no quorum."},
-        {"Cluster not responding!", "The start script of Bitnami's chart finds no majority."}}},
+        {"Cluster not responding!",
+         "The start script of Bitnami's chart found that the cluster has no quorum."}}},
       {"corrupt-alarm",
        CorruptAlarm,
        "The CORRUPT alarm is set",
-       "Replace the member that the alarm names with `etcd-rescue rejoin`. This says which one it "
-       "is:\n"
+       "Replace the corrupt member with `etcd-rescue rejoin`. This shows which member it is:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: corrupt cluster",
          "etcd found that the members' data differs, and rejects all writes."}}},
       {"quota-exceeded",
        QuotaExceeded,
        "The database has reached its quota (NOSPACE)",
-       "With a leader: compact, defragment every member, then disarm the alarm. Without one, "
-       "`etcd-rescue apply --compact` does it [offline](compaction.md). This shows what fills the "
-       "database, and "
-       "prints the commands:\n"
+       "If the cluster has a leader, compact, defragment every member, then disarm the alarm. If "
+       "it has no leader, `etcd-rescue apply --compact` does that [offline](compaction.md). This "
+       "shows what fills the database, and prints the commands:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: mvcc: database space exceeded",
          "The database has reached `--quota-backend-bytes`, and etcd rejects all writes."}}},
@@ -217,28 +222,29 @@ std::vector<Row> MakeRows() {
        "Run etcd 3.5.26 or a later 3.5 before the upgrade."},
       {"unknown",
        UnknownFailure,
-       "etcd exits with an error that matches no other row",
+       "etcd exits with an unrecognized error",
        "Read the log line that is shown.",
        {},
        Applies::kWithoutOutage},
       {"stopped",
        Stopped,
-       "etcd is not running, and nothing was found that would keep it from starting",
+       "etcd is not running, although nothing prevents it from starting",
        "Run this on the etcd node. It finds out why etcd is not running:\n"
        "    etcd-rescue diagnose",
        {{"dial tcp ...:2379: connect: connection refused",
          "No etcd listens at that address. This is a symptom of every cause that stops etcd."},
-        {"etcd cluster is unavailable or misconfigured", "The same, from a client of the v2 API."},
+        {"etcd cluster is unavailable or misconfigured",
+         "A client of the v2 API could not connect to etcd."},
         {"The connection to the server ...:6443 was refused",
          "kube-apiserver is not running, often because etcd is down."}},
        Applies::kWithoutOutage},
       {"no-answer",
        NoAnswer,
        "etcd is running, but does not respond",
-       "Run this on the etcd node. It tells lost quorum from a member that hangs:\n"
+       "Run this on the etcd node. It distinguishes quorum loss from a hung member:\n"
        "    etcd-rescue diagnose",
        {{"context deadline exceeded",
-         "A client got no answer in time: etcd has no leader, is not running, or is too slow."}},
+         "A client's request timed out: etcd has no leader, is not running, or is too slow."}},
        Applies::kWithoutOutage},
       {"no-leader",
        NoLeader,
@@ -247,12 +253,13 @@ std::vector<Row> MakeRows() {
        "shows which members respond:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: no leader", "The member has lost contact with its leader."},
-        {"... lost leader ... at term N", "The same, in the member's own log."}},
+        {"... lost leader ... at term N",
+         "The member that logs this has lost contact with its leader."}},
        Applies::kWithoutOutage},
       {"undetermined",
        Undetermined,
-       "etcd is running, but could not be asked about its leader",
-       "Ask it with `etcdctl endpoint health`.",
+       "etcd is running, but it is unknown whether it has a leader",
+       "Check it with `etcdctl endpoint health`.",
        {},
        Applies::kWithoutOutage},
       {"healthy",
@@ -270,20 +277,20 @@ constexpr OtherMessage kOtherMessages[] = {
      "etcd-rescue cannot help with this. Give etcd a disk of its own on which 99 % of the syncs "
      "take less than 10 ms; `etcd_disk_wal_fsync_duration_seconds` in its metrics shows that."},
     {{"waiting for ReadIndex response took too long",
-      "The leader did not confirm a read in time: it is slow, or there is none."},
+      "The leader did not confirm a read in time: it is slow, or the cluster has no leader."},
      "If this reports a healthy member, check the disks and the network of all members:\n"
      "    etcd-rescue diagnose"},
     {{"failed to find remote peer in cluster",
       "Another member contacts this one, but is not in its member list. A few such lines are "
       "normal while a member joins."},
-     "If they go on, the members disagree about who is a member. Run this on both:\n"
+     "If the messages continue, the two members have different member lists. Run this on both:\n"
      "    etcd-rescue diagnose"},
     {{"snapshot missing hash but --skip-hash-check=false",
       "The file to restore is truncated or compressed, or is a copy of `member/snap/db`."},
-     "This says which it is, and whether the file can be restored:\n"
+     "This shows what is wrong with the file, and whether it can be restored:\n"
      "    etcd-rescue plan /var/lib/etcd --from FILE"},
     {{"bootstrap data already found and encrypted with different token",
-      "K3s or RKE2 was started with another token than the one that its data was written with."},
+      "K3s or RKE2 was started with a different token than its data was written with."},
      "etcd is not at fault, and etcd-rescue cannot help. Set `token` in the server's `config.yaml` "
      "to the content of `/var/lib/rancher/k3s/server/token` from the original server."},
 };

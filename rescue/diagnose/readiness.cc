@@ -43,7 +43,7 @@ class LookAhead {
         ready_(ready) {}
 
   void Run(const CheckOptions& options) {
-    if (!Has(Topic::kData) && !Has(Topic::kLog)) Praise("data and log whole");
+    if (!Has(Topic::kData) && !Has(Topic::kLog)) Praise("database and WAL intact");
     if (ready_.diagnosis.is_healthy() && !seen_.others.empty()) Praise("all members respond");
     LookAtVersion();
     if (target_.node && !Has(Topic::kManifest)) {
@@ -73,18 +73,18 @@ class LookAhead {
     const node::Manifest* const manifest = target_.manifest();
     const std::string path =
         manifest != nullptr && !manifest->data_dir.empty() ? manifest->data_dir : target_.name;
-    return fmt::format("save one, and take it away from this disk: {} snapshot save {}",
+    return fmt::format("save a snapshot, and copy it to another machine: {} snapshot save {}",
                        seen_.commands.etcdctl, ShellWord(path + "/snapshot.db"));
   }
 
   void LookAtVersion() {
     const unsigned known = std::end(etcd::kVersions)[-1].minor;
     if (findings_.MinorVersion() <= known) {
-      Praise(findings_.Release() + " is known");
+      Praise(findings_.Release() + " supported");
     } else {
       Worry(Topic::kVersion,
-            fmt::format("{} runs here, and this program knows up to {}.{}", findings_.Release(),
-                        known / 1000, known % 1000),
+            fmt::format("this node runs {}, but etcd-rescue supports versions up to {}.{}",
+                        findings_.Release(), known / 1000, known % 1000),
             "get a newer release of etcd-rescue");
     }
   }
@@ -95,8 +95,9 @@ class LookAhead {
     if (Has(Topic::kCerts) || faults.until == 0) return;
     const std::int64_t left = faults.until - std::time(nullptr);
     const std::string end = FormatTime(faults.until, "%F");
-    if (left > kSoon) return Praise("certificates until " + end);
-    Worry(Topic::kCerts, fmt::format("the first expires on {}, in {} days", end, left / kDay),
+    if (left > kSoon) return Praise("certificates valid until " + end);
+    Worry(Topic::kCerts,
+          fmt::format("the first certificate expires on {}, in {} days", end, left / kDay),
           node::RenewStep(*target_.places.kind, faults));
   }
 
@@ -105,9 +106,9 @@ class LookAhead {
     ready_.quota_used =
         static_cast<double>(seen_.data.size) / static_cast<double>(seen_.configuration.quota);
     if (Has(Topic::kQuota)) return;
-    const std::string used = fmt::format("{:.0f} % of the quota", 100 * ready_.quota_used);
+    const std::string used = fmt::format("{:.0f} % of the quota used", 100 * ready_.quota_used);
     if (ready_.quota_used < kNearlyFull) return Praise(used);
-    Worry(Topic::kQuota, used + ": when it is full, etcd refuses all writes",
+    Worry(Topic::kQuota, used + "; at 100 %, etcd rejects all writes",
           AsScript(seen_.commands.free_quota));
   }
 
@@ -116,9 +117,9 @@ class LookAhead {
     const auto free = target_.data->FreeSpaceAt("member");
     if (!free) return;
     const std::uint64_t needed = kMiB + (findings_.backend ? findings_.backend->file_size : 0);
-    if (*free >= needed) return Praise("room for a rescue");
+    if (*free >= needed) return Praise("enough free space");
     Worry(Topic::kRoom,
-          fmt::format("{} are free, and a restore from a backup needs {}", FormatSize(*free),
+          fmt::format("only {} is free, but a restore from a backup needs {}", FormatSize(*free),
                       FormatSize(needed)),
           fmt::format("du -xhd1 {} | sort -h", ShellWord(target_.name)));
   }
@@ -127,7 +128,8 @@ class LookAhead {
     // Only the rescue image gets a sealed one out.
     if (const auto blob_file = secret::BlobFileIn(request.secret_from)) {
       const Status kept = secret::CheckSealedSecret(*blob_file, request.sources);
-      return kept ? Praise("this TPM keeps the secret") : Worry(Topic::kSecret, kept.error());
+      return kept ? Praise("this TPM holds the sealed secret")
+                  : Worry(Topic::kSecret, kept.error());
     }
     const auto open = [&]() -> Status {
       if (kIsOneFile) return NeedsFullProgram("open a disk");
@@ -138,7 +140,7 @@ class LookAhead {
       return {};
     };
     if (const Status opens = open(); !opens) return Worry(Topic::kSecret, opens.error());
-    Praise("the secret opens " + request.name);
+    Praise("the secret unlocks " + request.name);
   }
 
   const datadir::Target& target_;

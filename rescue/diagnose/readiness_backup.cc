@@ -87,7 +87,7 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
   };
   ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
   if (listing.newest.revision == 0) {
-    return concern(listing.obstacle ? listing.obstacle->message : "nothing in it can be restored",
+    return concern(listing.obstacle ? listing.obstacle->message : "no restorable backup was found",
                    save);
   }
   const std::int64_t now = std::time(nullptr);
@@ -104,13 +104,13 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
         save);
   }
   if (const std::string failure = FindNewerFailure(backups.files(), listing); !failure.empty()) {
-    return concern(fmt::format("the newest backup, {}. An older one reaches {}", failure, reach),
+    return concern(fmt::format("the newest backup, {}. An older backup reaches {}", failure, reach),
                    save);
   }
   if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
     const bool is_days = age >= 2 * kSecondsPerDay;
-    return concern(fmt::format("the newest backup is {} {} old ({}): newer writes would be lost "
-                               "with the disks",
+    return concern(fmt::format("the newest backup is {} {} old ({}), so newer writes would be lost "
+                               "if the disks failed",
                                age / (is_days ? kSecondsPerDay : kSecondsPerHour),
                                is_days ? "days" : "hours", reach),
                    save);

@@ -88,10 +88,11 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
   const auto concerns = WorstFirst(readiness);
   const bool would_lose = !concerns.empty() && concerns.front().topic <= kLastOfLoss;
   std::vector<report::AnswerLine> lines = {
-      {"", fmt::format("{} could {}be rescued today{}", readiness.member, would_lose ? "not " : "",
-                       concerns.empty() ? "."
-                       : would_lose     ? " without a loss:"
-                                        : ", but:")}};
+      {"",
+       fmt::format("{} could {}be recovered today{}", readiness.member, would_lose ? "not " : "",
+                   concerns.empty() ? "."
+                   : would_lose     ? " without data loss:"
+                                    : ", but:")}};
   for (const Concern& concern : concerns) {
     const auto cause =
         std::ranges::find(readiness.diagnosis.causes, concern.cause, &causes::Cause::code);
@@ -137,7 +138,8 @@ std::string ToMetrics(const Readiness& readiness, std::int64_t now) {
   if (readiness.error) return FailureMetrics(now);
   std::string text = OutcomeMetrics(now, /*succeeded=*/true, readiness.concerns.size());
   text += Gauge("revision", "Newest revision of this member.", readiness.revision);
-  text += Gauge("quota_used_ratio", "Database size as a part of the quota.", readiness.quota_used);
+  text +=
+      Gauge("quota_used_ratio", "Database size as a fraction of the quota.", readiness.quota_used);
   if (readiness.certificates_until != 0) {
     text += Gauge("certificates_end_time_seconds", "When the first certificate of etcd expires.",
                   readiness.certificates_until);

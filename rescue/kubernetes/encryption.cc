@@ -173,7 +173,7 @@ Status StorageKeys::Add(ByteView configuration) {
     return {};
   } catch (const YAML::Exception& error) {
     return Fail(ErrorKind::kUsage, "bad-encryption-configuration",
-                fmt::format("line {}: this is no EncryptionConfiguration", error.mark.line + 1));
+                fmt::format("line {}: not a valid EncryptionConfiguration", error.mark.line + 1));
   }
 }
 
@@ -197,11 +197,11 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
   const std::string name = Printable(text.substr(0, text.rfind(':')), 60);
   if (provider == "kms") {
     return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
-                fmt::format("only the API server's KMS plugin {} can open it", name));
+                fmt::format("only the API server's KMS plugin {} can decrypt it", name));
   }
   return Fail(ErrorKind::kCannotUnlock, "object-encrypted",
               fmt::format("it is encrypted with the key {} ({})", name, Printable(provider, 20)),
-              "name the API server's EncryptionConfiguration: --encryption-config FILE");
+              "specify the API server's EncryptionConfiguration with --encryption-config FILE");
 }
 
 }  // namespace rescue::kubernetes

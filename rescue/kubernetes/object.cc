@@ -86,7 +86,7 @@ class Decoder {
     if (Read(type, message, object)) return object;
     if (unknown_.empty()) return Fail(MalformedMessage(kMessage));
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
-                fmt::format("{}, which this program does not know", unknown_));
+                fmt::format("{}, which etcd-rescue does not support", unknown_));
   }
 
  private:
@@ -202,7 +202,7 @@ Result<json> DecodeStored(ByteView stored, WithStatus with_status) {
   if (!AsText(stored).starts_with(kMagic)) {
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
                 AsText(stored).starts_with(kCborMagic)
-                    ? "it is stored as CBOR, which this program cannot decode"
+                    ? "it is stored as CBOR, which etcd-rescue cannot decode"
                     : "it is neither protobuf nor JSON");
   }
   ByteView type;
@@ -285,7 +285,7 @@ Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
   const auto metadata = object.find("metadata");
   if (!HasText(object, "apiVersion") || !HasText(object, "kind") || metadata == object.end() ||
       !metadata->is_object() || !HasText(*metadata, "name")) {
-    return Fail(ErrorKind::kDataDamaged, "object-damaged", "it is no object of Kubernetes'");
+    return Fail(ErrorKind::kDataDamaged, "object-damaged", "it is not a valid Kubernetes object");
   }
   return object;
 }

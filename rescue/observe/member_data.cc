@@ -202,7 +202,7 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings, std
   data.usage = {etcd::DescribeSplit(*usage)};
   if (!usage->prefixes.empty()) data.usage.push_back(etcd::DescribeLargest(usage->prefixes));
   if (usage->compacted_size < quota) return;
-  data.beyond_compaction = "the live data alone exceed the quota: delete keys, or " +
+  data.beyond_compaction = "the live data alone exceeds the quota: delete keys, or " +
                            node::HowToSetQuota(target.node ? &target.node->layout : nullptr,
                                                node::SuggestQuota(usage->compacted_size));
 }

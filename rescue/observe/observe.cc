@@ -146,7 +146,7 @@ class Observer {
     survey_ = options_.survey != nullptr && !is_running
                   ? *options_.survey
                   : live::SurveyMembers(target_, has_data ? findings_ : nullptr,
-                                        {.why_not = options_.probe ? "" : "probing is switched off",
+                                        {.why_not = options_.probe ? "" : "probing is disabled",
                                          .includes_local = is_running});
     if (has_data) {
       seen().data.cluster_id = survey_.cluster_id;

@@ -70,7 +70,7 @@ std::string CompareWithKey(const SecretBytes& certificate_pem, const SecretBytes
       certificate && key && ::X509_check_private_key(certificate.get(), key.get()) == 1;
   ::ERR_clear_error();
   return matches        ? ""
-         : !certificate ? "holds no certificate for"
+         : !certificate ? "contains no certificate for"
          : !key         ? "has no valid key in"
                         : "does not match the key";
 }

@@ -103,7 +103,7 @@ std::unexpected<Error> Ambiguous(const std::vector<const Contact*>& clusters) {
   }
   return Fail(ErrorKind::kRefused, "ambiguous-cluster",
               fmt::format("rejoin: the other members run as {} separate clusters", clusters.size()),
-              fmt::format("name the one to join: {}", fmt::join(choices, ", or ")));
+              fmt::format("specify the cluster to join: {}", fmt::join(choices, ", or ")));
 }
 
 // Returns nullopt if the members moved on or compacted in between, so that the hashes cover
@@ -158,16 +158,16 @@ std::vector<std::string> EndpointsOf(const raftlog::Member& member) {
 std::unexpected<Error> NoCluster(std::string_view code, const std::vector<std::string>& problems) {
   return Fail(ErrorKind::kRefused, code,
               fmt::format("rejoin: no other member has a leader: {}", fmt::join(problems, "; ")),
-              "start the other members, or name a running one with --endpoints. If they are lost, "
-              "run `etcd-rescue plan` on the member with the newest data");
+              "start the other members, or specify a running member with --endpoints. If they are "
+              "lost, run `etcd-rescue plan` on the member with the newest data");
 }
 
 std::unexpected<Error> ExplainAccess(Error error) {
   if (!IsAccessError(error)) return Fail(std::move(error));
   return Fail(ErrorKind::kRefused, "access-denied", "rejoin: " + error.message,
               error.code == kEtcdError
-                  ? "name a user with the root role: --user NAME asks for the password"
-                  : "name the cluster's CA and a valid client certificate with --cacert, --cert "
+                  ? "specify a user with the root role: --user NAME asks for the password"
+                  : "specify the cluster's CA and a valid client certificate with --cacert, --cert "
                     "and --key");
 }
 
@@ -203,7 +203,7 @@ Result<Cluster> ClusterWatcher::Find(std::vector<std::string> endpoints) {
 }
 
 Result<Cluster> ClusterWatcher::AskLeader() {
-  std::string problem = "no member that responds is the leader";
+  std::string problem = "none of the reachable members is the leader";
   for (std::string endpoint : std::vector(endpoints_)) {
     const auto status = client_.GetStatus(endpoint);
     if (!status && IsAccessError(status.error())) problem = status.error().message;
@@ -226,9 +226,9 @@ Result<Cluster> ClusterWatcher::AskLeader() {
     client_.SetLoginEndpoint(std::move(endpoint));
     return cluster;
   }
-  return Fail(ErrorKind::kRefused, "no-leader", "rejoin: " + problem,
-              "check that the leader's client port can be reached from here, or name it with "
-              "--endpoints");
+  return Fail(
+      ErrorKind::kRefused, "no-leader", "rejoin: " + problem,
+      "check that the leader's client port is reachable from here, or specify it with --endpoints");
 }
 
 void ClusterWatcher::AskMember(ClusterMember& each) const {
@@ -266,7 +266,8 @@ Result<Cluster> ClusterWatcher::Survey() {
 
 Result<bool> ClusterWatcher::HashesMatch(const std::string& endpoint,
                                          const std::string& other) const {
-  Error error(ErrorKind::kOther, "hashes-unknown", "they never had the same compact revision");
+  Error error(ErrorKind::kOther, "hashes-unknown",
+              "the members never had the same compact revision");
   int mismatches = 0;
   for (int attempt = 0; attempt < kMaxHashAttempts; ++attempt) {
     const auto matches = CompareOnce(client_, {endpoint, other});

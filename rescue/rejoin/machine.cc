@@ -24,12 +24,12 @@ Result<std::string> FindDirectory() {
     return Fail(ErrorKind::kUsage, "no-target",
                 fmt::format("rejoin: this machine has several data directories: {}",
                             fmt::join(*found, ", ")),
-                "name one: etcd-rescue rejoin DIR");
+                "specify one of them: etcd-rescue rejoin DIR");
   }
   const auto place = node::FindPlaceForData(*node::MachineFiles());
   if (place) return "/" + place->data_directory;
   return Fail(ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
-              "name etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
+              "specify etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
               "next` on a running member prints the steps");
 }
 
@@ -50,7 +50,7 @@ Result<datadir::Target> OpenTarget(const Request& request) {
   if (layout.etcd || !request.peer_urls.empty()) return target;
   return Fail(ErrorKind::kUsage, "not-found",
               fmt::format("rejoin: {} does not exist, and no etcd is configured to use it", path),
-              "name etcd's --data-dir. To have it created, add --peer-url");
+              "specify etcd's --data-dir. To create the directory, add --peer-url");
 }
 
 // The new member would never start on this directory, or would leave the cluster at once.
@@ -65,7 +65,7 @@ Status CheckNode(const datadir::Target& target) {
     return refuse("this is the disk of another node", "boot that node, and run rejoin there");
   }
   if (!layout.covered_by.empty()) {
-    return refuse(fmt::format("{} is not mounted over it", Printable(layout.covered_by)),
+    return refuse(fmt::format("the volume {} is not mounted there", Printable(layout.covered_by)),
                   "mount etcd's volume, then run this again");
   }
   if (!layout.instead.empty()) {
@@ -158,7 +158,7 @@ std::vector<raftlog::Member> ConfiguredOthers(const Machine& machine) {
 
 std::unexpected<Error> NoEndpoints(std::string_view reason) {
   return Fail(ErrorKind::kUsage, "no-endpoints", fmt::format("rejoin: {}", reason),
-              "name the client URL of a running member with --endpoints");
+              "specify the client URL of a running member with --endpoints");
 }
 
 }  // namespace

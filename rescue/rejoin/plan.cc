@@ -26,10 +26,10 @@ std::size_t CountVoters(const Cluster& cluster) {
 Status CheckAlarms(const Cluster& cluster, std::uint64_t own_id) {
   if (std::ranges::contains(cluster.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type)) {
     return Fail(ErrorKind::kRefused, "cluster-alarm",
-                "rejoin: the cluster has a NOSPACE alarm, and a new member would copy the full "
-                "database",
-                "compact, defragment and disarm first; `etcd-rescue next` on a running member "
-                "prints the commands");
+                "rejoin: the cluster has a NOSPACE alarm, and a new member would copy the "
+                "oversized database",
+                "compact, defragment and disarm the alarm first; `etcd-rescue next` on a running "
+                "member prints the commands");
   }
   if (cluster.leader_id == own_id || !cluster.IsCorrupt(cluster.leader_id)) return {};
   const std::string leader = report::NameOf(cluster.leader().member);
@@ -53,7 +53,7 @@ Status CheckHasLearners(const Cluster& cluster) {
   const unsigned version = VersionOf(cluster);
   if (version == 0 || version >= kFirstWithLearners) return {};
   return Fail(ErrorKind::kRefused, "version-too-old",
-              fmt::format("rejoin: {} has no learners", etcd::ReleaseOf(version)),
+              fmt::format("rejoin: {} does not support learners", etcd::ReleaseOf(version)),
               "replace the member with `etcdctl member remove` and `etcdctl member add`");
 }
 
@@ -86,14 +86,15 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
       warnings.push_back(fmt::format("{} is joining; this member waits for its turn", name));
     } else if (!cluster.FollowsLeader(each)) {
       warnings.push_back(fmt::format(
-          "{} is down too. Older etcd releases add no member until it is back or removed", name));
+          "{} is down too. Older etcd releases refuse to add a member until it is back or removed",
+          name));
     } else if (cluster.IsCorrupt(each.member.id)) {
       warnings.push_back(fmt::format("{} has a CORRUPT alarm: run rejoin there afterwards", name));
     }
   }
   if (cluster.IsCorrupt(0)) {
     warnings.emplace_back(
-        "a CORRUPT alarm names no member: run `etcdctl alarm disarm` once all hashes are equal");
+        "a CORRUPT alarm has no member ID: run `etcdctl alarm disarm` once all hashes are equal");
   }
   return warnings;
 }
@@ -138,7 +139,7 @@ Status CheckQuorum(const Cluster& cluster, std::uint64_t own_id) {
   const std::size_t live = LiveVoters(cluster, own_id).size();
   if (2 * live > voters) return {};
   std::string message = fmt::format(
-      "rejoin: without this member, {} of {} voters are up, which is no quorum", live, voters);
+      "rejoin: without this member, {} of {} voters are up, which is not a quorum", live, voters);
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id || !each.error) continue;
     message += fmt::format("; {}: {}", report::NameOf(each.member), each.error->message);
@@ -151,8 +152,8 @@ Status CheckQuorum(const Cluster& cluster, std::uint64_t own_id) {
 std::unexpected<Error> OnlyMember() {
   return Fail(ErrorKind::kRefused, "only-member",
               "rejoin: this is the only member, so there is no cluster to copy the data from",
-              "`etcd-rescue diagnose` names a repair in place. If its cluster runs on other "
-              "machines, name one of them with --endpoints");
+              "run `etcd-rescue diagnose` to find a repair in place. If the cluster runs on other "
+              "machines, specify one of them with --endpoints");
 }
 
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health) {
@@ -172,7 +173,7 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   }
   if (plan.peer_urls.empty()) {
     return Fail(ErrorKind::kUsage, "no-peer-url",
-                "rejoin: neither the data nor the node's configuration says which member this is",
+                "rejoin: cannot identify this member from its data or the node's configuration",
                 "add --name and --peer-url, with etcd's --name and --initial-advertise-peer-urls");
   }
   if (!plan.continues) {
@@ -180,8 +181,8 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
       return Fail(ErrorKind::kRefused, "member-healthy",
                   fmt::format("rejoin: {} is a healthy member with the same data as the others",
                               Printable(plan.name, 40)),
-                  "nothing needs to be done here. To move it into another cluster, name a member "
-                  "of that cluster with --endpoints");
+                  "nothing needs to be done here. To move it into another cluster, specify a "
+                  "member of that cluster with --endpoints");
     }
     RETURN_IF_ERROR(CheckQuorum(cluster, own_id));
     RETURN_IF_ERROR(CheckAlarms(cluster, own_id));
@@ -197,7 +198,7 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.db_size = cluster.leader().status->db_size;
   plan.has_data = local.has_data;
   plan.kills_etcd = local.is_running && !plan.continues;
-  plan.reason = plan.continues ? "it has been added already, and is not verified yet"
+  plan.reason = plan.continues ? "it has already been added, but has not been verified yet"
                                : DescribeReason(local, cluster, own, health);
   plan.warnings = FindWarnings(local, cluster, own_id);
   return plan;

@@ -23,7 +23,7 @@ Result<UniqueFd> LockDirectory(const datadir::Target& target) {
                    target.places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return fd;
   return Fail(ErrorKind::kRefused, "in-use",
-              "lock the data directory: another etcd-rescue is working on it",
+              "cannot lock the data directory: another etcd-rescue process is using it",
               "wait until it has finished");
 }
 
@@ -33,8 +33,9 @@ Status StopEtcd(const datadir::Target& target, const std::string& database, Wait
     KillEtcd(target);
     unlocked = IsDatabaseLocked(target, database) ? 0 : unlocked + 1;
     if (unlocked == 2) break;
-    RETURN_IF_ERROR(waiter.Wait(
-        "the old database is still locked; if etcd runs in another container, restart that one"));
+    RETURN_IF_ERROR(
+        waiter.Wait("the old database is still locked; if etcd runs in another container, restart "
+                    "that container"));
   }
   return {};
 }
@@ -84,7 +85,7 @@ Status Rejoin::CheckFreeSpace(std::uint64_t db_size) const {
   const std::uint64_t needed = db_size + (target.places.log != nullptr ? 0 : kWalBytes);
   if (free >= needed) return {};
   return Fail(ErrorKind::kRefused, "no-space",
-              fmt::format("rejoin: the new member needs {} in {}, and {} is free",
+              fmt::format("rejoin: the new member needs {} in {}, but only {} is free",
                           FormatSize(needed), target.name, FormatSize(free)),
               "free some space, or stop etcd and move the old member directory to another disk");
 }
@@ -96,8 +97,7 @@ Status Rejoin::Prepare(SecretBytes password) {
   if (!report::Rejoins(*target.places.kind)) {
     outcome_.own_way = report::ReplaceMemberStep(*target.places.kind, machine_.local.name, {});
     return Fail(ErrorKind::kRefused, "managed-membership",
-                fmt::format("rejoin: this is a node of the kind {}, where something else manages "
-                            "etcd's membership",
+                fmt::format("rejoin: on a {} node, the distribution manages etcd's membership",
                             target.places.kind->name),
                 "use the distribution's own procedure");
   }

@@ -20,7 +20,7 @@ Status Waiter::Wait(const std::string& reason, std::optional<std::chrono::second
   if (now - began_ > timeout) {
     return Fail(ErrorKind::kOther, "rejoin-timeout",
                 fmt::format("rejoin: no progress for {} s: {}", timeout.count(), reason),
-                "fix that, then run the same command again: it continues");
+                "fix the cause, then run the same command again to continue");
   }
   if (now - said_at_ >= (reason == said_ ? kBetweenRepeats : kBetweenLines)) {
     Say("  " + reason);

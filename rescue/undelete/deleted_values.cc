@@ -32,9 +32,10 @@ Status RefuseOtherPast(const FileView& data, const ReadableFile& snapshot, std::
   if (!kinship || *kinship == backup::Kinship::kSamePast) return {};
   return Fail(
       ErrorKind::kUsage, "other-past",
-      fmt::format("look into {}: it is of another cluster, or of a past that this one gave up",
-                  name),
-      "name a backup of this cluster");
+      fmt::format(
+          "cannot use {}: it is from another cluster, or from a history that a restore discarded",
+          name),
+      "specify a backup of this cluster");
 }
 
 class BorrowedFile final : public ReadableFile {

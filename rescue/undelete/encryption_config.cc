@@ -25,8 +25,8 @@ std::optional<std::string> NamedBy(const node::Manifest& server) {
 Result<Bytes> ReadHere(const std::string& path) {
   ASSIGN_OR_RETURN(auto text, ReadSmallFile(path, kMiB));
   if (text) return *std::move(text);
-  return Fail(ErrorKind::kUsage, "not-found", fmt::format("open {}: it is not there", path),
-              "name the file of the API server's --encryption-provider-config");
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("cannot open {}: file not found", path),
+              "specify the file that the API server uses as --encryption-provider-config");
 }
 
 }  // namespace

@@ -179,8 +179,8 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
     }
     if (*damaged) {
       return Fail(ErrorKind::kDataDamaged, "backend-damaged",
-                  fmt::format("read {}: its keys cannot be listed", path),
-                  "etcd-rescue check says what is damaged");
+                  fmt::format("cannot list the keys in {}: the database is corrupt", path),
+                  "run `etcd-rescue check` for details");
     }
     most = std::min(2 * most, kMostAtOnce);
     for (auto& kept : piece) take(std::move(kept));

@@ -29,18 +29,18 @@ std::string Describe(const MissingObject& object) {
   const std::string_view lease = object.had_lease ? "; it had a lease" : "";
   switch (object.state) {
     case ObjectState::kLast:
-      return fmt::format("as it last was{}", lease);
+      return fmt::format("latest version found{}", lease);
     case ObjectState::kOlder:
-      return fmt::format("only as it was {}{}: --older restores that",
-                         object.written_at.empty() ? "before its last change"
-                                                   : "at " + Printable(object.written_at),
-                         lease);
+      return fmt::format(
+          "only an older version found, from {}{}; --older restores it",
+          object.written_at.empty() ? "before its last change" : Printable(object.written_at),
+          lease);
     case ObjectState::kClosed:
       return fmt::format("{}{}{}", object.problem, object.hint.empty() ? "" : ": ", object.hint);
     case ObjectState::kAbsent:
       break;
   }
-  return fmt::format("its value{} is not here: add --from with a snapshot from before",
+  return fmt::format("value{} not found; add --from with an earlier snapshot",
                      object.revision == 0 ? "" : fmt::format(" (revision {})", object.revision));
 }
 
@@ -49,12 +49,12 @@ std::string DescribeGroup(std::span<const MissingObject* const> members) {
     return std::ranges::count(members, state, &MissingObject::state);
   };
   std::string text = fmt::format("{} objects, ", members.size());
-  if (count(ObjectState::kLast) == std::ssize(members)) return text + "all as they last were";
-  text += fmt::format("{} as they last were", count(ObjectState::kLast));
+  if (count(ObjectState::kLast) == std::ssize(members)) return text + "all in their latest version";
+  text += fmt::format("{} in their latest version", count(ObjectState::kLast));
   const std::pair<ObjectState, const char*> others[] = {
-      {ObjectState::kOlder, "older (--older restores them)"},
-      {ObjectState::kAbsent, "not here (add --from with a snapshot from before)"},
-      {ObjectState::kClosed, "unreadable (-v says why)"}};
+      {ObjectState::kOlder, "in an older version (--older restores them)"},
+      {ObjectState::kAbsent, "not found (add --from with an earlier snapshot)"},
+      {ObjectState::kClosed, "unreadable (-v shows why)"}};
   for (const auto& [state, words] : others) {
     if (count(state) > 0) text += fmt::format("; {} {}", count(state), words);
   }
@@ -93,7 +93,7 @@ std::vector<Row> RowsOf(const Missing& missing) {
     rows.push_back({&it, it.Title(),
                     it.detail.empty()
                         ? "deleted and recreated; the old content is not available for comparison"
-                        : "deleted and recreated with other content: " + it.detail});
+                        : "deleted and recreated with different content: " + it.detail});
   }
   std::ranges::stable_sort(rows, std::greater(),
                            [](const Row& row) { return row.first->incident; });
@@ -143,8 +143,8 @@ void AddLeftOut(report::TextLines& lines, const Missing& missing, bool verbose) 
       for (const std::string& title : titles)
         items.push_back(fmt::format("{}: {}", title, omission->reason));
     } else if (can_be_named) {
-      items.push_back(
-          fmt::format("{}: {} (restored only if named)", DescribeFields(titles), omission->reason));
+      items.push_back(fmt::format("{}: {} (restored only if selected by name)",
+                                  DescribeFields(titles), omission->reason));
     } else {
       items.push_back(fmt::format("{} {} (-v lists them)", titles.size(), omission->reason));
     }
@@ -247,11 +247,10 @@ std::string NothingMissing(const Missing& missing) {
   const bool has_exceptions = std::ranges::any_of(missing.left_out, [](const LeftOut& it) {
     return it.omission->unless != kubernetes::Omission::Unless::kNever;
   });
-  const std::string_view claim =
-      scope.is_selection          ? "Nothing that was deleted is missing from this selection"
-      : scope.other_deletions > 0 ? "No deleted object is missing"
-                                  : "Nothing that was deleted is missing";
-  return fmt::format("{} below {} since {}{}.", claim,
+  const std::string_view claim = scope.is_selection ? "Nothing to restore for this selection"
+                                 : scope.other_deletions > 0 ? "No objects to restore"
+                                                             : "Nothing to restore";
+  return fmt::format("{} among the deletions under {} since {}{}.", claim,
                      scope.prefix.empty() ? "any prefix" : Printable(scope.prefix), since,
                      has_exceptions ? ", except what is left out" : "");
 }

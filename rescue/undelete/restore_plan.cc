@@ -167,7 +167,7 @@ bool Planner::IsReady(const DeletedObject& object, const json& value) {
     } else if (IsChosen(*needed)) {
       plan_.waiting.push_back(fmt::format("{} needs {} first", object.row.Title(), title));
     } else {
-      Note(fmt::format("some objects need {}: name that, too", title));
+      Note(fmt::format("some objects need {}: select it too", title));
     }
     return false;
   }
@@ -236,14 +236,14 @@ void Planner::AddVolumeRelease(const DeletedObject& claim) {
   const DeletedObject* const volume = deleted_.Lookup(kVolumes, "", claim.volume);
   if (volume != nullptr && IsLeftOut(*volume)) {
     return Note(fmt::format(
-        "the data of volume {} were deleted with it (reclaimPolicy Delete): claim {} gets a "
-        "new, empty one. If the storage still exists, restore the volume by name first",
+        "the data of volume {} was deleted with it (reclaimPolicy Delete), so PVC {} gets a new, "
+        "empty volume. If the storage still exists, restore the volume by name first",
         Printable(claim.volume), Printable(claim.row.place)));
   }
   if (volume != nullptr && !volume->exists()) return;  // it is restored without the old uid
   const auto current = deleted_.LoadCurrent(claim.row.key);
   if (current && TextAt(*current, "spec.volumeName") != claim.volume) {
-    return Note(fmt::format("claim {} no longer uses volume {}, which has its old data",
+    return Note(fmt::format("PVC {} no longer uses volume {}, which has its old data",
                             Printable(claim.row.place), Printable(claim.volume)));
   }
   std::string stale_uid = claim.uid;
@@ -367,8 +367,9 @@ Result<Document> ToDocument(const json& object, std::string_view key) {
   try {
     return Document{TextAt(object, "kind"), object.dump()};
   } catch (const json::exception&) {
-    return Fail(ErrorKind::kDataDamaged, "object-damaged",
-                fmt::format("read {}: it has text that is not UTF-8", Printable(key)));
+    return Fail(
+        ErrorKind::kDataDamaged, "object-damaged",
+        fmt::format("cannot read {}: it contains text that is not valid UTF-8", Printable(key)));
   }
 }
 

@@ -243,7 +243,7 @@ Result<std::pair<std::int64_t, std::int64_t>> ParseTimeOption(const std::string&
     if (!text.contains('-') && time > now + kDaySeconds / 24) time -= kDaySeconds;
     return std::pair(time, time + format.seconds - 1);
   }
-  return Fail(ErrorKind::kUsage, "bad-time", fmt::format("{} is not a time", Printable(text)),
+  return Fail(ErrorKind::kUsage, "bad-time", fmt::format("{} is not a valid time", Printable(text)),
               "use a duration such as 10m, a time such as 14:05, or 2026-12-26T14:05:30Z");
 }
 

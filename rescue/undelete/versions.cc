@@ -184,9 +184,9 @@ Result<std::pair<std::string, Bytes>> KeyVersions::ReadStored(const std::string&
     ASSIGN_OR_RETURN(Bytes value, Read(*stored));
     return std::pair(key, std::move(value));
   }
-  return Fail(ErrorKind::kUsage, "no-such-version",
-              fmt::format("version {} was not found", Printable(id)),
-              "--older without --at lists the versions; --from searches a snapshot, too");
+  return Fail(
+      ErrorKind::kUsage, "no-such-version", fmt::format("version {} was not found", Printable(id)),
+      "run --older without --at to list the versions, or add --from to search a snapshot too");
 }
 
 Result<Document> KeyVersions::MakeDocument(const DeletedObjects& cluster,
@@ -234,7 +234,7 @@ report::TextLines ToText(std::span<const VersionList> lists, std::string_view co
     if (offered == list.versions.end() && (is_snapshot || !list.exists))
       offered = list.versions.begin();
     if (offered == list.versions.end()) {
-      lines.emplace_back("No earlier version was found. --from searches a snapshot, too.");
+      lines.emplace_back("No earlier version was found. Add --from to search a snapshot too.");
     } else {
       report::Row(lines, "bring back", "{}",
                   RestoreCommand(list, command, offered->id, is_snapshot));

@@ -293,7 +293,8 @@ Result<Bytes> PastValueReader::Read(const PastValue& value) const {
                              etcd::LengthIn(value.digest));
     if (!bytes || etcd::DigestOf(*bytes) == value.digest) return bytes;
   }
-  return Fail(ErrorKind::kOther, "log-changed", "read the log: it was changed meanwhile");
+  return Fail(ErrorKind::kOther, "log-changed",
+              "cannot read the WAL: it changed while it was being read");
 }
 
 }  // namespace rescue::undelete
