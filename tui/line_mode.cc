@@ -221,7 +221,7 @@ std::string LineMode::Update(const Model& model) {
 
 bool LineMode::MayShow(const Model& model, std::string_view line) const {
   if (IsAnswer(model, line)) return true;
-  if (pasting_ || hidden_ || typed_ahead_) return false;
+  if (pasting_ || hidden_ || typed_ahead_ || scripted_) return false;
   return !Show(model).takes_secret && !LooksLikeSecret(line);
 }
 

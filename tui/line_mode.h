@@ -15,6 +15,8 @@ class LineMode {
 
   // Lines are wrapped for a terminal of so many columns.
   void FitTo(int columns);
+  // A script's wrong answers are not echoed: one of them may be a secret at the wrong question.
+  void SetScripted(bool scripted) { scripted_ = scripted; }
   // What is to be printed because the model has changed since the last call; usually nothing.
   std::string Update(const Model& model);
   // A key, from a terminal that echoes nothing by itself or from a pipe. `out` gets what is to be
@@ -47,6 +49,7 @@ class LineMode {
   std::size_t field_ = 0;  // the one that is asked for
   bool prompt_due_ = true;
   LineInput input_;
+  bool scripted_ = false;
   bool pasting_ = false;
   bool hidden_ = false;       // the line was pasted, and might be a secret
   bool typed_ahead_ = false;  // the line was started while a task was running

@@ -196,6 +196,7 @@ class Wizard {
     if (!console.in_lines()) return;
     if (InCharge(number)) {
       console.line_mode.FitTo(console.columns());
+      console.line_mode.SetScripted(console.is_pipe());
       console.Send(console.line_mode.Update(model_));
     } else {
       PrintMirror(console);
