@@ -25,7 +25,7 @@ constexpr Packer kPackers[] = {
     {"BZh", "bzip2", "bzip2 -dk {}"},
     {"\x04\x22\x4D\x18", "lz4", "lz4 -dk {}"},
     {"7z\xBC\xAF", "7z", "7z x {}"},
-    {"Salted__", "OpenSSL's enc", "openssl enc -d -aes-256-cbc -pbkdf2 -in {} -out snapshot.db"},
+    {"Salted__", "openssl enc", "openssl enc -d -aes-256-cbc -pbkdf2 -in {} -out snapshot.db"},
     {"age-encryption.org", "age", "age -d -i KEYFILE -o snapshot.db {}"},
     // Its first bytes tell of a passphrase, or of an RSA or elliptic key.
     {"-----BEGIN PGP", kGnuPg, kDecrypt},
@@ -36,17 +36,18 @@ constexpr Packer kPackers[] = {
 
 std::unexpected<Error> Packed(std::string_view shown, std::string_view how,
                               const std::string& command) {
-  return Fail(ErrorKind::kUsage, "packed",
-              fmt::format("restore from {}: it is packed with {}", shown, how),
-              fmt::format("unpack it, and name what comes out: {}", command));
+  return Fail(
+      ErrorKind::kUsage, "packed",
+      fmt::format("restore from {}: the file is compressed or encrypted with {}", shown, how),
+      fmt::format("unpack the file, then restore from the result: {}", command));
 }
 
 std::unexpected<Error> IsDataDirectory(std::string_view shown, const std::string& how) {
-  return Fail(
-      ErrorKind::kUsage, "data-directory",
-      fmt::format("restore from {}: it is a copy of a whole data directory, so a survivor itself",
-                  shown),
-      how);
+  return Fail(ErrorKind::kUsage, "data-directory",
+              fmt::format("restore from {}: this is a copy of a whole data directory, which can be "
+                          "recovered directly",
+                          shown),
+              how);
 }
 
 // A name of a file within a data directory.
@@ -54,8 +55,8 @@ bool IsOfMember(std::string_view name) { return name.ends_with("member/snap/db")
 
 std::unexpected<Error> Nothing(std::string_view shown) {
   return Fail(ErrorKind::kUsage, "no-backup",
-              fmt::format("restore from {}: this archive holds no snapshot of etcd", shown),
-              "name the file that etcdctl or the cluster's backup made");
+              fmt::format("restore from {}: the archive contains no etcd snapshot", shown),
+              "specify a file created by etcdctl snapshot save or by the cluster's backup job");
 }
 
 // ---- .zip: what APPNOTE.TXT calls the central directory says where its entries are ----
@@ -123,8 +124,7 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     constexpr std::uint32_t kInExtra = ~std::uint32_t{0};  // larger than 4 GiB
     const bool is_encrypted = (packed.flags & 1) != 0;
     if (is_encrypted || packed.size == kInExtra || entry->offset == kInExtra) {
-      return Packed(shown, is_encrypted ? "zip and a password" : "zip, in its form for large files",
-                    unpack);
+      return Packed(shown, is_encrypted ? "zip and a password" : "the ZIP64 format", unpack);
     }
     ASSIGN_OR_RETURN(const Bytes local, ReadExactly(file, entry->offset, sizeof(ZipLocal)));
     const ZipFile header = ByteReader(local).Read<ZipLocal>()->file;
@@ -141,9 +141,8 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     const auto first = OpenObject(file, options)->ReadUpTo(kFirstBytes);
     if (!first || !StartsAsBackend(*first)) continue;
     if (IsOfMember(AsText(*called))) {
-      return IsDataDirectory(shown, unpack +
-                                        "; then etcd-rescue plan with the folder that holds "
-                                        "member/");
+      return IsDataDirectory(
+          shown, unpack + "; then run etcd-rescue plan on the directory that contains member/");
     }
     return options;
   }
@@ -195,9 +194,9 @@ Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options,
     ASSIGN_OR_RETURN(const Bytes first, read(std::min<std::uint64_t>(size, kFirstBytes)));
     if (is_file && StartsAsBackend(first)) {
       if (IsOfMember(name)) {
-        return IsDataDirectory(shown,
-                               fmt::format("tar -xf {}; then etcd-rescue plan {}", ShellWord(shown),
-                                           ShellWord(ParentPath(ParentPath(ParentPath(name))))));
+        return IsDataDirectory(
+            shown, fmt::format("tar -xf {}; then run etcd-rescue plan {}", ShellWord(shown),
+                               ShellWord(ParentPath(ParentPath(ParentPath(name))))));
       }
       options.plain = {begin, size};
       options.limit = size;
@@ -235,8 +234,10 @@ Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& na
   if (start.starts_with("SQLite format 3")) {
     return Fail(
         ErrorKind::kUsage, "not-etcd",
-        fmt::format("restore from {}: it is an SQLite database: this k3s had no etcd", shown),
-        "stop k3s, put the file back as server/db/state.db, start it");
+        fmt::format(
+            "restore from {}: this is an SQLite database, so this K3s server did not use etcd",
+            shown),
+        "stop K3s, copy the file to server/db/state.db, and start K3s again");
   }
   options.compression = start.starts_with("\x1F\x8B") ? Compression::kGzip : CompressionOf(name);
   if (options.compression != Compression::kNone) {
@@ -260,11 +261,13 @@ Status RefuseDataDirectory(const FileView& files, const std::string& path, std::
     });
     if (has_snapshot && !is_member) return {};
     const std::string word = ShellWord(shown);
-    return IsDataDirectory(shown,
-                           fmt::format("{}; or, without what only its log has: --from {}/{}",
-                                       is_member ? "etcd-rescue plan, with the folder above it"
-                                                 : "etcd-rescue plan " + word,
-                                       word, backend));
+    return IsDataDirectory(
+        shown,
+        fmt::format(
+            "{}; or, to restore without the writes that are only in its WAL, use --from {}/{}",
+            is_member ? "run etcd-rescue plan on its parent directory"
+                      : "run etcd-rescue plan " + word,
+            word, backend));
   }
   return {};
 }

@@ -192,24 +192,25 @@ class Choice {
     }
     if (highest != nullptr) {
       chain.warnings.push_back(
-          fmt::format("{} is older, with a higher revision, and was passed over: {}",
+          fmt::format("skipped {}, which is older but has a higher revision: {}",
                       highest->object.path, highest->reason.message));
     }
     if (newest_->full.is_loose && newest_->full.name.created > chain.full.name.created) {
       chain.warnings.push_back(
-          fmt::format("{} is newer by time and holds less, revision {}: not taken",
+          fmt::format("skipped {}, which has a later timestamp but only reaches revision {}",
                       newest_->full.path, newest_->reachable));
     }
     if (other_) {
-      chain.warnings.push_back(
-          fmt::format("{} has a higher revision, of another {}; {} takes it", Describe(*other_),
-                      is_other_cluster_ ? "cluster: one that was made anew has saved here since"
-                                        : "past: etcd went back to an older state since",
-                      OptionFor(*other_)));
+      chain.warnings.push_back(fmt::format(
+          "{} has a higher revision but belongs to {}; to use it, specify {}", Describe(*other_),
+          is_other_cluster_
+              ? "another cluster (a newly created cluster has saved backups here since then)"
+              : "a diverged history (etcd was later restored to an older state)",
+          OptionFor(*other_)));
     } else if (!chain.gap && deltas_.last() > chain.reachable) {
-      chain.warnings.push_back(
-          fmt::format("deltas there reach revision {}, and do not lead on from {}", deltas_.last(),
-                      chain.deltas.empty() ? chain.full.path : chain.deltas.back().path));
+      chain.warnings.push_back(fmt::format(
+          "some delta snapshots reach revision {}, but they do not continue from {}",
+          deltas_.last(), chain.deltas.empty() ? chain.full.path : chain.deltas.back().path));
     }
     chain.passed_over = std::move(passed_over_);
     return std::move(chain);
@@ -260,9 +261,10 @@ class Choice {
     if (*kinship == Kinship::kOtherCluster && chain.full.is_loose) {
       return Fail(
           ErrorKind::kUsage, "several-clusters",
-          fmt::format("choose a backup: {} is the newest, and of another cluster than {}",
+          fmt::format("choose a backup: the latest backup, {}, is from a different cluster than {}",
                       Describe(*best_), Describe(chain)),
-          fmt::format("say which one is meant: {}, or {}", OptionFor(chain), OptionFor(*best_)));
+          fmt::format("specify which backup to use: {} or {}", OptionFor(chain),
+                      OptionFor(*best_)));
     }
     if (*kinship != Kinship::kSamePast) {
       if (LeadsToStray(chain.full) && TimeOf(chain) > TimeOf(*best_)) std::swap(*best_, chain);
@@ -299,10 +301,12 @@ class Choice {
 Status CutAt(std::uint64_t to_revision, Chain& chain) {
   if (chain.reachable < to_revision) {
     if (to_revision <= chain.newest) RETURN_IF_ERROR(RefuseGap(chain));
-    return Fail(ErrorKind::kUsage, "revision-unreachable",
-                fmt::format("look for revision {}: the backups from {} on reach {}", to_revision,
-                            chain.full.path, chain.reachable),
-                fmt::format("choose a revision up to {}", chain.reachable));
+    return Fail(
+        ErrorKind::kUsage, "revision-unreachable",
+        fmt::format(
+            "cannot restore to revision {}: the backups starting with {} only reach revision {}",
+            to_revision, chain.full.path, chain.reachable),
+        fmt::format("choose a revision up to {}", chain.reachable));
   }
   std::erase_if(chain.deltas,
                 [&](const StoreObject& delta) { return delta.name.start > to_revision; });
@@ -312,19 +316,21 @@ Status CutAt(std::uint64_t to_revision, Chain& chain) {
 
 Error NoFull(const Store& store, std::optional<std::uint64_t> to_revision) {
   if (store.objects.empty()) {
-    return {ErrorKind::kUsage, "no-backup", "choose a backup: there is none",
-            "name the folder that holds v1/ or v2/"};
+    return {ErrorKind::kUsage, "no-backup", "choose a backup: no backups found",
+            "specify the directory that contains v1/ or v2/"};
   }
   if (to_revision) {
-    return {ErrorKind::kDataDamaged, "no-full",
-            fmt::format("look for revision {}: every full snapshot is of a later one, or there is "
-                        "none",
-                        *to_revision),
-            "choose a later revision; `backups` lists them"};
+    return {
+        ErrorKind::kDataDamaged, "no-full",
+        fmt::format(
+            "cannot restore to revision {}: there is no full snapshot at or before this revision",
+            *to_revision),
+        "choose a later revision; the backups command lists the available ones"};
   }
-  return {ErrorKind::kDataDamaged, "no-full",
-          "choose a backup: there are deltas, but no full snapshot that they belong to",
-          "bring the full snapshot (Full-...) that was made before the first delta"};
+  return {
+      ErrorKind::kDataDamaged, "no-full",
+      "choose a backup: found delta snapshots, but not the full snapshot that they are based on",
+      "add the full snapshot (Full-...) that was taken before the first delta snapshot"};
 }
 
 Result<Chain> ChainTo(const Store& store, std::uint64_t to_revision, const Contents& contents) {
@@ -349,10 +355,10 @@ Result<Chain> ChainTo(const Store& store, std::uint64_t to_revision, const Conte
 Status RefuseGap(const Chain& chain) {
   if (!chain.gap) return {};
   return Fail(ErrorKind::kDataDamaged, "backup-gap",
-              fmt::format("follow the deltas: revisions {} to {} are missing before {}",
+              fmt::format("gap in the delta snapshots: revisions {} to {} are missing before {}",
                           chain.gap->first, chain.gap->last, chain.gap->before),
-              fmt::format("bring the missing delta, or accept the last revision before the hole: "
-                          "--to-revision {}",
+              fmt::format("add the missing delta snapshot, or restore to the last revision before "
+                          "the gap with --to-revision {}",
                           chain.reachable));
 }
 
@@ -390,8 +396,9 @@ Result<Chain> ChooseChain(const Store& store, std::optional<std::uint64_t> to_re
   for (const auto& [object, reason] : chain.passed_over) {
     if (object.name.last <= chain.reachable || !IsLater(object, chain.full)) continue;
     Error error = reason;
-    error.hint = fmt::format("fetch it again; or take what the others have: --to-revision {}",
-                             chain.reachable);
+    error.hint = fmt::format(
+        "download the file again, or restore from the remaining backups with --to-revision {}",
+        chain.reachable);
     return Fail(std::move(error));
   }
   RETURN_IF_ERROR(RefuseGap(chain));

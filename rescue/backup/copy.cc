@@ -67,7 +67,7 @@ Result<Copied> CopyFileHashed(const ReadableFile& source, FileSystem& files,
     ASSIGN_OR_RETURN(const std::size_t back, copy->ReadAt(offset, buffer.first(copied)));
     if (back == copied) return copied + read;
     return Fail(ErrorKind::kOther, "io",
-                fmt::format("read the copy {} back: it ends at {} instead of {}", Printable(path),
+                fmt::format("verify the copy {}: it ends at byte {} instead of {}", Printable(path),
                             offset + back, offset + copied));
   };
   return CopyPieces(next, files, path, progress);

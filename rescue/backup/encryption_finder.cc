@@ -43,10 +43,10 @@ void EncryptionFinder::Look(ByteView piece) {
 
 std::string DescribeEncryption(std::string_view provider) {
   return fmt::format(
-      "Secrets in it are encrypted at rest ({}): before kubeadm init, or any API server's start, "
-      "bring from the old control plane the file that its --encryption-provider-config names{}; "
-      "K3s and RKE2 keep theirs in server/cred/encryption-config.json",
-      provider, provider == "kms" ? ", and the KMS plugin" : "");
+      "Secrets in this backup are encrypted at rest ({}): before you run kubeadm init or start an "
+      "API server, restore the old control plane's --encryption-provider-config file{}; on K3s and "
+      "RKE2, the file is server/cred/encryption-config.json",
+      provider, provider == "kms" ? " and its KMS plugin" : "");
 }
 
 }  // namespace rescue::backup

@@ -79,7 +79,7 @@ class JsonCursor {
     if (!NextCharacter(found)) return false;
     // Not contains(), a call into libc for each character.
     if (std::ranges::find(wanted, found) == wanted.end()) {
-      return Bad(fmt::format("'{}' where one of \"{}\" belongs",
+      return Bad(fmt::format("found '{}', expected one of \"{}\"",
                              Printable(std::string_view(&found, 1)), wanted));
     }
     ++at_;
@@ -103,14 +103,14 @@ class JsonCursor {
   bool Take(std::uint64_t& number) {
     char first = 0;
     if (!NextCharacter(first)) return false;
-    if (first == '-') return Bad("a negative number");
-    if (first < '0' || first > '9') return Bad("no number");
+    if (first == '-') return Bad("unexpected negative number");
+    if (first < '0' || first > '9') return Bad("expected a number");
     constexpr auto kMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
     const auto [end, error] = std::from_chars(at_, end_, number);
-    if (error != std::errc() || number > kMax) return Bad("a number above 2^63 - 1");
+    if (error != std::errc() || number > kMax) return Bad("the number is larger than 2^63 - 1");
     if (end == end_) return false;
-    if (*end == '.' || *end == 'e' || *end == 'E') return Bad("a number that is no integer");
-    if (first == '0' && end != at_ + 1) return Bad("a number with zeros in front");
+    if (*end == '.' || *end == 'e' || *end == 'E') return Bad("the number is not an integer");
+    if (first == '0' && end != at_ + 1) return Bad("the number has leading zeros");
     at_ = end;
     return true;
   }
@@ -132,7 +132,7 @@ class JsonCursor {
         return Bad(fmt::format("unknown field \"{}\"{}", Printable(name, 40), fields.where));
       }
       const unsigned bit = 1U << (field - fields.all.begin());
-      if ((seen & bit) != 0) return Bad(fmt::format("field \"{}\" twice", name));
+      if ((seen & bit) != 0) return Bad(fmt::format("duplicate field \"{}\"", name));
       seen |= bit;
       if (!std::visit([this](auto* into) { return Take(*into); }, field->into)) return false;
       if (!TakeAny(",}", next)) return false;
@@ -165,9 +165,9 @@ class EventOrder {
     }
     if (next_sub_ == kMaxTransaction) {
       return Fail(ErrorKind::kRefused, "delta-too-large",
-                  fmt::format("read the events of {}: revision {} has more than {} changes", label_,
-                              event.main, kMaxTransaction),
-                  "look at where the object comes from; no etcd writes such a transaction");
+                  fmt::format("read delta snapshot {}: revision {} has more than {} changes",
+                              label_, event.main, kMaxTransaction),
+                  "check where the file came from; etcd does not write transactions of this size");
     }
     if (next_sub_ > 0 && !Note(event.key)) {
       return Refuse("delta-duplicate-key", fmt::format("revision {} changes key {} twice",
@@ -181,11 +181,11 @@ class EventOrder {
   Status Finish() const {
     if (last_main_ == 0) {
       return Refuse("delta-empty",
-                    fmt::format("it has none, but its name promises revisions {} to {}",
+                    fmt::format("it contains no events, but its name indicates revisions {} to {}",
                                 name_.start, name_.last));
     }
     if (name_.last != 0 && last_main_ != name_.last) {
-      return Refuse("delta-short", fmt::format("they end at revision {}, its name promises {}",
+      return Refuse("delta-short", fmt::format("it ends at revision {}, but its name indicates {}",
                                                last_main_, name_.last));
     }
     return {};
@@ -193,65 +193,67 @@ class EventOrder {
 
  private:
   std::unexpected<Error> Refuse(std::string_view code, const std::string& reason) const {
-    return Fail(ErrorKind::kDataDamaged, code,
-                fmt::format("read the events of {}: {}", label_, reason),
-                fmt::format("restore to before it (--to-revision {}), or fetch it again",
-                            name_.start > 0 ? name_.start - 1 : 0));
+    return Fail(
+        ErrorKind::kDataDamaged, code, fmt::format("read delta snapshot {}: {}", label_, reason),
+        fmt::format(
+            "download the file again, or restore to an earlier revision with --to-revision {}",
+            name_.start > 0 ? name_.start - 1 : 0));
   }
 
   Status CheckShape(const Event& event) const {
     const auto refuse = [&](std::string_view reason) {
       return Refuse("delta-event", fmt::format("revision {}: {}", event.main, reason));
     };
-    if (event.main == 0) return refuse("an event without a revision");
-    if (event.key.empty()) return refuse("an event without a key");
+    if (event.main == 0) return refuse("an event has no revision");
+    if (event.key.empty()) return refuse("an event has no key");
     if (event.tombstone) {
       if (event.value.empty() && event.create_revision == 0 && event.version == 0 &&
           event.lease == 0) {
         return {};
       }
-      return refuse("a deletion that has more than a key and a revision");
+      return refuse("a delete event has fields other than the key and the revision");
     }
     if (event.create_revision == 0 || event.create_revision > event.main) {
-      return refuse(fmt::format("created at {}, which is not before it", event.create_revision));
+      return refuse(fmt::format("invalid create revision {}", event.create_revision));
     }
     // A key gets version 1 when it is created and at most one more with every later revision.
     const bool is_new = event.create_revision == event.main;
     const std::uint64_t most = event.main - event.create_revision + 1;
     if (event.version == 0 || event.version > most || is_new != (event.version == 1)) {
-      return refuse(
-          fmt::format("version {} of a key created at {}", event.version, event.create_revision));
+      return refuse(fmt::format("invalid version {} for a key created at revision {}",
+                                event.version, event.create_revision));
     }
     return {};
   }
 
   Status CheckRevision(std::uint64_t main) const {
     if (name_.last != 0 && main > name_.last) {
-      return Refuse("delta-beyond-name",
-                    fmt::format("revision {} is after {}, the last one that its name says", main,
-                                name_.last));
+      return Refuse(
+          "delta-beyond-name",
+          fmt::format("it contains revision {}, but its name indicates that it ends at {}", main,
+                      name_.last));
     }
     if (last_main_ == 0) {
       if (name_.start == 0) return {};
       if (main < name_.start) {
-        return Refuse("delta-order", fmt::format("it starts with revision {}, its name says {}",
-                                                 main, name_.start));
+        return Refuse(
+            "delta-order",
+            fmt::format("it starts at revision {}, but its name indicates {}", main, name_.start));
       }
       if (main > name_.start) {
-        return Refuse(
-            "delta-hole",
-            fmt::format("revisions {} to {} are missing: its name says that it starts there",
-                        name_.start, main - 1));
+        return Refuse("delta-hole",
+                      fmt::format("revisions {} to {} are missing from the start of the file",
+                                  name_.start, main - 1));
       }
       return {};
     }
     if (main < last_main_) {
-      return Refuse("delta-order", fmt::format("revision {} comes after {}", main, last_main_));
+      return Refuse("delta-order",
+                    fmt::format("revisions are out of order: {} follows {}", main, last_main_));
     }
     if (main > last_main_ + 1) {
-      return Refuse(
-          "delta-hole",
-          fmt::format("revision {} follows {}: what lies between is missing", main, last_main_));
+      return Refuse("delta-hole",
+                    fmt::format("gap in the revisions: {} follows {}", main, last_main_));
     }
     return {};
   }
@@ -307,14 +309,13 @@ class Delta {
  private:
   std::unexpected<Error> Refuse(std::string_view code, const std::string& reason) const {
     return Fail(ErrorKind::kDataDamaged, code,
-                fmt::format("read the events of {}: {}", label_, reason),
-                "fetch the object again from where the backups are kept, or restore to before it "
-                "(--to-revision)");
+                fmt::format("read delta snapshot {}: {}", label_, reason),
+                "download the file again, or restore to an earlier revision with --to-revision");
   }
   std::unexpected<Error> TooLarge(const std::string& what) const {
     return Fail(ErrorKind::kRefused, "delta-too-large",
-                fmt::format("read the events of {}: {}", label_, what),
-                "look at where the object comes from; no etcd writes such an event");
+                fmt::format("read delta snapshot {}: {}", label_, what),
+                "check where the file came from; etcd does not write events of this size");
   }
 
   ByteView unparsed() const { return ByteView(buffer_).subspan(begin_, end_ - begin_); }
@@ -328,8 +329,8 @@ class Delta {
     end_ -= std::exchange(begin_, 0);
     if (end_ == buffer_.size()) {
       if (end_ >= kLargestBuffer) {
-        return TooLarge(
-            fmt::format("byte {}: an event of more than {}", dropped_, FormatSize(kLargestBuffer)));
+        return TooLarge(fmt::format("byte {}: the event is larger than {}", dropped_,
+                                    FormatSize(kLargestBuffer)));
       }
       buffer_.resize(std::clamp(2 * end_, kFirstBuffer, kLargestBuffer));
     }
@@ -355,9 +356,9 @@ class Delta {
       }
       ASSIGN_OR_RETURN(const bool more, ReadMore());
       if (!more) {
-        return Refuse(
-            "delta-truncated",
-            fmt::format("it ends at byte {}, in the middle of the list", dropped_ + end_));
+        return Refuse("delta-truncated",
+                      fmt::format("the file is truncated at byte {}, inside the event list",
+                                  dropped_ + end_));
       }
     }
   }
@@ -371,13 +372,13 @@ class Delta {
     const ByteView rest = unparsed();
     if (rest.size() < kSha256Size) {
       return Refuse("delta-truncated",
-                    fmt::format("only {} of the 32 bytes of its SHA-256 are there", rest.size()));
+                    fmt::format("the SHA-256 checksum is truncated ({} of 32 bytes)", rest.size()));
     }
     if (rest.size() > kSha256Size) {
-      return Refuse("delta-trailing-bytes", "something follows its SHA-256");
+      return Refuse("delta-trailing-bytes", "unexpected data after the SHA-256 checksum");
     }
     if (!Equal(rest, hasher_.Finish())) {
-      return Refuse("delta-hash-mismatch", "its SHA-256 is not the one at its end");
+      return Refuse("delta-hash-mismatch", "SHA-256 checksum mismatch");
     }
     return {};
   }
@@ -395,14 +396,15 @@ class Delta {
     const auto key_size = decode(event_.key, decoded_);
     const auto value_size = decode(event_.value, std::span(decoded_).subspan(key_room));
     if (!key_size || !value_size) {
-      return Refuse("delta-json", fmt::format("event {}: key or value is no base64", events_ + 1));
+      return Refuse("delta-json",
+                    fmt::format("event {}: the key or value is not valid base64", events_ + 1));
     }
     if (*key_size > kMaxKeySize || *value_size > kMaxValueSize) {
-      return TooLarge(fmt::format("event {}: a key of {} and a value of {}", events_ + 1,
+      return TooLarge(fmt::format("event {} is too large (key of {}, value of {})", events_ + 1,
                                   FormatSize(*key_size), FormatSize(*value_size)));
     }
     if (type_ > 1) {
-      return Refuse("delta-json", fmt::format("event {}: type {} is unknown", events_ + 1, type_));
+      return Refuse("delta-json", fmt::format("event {}: unknown type {}", events_ + 1, type_));
     }
     event_.tombstone = type_ == 1;
     event_.key = AsText(decoded_).substr(0, *key_size);

@@ -97,10 +97,13 @@ class Follower {
   Result<bool> Take(const Event& event) {
     ++followed_.events;
     if (event.main > followed_.revision + 1) {
-      return Fail(ErrorKind::kDataDamaged, "backup-gap",
-                  fmt::format("read {}: it goes on with revision {}, {} was reached", delta_->path,
-                              event.main, followed_.revision),
-                  fmt::format("--to-revision {} stops there", followed_.revision));
+      return Fail(
+          ErrorKind::kDataDamaged, "backup-gap",
+          fmt::format(
+              "read {}: it continues at revision {}, but the previous backups end at revision {}",
+              delta_->path, event.main, followed_.revision),
+          fmt::format("restore to the last revision before the gap with --to-revision {}",
+                      followed_.revision));
     }
     if (event.main <= known_until_) {
       ++followed_.repeated;
@@ -123,8 +126,8 @@ class Follower {
                                 const std::string& reason) const {
     return Fail(ErrorKind::kDataDamaged, code,
                 fmt::format("read {}: revision {} {}", delta_->path, event.main, reason),
-                fmt::format("it is of another past of this etcd, or of another one; "
-                            "--to-revision {} ends before it",
+                fmt::format("this delta snapshot is from a diverged history or another cluster; "
+                            "use --to-revision {} to stop before it",
                             delta_->name.start - 1));
   }
 
@@ -142,7 +145,8 @@ class Follower {
     const bool is_known = found != written_.end() && found->first == revision;
     if (is_known ? found->second == HashOfWrite(event) : written_.size() == kMostRemembered)
       return {};
-    return Refuse("delta-disagrees", event, "is another one than in the deltas before");
+    return Refuse("delta-disagrees", event,
+                  "differs from the same revision in an earlier delta snapshot");
   }
 
   // A record that is older than the last compaction may be gone.
@@ -157,7 +161,8 @@ class Follower {
       return {};
     }
     return Refuse("delta-disagrees", event,
-                  present ? "is another one than in the full backup" : "is not in the full backup");
+                  present ? "differs from the same revision in the full snapshot"
+                          : "is missing from the full snapshot");
   }
 
   Status CheckKey(const Event& event) {
@@ -176,7 +181,8 @@ class Follower {
                 keys_.size() == kMostRemembered;
     }
     if (!follows) {
-      return Refuse("delta-other-past", event, "changes what was not there before");
+      return Refuse("delta-other-past", event,
+                    "changes a key that does not match the earlier backups");
     }
     if (is_known || keys_.size() < kMostRemembered) {
       keys_.Set(before, now);
@@ -214,10 +220,11 @@ Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
                               StoreObject& reading) {
   ASSIGN_OR_RETURN(Follower follower, Follower::On(base));
   if (const std::uint64_t held = follower.followed().base_revision; held > options.last) {
-    return Fail(ErrorKind::kUsage, "revision-in-full",
-                fmt::format("restore to revision {}: the full backup {} already holds {}",
-                            options.last, LastName(reading.path), held),
-                fmt::format("choose an older full backup, or --to-revision {}", held));
+    return Fail(
+        ErrorKind::kUsage, "revision-in-full",
+        fmt::format("cannot restore to revision {}: the full snapshot {} is already at revision {}",
+                    options.last, LastName(reading.path), held),
+        fmt::format("choose an older full snapshot, or use --to-revision {}", held));
   }
   if (!deltas.empty()) RETURN_IF_ERROR(follower.LearnKeys(base));
   const auto later = FirstOfLater(deltas);

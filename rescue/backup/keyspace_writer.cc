@@ -37,7 +37,7 @@ Status KeyspaceWriter::Apply(const Event& event) {
   const etcd::Revision revision{event.main, event.sub};
   if (revision <= reached_) {
     return Fail(ErrorKind::kDataDamaged, "delta-order",
-                fmt::format("write revision {}.{}: it does not come after {}.{}", event.main,
+                fmt::format("write revision {}.{}: out of order after revision {}.{}", event.main,
                             event.sub, reached_.main, reached_.sub),
                 "use another backup");
   }

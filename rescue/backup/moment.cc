@@ -11,7 +11,7 @@ std::string AgeText(std::int64_t seconds) {
   constexpr std::int64_t kMinute = 60;
   constexpr std::int64_t kHour = 60 * kMinute;
   constexpr std::int64_t kDay = 24 * kHour;
-  if (seconds < 2 * kMinute) return "made just now";
+  if (seconds < 2 * kMinute) return "taken just now";
   if (seconds < 2 * kHour) return fmt::format("{} minutes old", seconds / kMinute);
   if (seconds < 2 * kDay) return fmt::format("{} hours old", seconds / kHour);
   return fmt::format("{} days old", seconds / kDay);
@@ -73,7 +73,7 @@ std::string Describe(const Moment& moment, std::int64_t now) {
   if (moment.at > 0) {
     const bool this_year = FormatTime(moment.at, "%Y") == FormatTime(now, "%Y");
     text += FormatTime(moment.at, this_year ? " of %-d %B %H:%M UTC" : " of %-d %B %Y %H:%M UTC");
-    if (moment.by_file) text += " (by the file's time)";
+    if (moment.by_file) text += " (file modification time)";
   }
   if (moment.revision > 0) text += fmt::format(", revision {}", moment.revision);
   if (moment.at > 0 && moment.at <= now) text += ", " + AgeText(now - moment.at);

@@ -34,8 +34,9 @@ class MemberAt final : public RedirectedFileSystem {
     if (path.starts_with("member/")) {
       return Place{&data_, JoinPath(place_, path.substr(path.find('/') + 1))};
     }
-    return Fail(ErrorKind::kOther, "not-found",
-                fmt::format("open {}: it is not part of what is built", Printable(path)));
+    return Fail(
+        ErrorKind::kOther, "not-found",
+        fmt::format("open {}: the path is not part of the restored member", Printable(path)));
   }
 
   FileSystem& data_;
@@ -64,7 +65,7 @@ Result<std::uint64_t> CountUnknown(const FileView& data, const std::string& back
 std::unexpected<Error> RejectMember(Error error) {
   error.kind = ErrorKind::kDataDamaged;
   if (error.hint.empty()) error.hint = "use another backup";
-  return Fail(std::move(error.Within("judge the restored member")));
+  return Fail(std::move(error.Within("verify the restored member")));
 }
 
 }  // namespace
@@ -211,7 +212,7 @@ Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
   etcd::InspectOptions whole = QuickInspection(plan_);
   whole.check_backend = true;
   whole.progress = [&](std::uint64_t done, std::uint64_t total) {
-    if (progress_) progress_("check of what was built", done, total);
+    if (progress_) progress_("verifying the restored member", done, total);
   };
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(member, whole));
   const auto verdict = etcd::Verify(findings);

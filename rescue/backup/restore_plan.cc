@@ -34,14 +34,15 @@ Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etc
   }
   if (options.name.empty()) {
     return Fail(ErrorKind::kUsage, "no-name",
-                "plan restore: the data directory does not say which member this is",
-                "say what etcd is called on this node, and where the others reach it; kubeadm has "
-                "--name $(hostname) --peer-url https://ADDRESS:2380, with the node's ADDRESS");
+                "plan restore: cannot determine the member's name from the data directory",
+                "specify this member's name and peer URL; with kubeadm, use --name $(hostname) "
+                "--peer-url https://ADDRESS:2380, where ADDRESS is this node's address");
   }
   if (options.peer_urls.empty()) {
-    return Fail(ErrorKind::kUsage, "no-peer-url",
-                "plan restore: the data directory does not say this member's peer URL",
-                "give --peer-url (etcd's --initial-advertise-peer-urls on this node)");
+    return Fail(
+        ErrorKind::kUsage, "no-peer-url",
+        "plan restore: cannot determine the member's peer URL from the data directory",
+        "specify --peer-url (the value of etcd's --initial-advertise-peer-urls on this node)");
   }
   ASSIGN_OR_RETURN(options.peer_urls, etcd::CheckPeerUrls(options.peer_urls));
   return {};
@@ -94,12 +95,12 @@ Result<edit::EditList> MakeEdits(const FileView& data, const Source& source, boo
 
 std::string DescribeSource(const Source& source) {
   std::string text =
-      fmt::format("the key space of {} ({})", source.base_path, FormatSize(source.base_size));
+      fmt::format("all keys in {} ({})", source.base_path, FormatSize(source.base_size));
   if (!source.deltas.empty()) {
-    text += fmt::format(" and {} deltas, revisions {} to {}", source.deltas.size(),
+    text += fmt::format(" and {} delta snapshots (revisions {} to {})", source.deltas.size(),
                         source.deltas.front().name.start, source.deltas.back().name.last);
   }
-  if (source.reached() != 0) text += fmt::format("; ends with revision {}", source.reached());
+  if (source.reached() != 0) text += fmt::format(", up to revision {}", source.reached());
   return text;
 }
 
@@ -123,7 +124,8 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
                    RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
   if (old == nullptr || !old->backend) {
-    plan.lost.emplace_back("everything after the backup; no survivor says how much that is");
+    plan.lost.emplace_back(
+        "all writes after the backup; their number is unknown without a readable database");
     plan.loss.unknown = true;
     return {};
   }
@@ -135,26 +137,25 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
     ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, source));
   }
   if (restore.is_other_past) {
-    plan.lost.push_back(
-        fmt::format("all that this survivor holds, up to revision {}: the backup is of another "
-                    "cluster, or of a past that this one has left; if the survivor is sound, "
-                    "restore from it instead (leave --from out)",
-                    most));
+    plan.lost.push_back(fmt::format(
+        "all data of this member, up to revision {}: the backup is from another cluster or a "
+        "diverged history; if the member's data is intact, recover from it instead (omit --from)",
+        most));
     plan.loss.unknown = true;
   } else if (reached == 0) {
-    plan.lost.push_back(fmt::format(
-        "everything after the backup; the survivor holds revision {} and up to {} more in its log",
-        plan.revision_before, old->tail.may_write));
+    plan.lost.push_back(
+        fmt::format("all writes after the backup; this member has revision {} and up to {} more "
+                    "writes in its WAL",
+                    plan.revision_before, old->tail.may_write));
     plan.loss.unknown = true;
   } else if (etcd::WritesBetween(reached, most) > 0) {
     plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
     plan.lost.push_back(
-        fmt::format("up to {} writes: the survivor reaches revision {}, the backup {}; if the "
-                    "survivor is sound, "
-                    "restore from it instead (leave --from out)",
+        fmt::format("up to {} writes: this member is at revision {}, the backup at {}; if the "
+                    "member's data is intact, recover from it instead (omit --from)",
                     plan.loss.revisions, most, reached));
   } else {
-    plan.lost.emplace_back("nothing that this survivor holds; everything after the backup");
+    plan.lost.emplace_back("all writes after the backup; this member has none of them");
   }
   return {};
 }
@@ -172,7 +173,7 @@ Status CarryLog(const FileView& data, const etcd::Findings* old, const Source& s
   const std::string reason = etcd::WhyNotCarried(findings);
   if (findings.backend_error || !reason.empty()) {
     restore.plan.warnings.push_back(
-        fmt::format("the survivor's log does not lead on from this backup: {}",
+        fmt::format("this member's WAL cannot be replayed on top of the backup: {}",
                     findings.backend_error ? findings.backend_error->message : reason));
     return {};
   }
@@ -220,9 +221,10 @@ void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
     restore.added = flags;
     return;
   }
-  restore.plan.warnings.push_back(fmt::format(
-      "revisions go back: clients that watched the old cluster would miss changes; recommended: {}",
-      flags));
+  restore.plan.warnings.push_back(
+      fmt::format("the revision goes backwards, so clients that watched the old cluster would miss "
+                  "changes; recommended: {}",
+                  flags));
   options.bump_revision = 0;
 }
 
@@ -232,16 +234,15 @@ void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd:
   plan.misleads_clients = !plan.lists_again;
   if (options.bump() > 0) {
     plan.kept.push_back(
-        fmt::format("every key with its revisions; new writes start {} later{}", options.bump(),
-                    plan.lists_again ? ", and what is older counts as compacted, so watchers "
-                                       "list again"
-                                     : ""));
+        fmt::format("every key with its revisions; the revision is bumped by {}{}", options.bump(),
+                    plan.lists_again ? " and marked compacted, so that watchers relist" : ""));
   }
-  plan.warnings.emplace_back("the cluster gets new IDs: no former member can come back");
+  plan.warnings.emplace_back(
+      "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
   if (source.deltas.empty()) return;
   plan.warnings.emplace_back(
-      "deltas do not hold leases: keys whose lease was granted after the full backup keep its "
-      "ID and never expire");
+      "delta snapshots do not contain leases: keys whose lease was granted after the full snapshot "
+      "keep the lease ID and never expire");
 }
 
 }  // namespace
@@ -288,12 +289,12 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
                                     bool recommend, const etcd::NodeEtcd& node) {
   if (options.keep_ids) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
-                "plan restore: a backup does not keep the IDs of the cluster that it was made of",
-                "leave --keep-ids out");
+                "plan restore: a restore from a backup cannot keep the cluster and member IDs",
+                "omit --keep-ids");
   }
   if (options.mark_compacted && options.bump() == 0 && !recommend) {
-    return Fail(ErrorKind::kUsage, "bad-bump", "mark compacted: there is no bump",
-                "give --bump-revision, too");
+    return Fail(ErrorKind::kUsage, "bad-bump", "--mark-compacted requires a revision bump",
+                "also specify --bump-revision");
   }
   RestorePlan restore;
   restore.options = options;
@@ -332,16 +333,15 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
 
   if (restore.carries_log) {
     plan.kept.insert(plan.kept.begin(),
-                     fmt::format("{}, and everything since from the survivor's log", source.label));
+                     fmt::format("{}, plus all later writes from this member's WAL", source.label));
   } else {
     ExplainBackup(source, restore.options, plan);
   }
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
   if (has_member) {
-    plan.kept.push_back(
-        fmt::format("the old member, as {} beside the new one: undo brings it back; "
-                    "remove it when all is well",
-                    std::get<edit::Rename>(plan.edits.back()).to));
+    plan.kept.push_back(fmt::format(
+        "the old member directory as {}, which undo needs; delete it when the cluster is healthy",
+        std::get<edit::Rename>(plan.edits.back()).to));
   }
   return restore;
 }

@@ -45,8 +45,7 @@ Status TakeChain(const Chain& chain, Source& source) {
   source.notes = chain.warnings;
   if (chain.newest > chain.target) {
     source.notes.push_back(
-        fmt::format("objects of the store reach revision {}; the restore ends "
-                    "with {}, as asked",
+        fmt::format("the backups reach revision {}; the restore stops at revision {}, as requested",
                     chain.newest, chain.target));
   }
   Status set = SetBase(chain.full.path, source);
@@ -66,7 +65,7 @@ Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, S
                                         [](const auto& object) { return object.name.kind; });
   if (chain.full.is_loose && count > 1) {
     source.notes.push_back(
-        fmt::format("{} has the newest state of {} snapshots there", chain.full.path, count));
+        fmt::format("{} has the latest data of the {} snapshots found", chain.full.path, count));
   }
   std::vector<PassedOver> passed_over = chain.passed_over;
   if (chain.full.is_loose) std::ranges::copy(unlisted, std::back_inserter(passed_over));
@@ -74,7 +73,7 @@ Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, S
     if (object.name.created <= chain.full.name.created) continue;
     if (IsReadError(reason)) return Fail(reason);
     source.notes.push_back(
-        fmt::format("{} is newer, and was passed over: {}", object.path, reason.message));
+        fmt::format("skipped the newer backup {}: {}", object.path, reason.message));
   }
   return {};
 }
@@ -100,14 +99,14 @@ void NoteMember(const std::string& path, Source& source) {
     return bounds.latest;
   });
   if (!latest && IsReadError(latest.error())) {
-    source.notes.push_back("what lies in member/ beside it is not known: " +
+    source.notes.push_back("cannot read the member/ directory next to the backup: " +
                            latest.error().message);
   }
   const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
   if (!latest || *latest <= taken || source.base_path == backend) return;
   source.notes.push_back(
-      fmt::format("member/ beside it is newer, revision {} and what its log has: to keep that, "
-                  "take it as the survivor: etcd-rescue plan {}",
+      fmt::format("the member/ directory next to the backup has newer data (revision {} plus its "
+                  "WAL); to keep that data, recover from it instead: etcd-rescue plan {}",
                   *latest, ShellWord(source.label)));
 }
 
@@ -122,19 +121,20 @@ Status OpenPath(const std::string& path, Source& source) {
   }
   if (!status || status->type != FileType::kRegular) {
     return Fail(ErrorKind::kUsage, "not-found",
-                fmt::format("restore from {}: there is no such file or folder", source.label),
-                "name a snapshot file, a copy of member/snap/db, or a folder with backups");
+                fmt::format("restore from {}: no such file or directory", source.label),
+                "specify a snapshot file, a copy of member/snap/db, or a directory of backups");
   }
   RETURN_IF_ERROR(SetBase(path, source));
   source.moment = MomentOf(*status, source.label);
   const auto& wanted = source.options.to_revision;
   if (!wanted || source.base_revision == wanted) return {};
-  return Fail(
-      ErrorKind::kUsage, "revision-in-snapshot",
-      fmt::format(
-          "restore {} to revision {}: a snapshot file holds one revision{}", source.label, *wanted,
-          source.base_revision ? fmt::format(", {}", *source.base_revision) : std::string()),
-      "leave --to-revision out, or name a backup store with deltas");
+  return Fail(ErrorKind::kUsage, "revision-in-snapshot",
+              fmt::format("cannot restore {} to revision {}: a snapshot file can only be restored "
+                          "to its own revision{}",
+                          source.label, *wanted,
+                          source.base_revision ? fmt::format(", {}", *source.base_revision)
+                                               : std::string()),
+              "omit --to-revision, or specify a backup store that has delta snapshots");
 }
 
 Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
@@ -223,8 +223,10 @@ Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Err
   if (chain && chain->target >= source.target) {
     Source sound = source;
     sound.store = std::make_shared<const Store>(std::move(others));
-    sound.avoided.push_back(fmt::format("{} is damaged, and not needed: {} leads as far ({})",
-                                        damaged.path, chain->full.path, reason.message));
+    sound.avoided.push_back(
+        fmt::format("{} is corrupt but not needed, because the backups starting with {} reach the "
+                    "same revision ({})",
+                    damaged.path, chain->full.path, reason.message));
     RETURN_IF_ERROR(TakeChain(*chain, sound));
     return sound;
   }
@@ -235,7 +237,7 @@ Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Err
   if (!source.options.to_revision && left && left->reachable > 0) {
     const StoreObject& full = left->full;
     error.hint = fmt::format(
-        "fetch it again; or go back to revision {}: {}", left->reachable,
+        "download the file again, or restore to revision {} with {}", left->reachable,
         full.is_loose ? "--from " + ShellWord(NameBelow(source.label, source.root, full.path))
                       : fmt::format("--to-revision {}", left->reachable));
   }
@@ -261,10 +263,11 @@ Status AcceptBase(const Source& source, const SnapshotFile& judged) {
 }
 
 std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision) {
-  return Fail(ErrorKind::kDataDamaged, "revision-not-reached",
-              fmt::format("read {}: it ends with revision {}, {} was promised", source.label,
-                          revision, source.target),
-              "list the backups (backups --from) and choose with --to-revision");
+  return Fail(
+      ErrorKind::kDataDamaged, "revision-not-reached",
+      fmt::format("read {}: the backup ends at revision {}, but revision {} was expected",
+                  source.label, revision, source.target),
+      "list the backups with the backups command, then choose a revision with --to-revision");
 }
 
 Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source) {

@@ -35,16 +35,18 @@ void NoteTail(const etcd::Findings& findings, SavedSnapshot& saved) {
 Status RefuseTail(const SavedSnapshot& saved) {
   if (!saved.log_known) {
     return Fail(ErrorKind::kRefused, "tail-not-in-snapshot",
-                "save a snapshot with its tail: the log cannot be read, so nobody knows the tail",
-                "inspect the data directory; without --with-tail the backend alone is saved");
+                "cannot save a snapshot with --with-tail: the WAL is unreadable, so its unapplied "
+                "entries are unknown",
+                "inspect the data directory, or omit --with-tail to save only the database");
   }
   if (saved.entries == 0) return {};
-  return Fail(ErrorKind::kRefused, "tail-not-in-snapshot",
-              fmt::format("save a snapshot with its tail: entries {} to {} are only in the log "
-                          "({} may write), and a snapshot has no place for them",
-                          saved.first_index, saved.last_index, saved.may_write),
-              "rescue the survivor (apply), start etcd and let etcdctl save the snapshot; or save "
-              "without --with-tail and do without them");
+  return Fail(
+      ErrorKind::kRefused, "tail-not-in-snapshot",
+      fmt::format("cannot save a snapshot with --with-tail: entries {} to {} ({} possible writes) "
+                  "exist only in the WAL, and a snapshot cannot contain WAL entries",
+                  saved.first_index, saved.last_index, saved.may_write),
+      "recover the member with apply, start etcd and run etcdctl snapshot save; or omit "
+      "--with-tail to save a snapshot without these entries");
 }
 
 Status CheckPages(const ReadableFile& backend, const SaveRequest& request,
@@ -54,9 +56,9 @@ Status CheckPages(const ReadableFile& backend, const SaveRequest& request,
   if (check.clean()) return {};
   return Fail(
       ErrorKind::kDataDamaged, "backend-damaged",
-      fmt::format("save a snapshot: {} damaged page(s), the first is {}: {}", check.problem_count,
-                  check.problems.front().page, check.problems.front().reason),
-      "use another survivor or a backup; `plan` says what a rescue would lose");
+      fmt::format("save a snapshot: the database has {} corrupt page(s); the first is page {}: {}",
+                  check.problem_count, check.problems.front().page, check.problems.front().reason),
+      "use another member or a backup; run plan to see what a recovery would lose");
 }
 
 // OUT.part: gone again unless it was renamed.
@@ -65,8 +67,9 @@ class PartFile {
   static Result<PartFile> Create(const fs::path& out) {
     std::error_code error;
     if (fs::exists(fs::symlink_status(out, error))) {
-      return Fail(ErrorKind::kUsage, "exists", fmt::format("save to {}: it exists", out.string()),
-                  "name a new file");
+      return Fail(ErrorKind::kUsage, "exists",
+                  fmt::format("save to {}: the file already exists", out.string()),
+                  "specify a new file name");
     }
     RETURN_IF_ERROR(RemoveStale(out.string() + ".part"));
     PartFile part;
@@ -74,8 +77,8 @@ class PartFile {
                                O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!part.fd_ && (errno == ENOENT || errno == ENOTDIR)) {
       return Fail(ErrorKind::kUsage, "not-found",
-                  fmt::format("save to {}: there is no such folder", out.string()),
-                  "name a file in an existing folder");
+                  fmt::format("save to {}: the directory does not exist", out.string()),
+                  "specify a file in an existing directory");
     }
     if (!part.fd_) return FailErrno("create", out.string() + ".part", errno);
     part.out_ = out;
@@ -98,9 +101,9 @@ class PartFile {
     const auto space = fs::space(path_, error);
     if (error || space.available >= size) return {};
     return Fail(ErrorKind::kRefused, "no-space",
-                fmt::format("save to {}: {} are needed, {} are free", out_.string(),
+                fmt::format("save to {}: the snapshot needs {}, but only {} is free", out_.string(),
                             FormatSize(size), FormatSize(space.available)),
-                "name a file on a larger disk");
+                "specify a file on a disk with more free space");
   }
 
   Status Write(ByteView bytes) {
@@ -129,8 +132,9 @@ class PartFile {
     const UniqueFd stale(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!stale && (errno == ENOENT || errno == ENOTDIR)) return {};
     if (stale && ::flock(stale.get(), LOCK_EX | LOCK_NB) != 0) {
-      return Fail(ErrorKind::kRefused, "in-use", fmt::format("save to {}: another save runs", path),
-                  "wait for its end, or name another file");
+      return Fail(ErrorKind::kRefused, "in-use",
+                  fmt::format("save to {}: another process is saving to this file", path),
+                  "wait for it to finish, or specify another file");
     }
     return ::unlink(path.c_str()) == 0 ? Status() : FailErrno("remove", path, errno);
   }
@@ -150,7 +154,7 @@ Status Copy(const ReadableFile& backend, std::uint64_t size, PartFile& part, Sha
     RETURN_IF_ERROR(part.Write(piece));
     if (progress) progress(at + piece.size(), size);
     if (SignalsWait::AskToEnd()) {
-      return Fail(ErrorKind::kRefused, "cancelled", "save: cancelled, and no file is left");
+      return Fail(ErrorKind::kRefused, "cancelled", "save: cancelled; no file was created");
     }
   }
   return {};

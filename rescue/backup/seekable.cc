@@ -90,8 +90,8 @@ class Seekable final : public ReadableFile {
     const std::uint64_t expected = std::min(kBlock, size_ - number * kBlock);
     if (block == nullptr || block->size() != expected) {
       return Fail(ErrorKind::kDataDamaged, "object-truncated",
-                  "read a compressed object: it changed meanwhile",
-                  "wait until whoever writes it is done");
+                  "read a compressed backup: the file changed while it was being read",
+                  "wait until the file is completely written, then try again");
     }
     return block;
   }

@@ -19,7 +19,7 @@ constexpr std::size_t kDeclaredSizeNeeds = 64 * kKiB + 4096;
 constexpr std::uint64_t kWalkMemory = 192 * kMiB;
 
 constexpr std::string_view kNameAnother =
-    "name a snapshot of etcdctl, a copy of member/snap/db, or a backup store";
+    "specify an etcd snapshot, a copy of member/snap/db, or a backup store";
 
 Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
   EncryptionFinder encryption;
@@ -38,10 +38,10 @@ Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, Snapsh
   found.encryption = encryption.provider();
   found.verdict = VerdictOf(found.stored_digest, found.digest);
   if (found.verdict == Verdict::kTrailerZero) {
-    found.reason = "the SHA-256 at its end is 32 zero bytes";
+    found.reason = "the SHA-256 checksum at the end of the file is all zeros";
   } else if (found.verdict == Verdict::kTrailerDiffers) {
-    found.reason = fmt::format("its SHA-256 is {}, the one at its end is {}", ToHex(*found.digest),
-                               ToHex(*found.stored_digest));
+    found.reason = fmt::format("SHA-256 checksum mismatch (computed {}, stored {})",
+                               ToHex(*found.digest), ToHex(*found.stored_digest));
   }
   return {};
 }
@@ -53,8 +53,8 @@ void SetDamaged(SnapshotFile& found, std::string reason) {
 
 std::string Describe(const bolt::CheckReport& check) {
   const auto& first = check.problems.front();
-  return fmt::format("{} damaged page(s), the first is {}: {}", check.problem_count, first.page,
-                     first.reason);
+  return fmt::format("{} corrupt page(s); the first is page {}: {}", check.problem_count,
+                     first.page, first.reason);
 }
 
 Status Walk(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
@@ -85,10 +85,13 @@ Result<bool> JudgePages(const ReadableFile& file, SnapshotFile& found) {
   if (found.size % kSector == 0 || found.has_trailer) return true;
   if (after < kSha256Size) {
     found.verdict = Verdict::kTruncated;
-    found.reason = fmt::format("only {} of the 32 bytes of its SHA-256 are there", after);
+    found.reason = fmt::format("the SHA-256 checksum is truncated ({} of 32 bytes)", after);
   } else {
-    SetDamaged(found,
-               fmt::format("{} bytes are neither pages nor pages with a SHA-256", found.size));
+    SetDamaged(
+        found,
+        fmt::format(
+            "invalid file size of {} bytes (expected whole pages and an optional SHA-256 checksum)",
+            found.size));
   }
   return false;
 }
@@ -100,7 +103,7 @@ Status ReadRevisions(const ReadableFile& file, SnapshotFile& found) {
       ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
       if (bucket) continue;
       found.verdict = Verdict::kNotABackend;
-      found.reason = fmt::format("it has no bucket {}: not a backend of etcd", name);
+      found.reason = fmt::format("not an etcd database (bucket {} not found)", name);
       return {};
     }
     ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
@@ -169,8 +172,8 @@ Result<SnapshotFile> JudgeSnapshot(const ReadableFile& file, const JudgeOptions&
   ASSIGN_OR_RETURN(const bool readable, JudgePages(file, found));
   if (!readable) return found;
   found.verdict = Verdict::kNoTrailer;
-  found.reason =
-      found.has_trailer ? "its SHA-256 was not looked at" : "it has no SHA-256 at its end";
+  found.reason = found.has_trailer ? "the SHA-256 checksum was not verified"
+                                   : "the file has no SHA-256 checksum";
   if (found.has_trailer && options.read) {
     found.reason.clear();
     RETURN_IF_ERROR(JudgeDigest(file, options, found));
@@ -185,10 +188,10 @@ Result<SnapshotFile> JudgeSnapshot(const ReadableFile& file, const JudgeOptions&
 
 Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::string_view label) {
   if (snapshot.verdict == Verdict::kTrailerMatches) return {};
-  constexpr std::string_view kFetchAgain = "fetch it again, or use another snapshot";
+  constexpr std::string_view kFetchAgain = "download the file again, or use another snapshot";
   constexpr std::string_view kAcceptHint =
-      "fetch it again; or, if nothing better is left, --accept-hash-mismatch takes it when every "
-      "page is in order";
+      "download the file again; as a last resort, use --accept-hash-mismatch, which accepts the "
+      "file if all its pages are valid";
   struct Refusal {
     ErrorKind kind;
     std::string_view code;
@@ -209,7 +212,7 @@ Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::s
       refusal.kind == ErrorKind::kRefused &&
       (options.hash_mismatch || (snapshot.verdict == Verdict::kNoTrailer && !options.in_store));
   if (accepted && !snapshot.check) {
-    refusal = {ErrorKind::kRefused, "snapshot-not-walked", "check every page of it first"};
+    refusal = {ErrorKind::kRefused, "snapshot-not-walked", "check all pages of the snapshot first"};
   } else if (accepted) {
     if (snapshot.check->clean()) return {};
     refusal = kRefusals.back();
@@ -247,9 +250,9 @@ Result<std::uint64_t> DeclaredBackendSize(const ReadableFile& file, OpenOptions 
         [](unsigned char c) { return std::isprint(c) != 0 || std::isspace(c) != 0; });
     return Fail(ErrorKind::kDataDamaged, "snapshot-not-a-backend",
                 fmt::format("check {}: {}", options.name,
-                            first_bytes.empty() ? "it is empty"
-                            : is_text           ? "it is a text, and no backend"
-                                                : "it does not start as a backend does"),
+                            first_bytes.empty() ? "the file is empty"
+                            : is_text           ? "this is a text file, not an etcd database"
+                                                : "the file does not have an etcd database header"),
                 kNameAnother);
   }
   return newest->high_water_mark * newest->page_size;

@@ -94,9 +94,10 @@ class Lister {
     ASSIGN_OR_RETURN(const auto entries, view_.List(folder));
     entries_ += entries.size();
     if (entries_ > kMaxEntries) {
-      return Fail(ErrorKind::kRefused, "store-too-large",
-                  fmt::format("list the backups: more than {} files and folders", kMaxEntries),
-                  "name the folder that holds v1/ or v2/, not one above it");
+      return Fail(
+          ErrorKind::kRefused, "store-too-large",
+          fmt::format("list the backups: found more than {} files and directories", kMaxEntries),
+          "specify the directory that directly contains v1/ or v2/");
     }
     for (const auto& entry : entries) {
       RETURN_IF_ERROR(Take(JoinPath(folder, entry.name), entry, depth));
@@ -155,9 +156,9 @@ class Lister {
   Status Take(const std::string& path, const DirectoryEntry& entry, int depth) {
     if (entry.type == FileType::kDirectory) {
       if (entry.name.starts_with('.')) {
-        Foreign(path, "a hidden folder");
+        Foreign(path, "hidden directory");
       } else if (depth == kMaxDepth) {
-        Foreign(path, "a folder deeper than a store is");
+        Foreign(path, "directory is nested too deeply");
       } else {
         return Walk(path, depth + 1);
       }
@@ -165,12 +166,12 @@ class Lister {
     }
     const auto name = FindObjectName(entry.name);
     if (entry.type != FileType::kRegular) {
-      Foreign(path,
-              entry.type == FileType::kSymlink ? "a link; links are not followed" : "no file");
+      Foreign(path, entry.type == FileType::kSymlink ? "symbolic links are not followed"
+                                                     : "not a regular file");
     } else if (!name) {
       // One that is called like a full, and is none, is a store's own affair.
       if (!entry.name.starts_with("Full-")) unnamed_.push_back(path);
-      Foreign(path, "not the name of a backup");
+      Foreign(path, "not a backup file name");
     } else {
       ASSIGN_OR_RETURN(const FileStatus status, view_.Stat(path));
       const Place place = PlaceOf(ParentPath(path));
@@ -241,8 +242,9 @@ class Lister {
       catalogue_.passed_over.push_back(
           {std::move(object),
            {ErrorKind::kDataDamaged, "snapshot-not-a-backend",
-            start.bytes.empty() ? "it is empty" : "it does not start as a backend does",
-            "fetch it again, or use another snapshot"}});
+            start.bytes.empty() ? "the file is empty"
+                                : "the file does not have an etcd database header",
+            "download the file again, or use another snapshot"}});
     } else if (!has_names || !HasNamedFull(stores_[beside])) {
       // kOps has a folder for each.
       const std::string folder = ParentPath(object.path);
@@ -284,7 +286,7 @@ Result<Catalogue> ListStore(const FileView& view, std::string_view root, std::st
   if (Status walked = lister.Walk(std::string(root), 0); !walked) {
     if (!IsNotFound(walked.error())) return Fail(std::move(walked).error());
     return Fail(ErrorKind::kUsage, "not-found", walked.error().message,
-                "name a folder with backups");
+                "specify a directory that contains backups");
   }
   RETURN_IF_ERROR(lister.LookIntoFiles());
   return lister.Finish();
@@ -297,22 +299,22 @@ Result<Store> OnlyStore(Catalogue catalogue) {
         std::ranges::max_element(catalogue.passed_over, MadeBefore, &PassedOver::object);
     if (newest != catalogue.passed_over.end()) {
       return Fail(std::move(newest->reason.Within(
-          fmt::format("look for backups: {}", Printable(newest->object.path)))));
+          fmt::format("search for backups: {}", Printable(newest->object.path)))));
     }
     return Fail(
         ErrorKind::kUsage, "no-backup",
-        fmt::format("look for backups: none there, {} foreign files", catalogue.foreign_count),
-        "name the folder that holds v1/ or v2/, or a snapshot file");
+        fmt::format("no backups found ({} other files were ignored)", catalogue.foreign_count),
+        "specify a snapshot file, or the directory that contains v1/ or v2/");
   }
   std::vector<std::string> prefixes;
   prefixes.reserve(catalogue.stores.size());
   for (const auto& store : catalogue.stores) {
-    prefixes.push_back(store.prefix.empty() ? "the folder itself" : Printable(store.prefix));
+    prefixes.push_back(store.prefix.empty() ? "the directory itself" : Printable(store.prefix));
   }
   return Fail(ErrorKind::kUsage, "several-stores",
-              fmt::format("look for backups: {} etcds have theirs there: {}",
+              fmt::format("found backups of {} different etcd clusters: {}",
                           catalogue.stores.size(), fmt::join(prefixes, ", ")),
-              "name the folder of one of them");
+              "specify the directory of one cluster");
 }
 
 }  // namespace rescue::backup

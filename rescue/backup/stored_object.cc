@@ -48,15 +48,13 @@ constexpr std::size_t kInputPiece = 64 * kKiB;
 
 Error Broken(std::string_view code, const std::string& name, const std::string& reason) {
   return {ErrorKind::kDataDamaged, code, fmt::format("read {}: {}", name, reason),
-          "fetch the object again from where the backups are kept, or restore to before it "
-          "(--to-revision)"};
+          "download the file again, or restore to an earlier revision with --to-revision"};
 }
 
 Error TooLarge(const std::string& name, std::uint64_t limit) {
   return {ErrorKind::kRefused, "object-too-large",
-          fmt::format("read {}: it holds more than {}, which no real one does", name,
-                      FormatSize(limit)),
-          "look at where the object comes from; it is not what its name says"};
+          fmt::format("read {}: the content exceeds the size limit of {}", name, FormatSize(limit)),
+          "check where the file came from; it is too large to be a valid backup"};
 }
 
 // What a decoder makes of one piece of input.
@@ -238,7 +236,8 @@ class Plain final : public ByteSource {
       const auto want = std::min<std::uint64_t>(into.size() - done, end_ - position_);
       ASSIGN_OR_RETURN(const std::size_t count, file_->ReadAt(position_, into.subspan(done, want)));
       if (count == 0) {
-        return Fail(Broken("object-truncated", options_.name, "it became shorter meanwhile"));
+        return Fail(Broken("object-truncated", options_.name,
+                           "the file was truncated while it was being read"));
       }
       done += count;
       position_ += count;
@@ -304,12 +303,12 @@ class Decoded final : public ByteSource {
     }
     if (step == Step::kCorrupt) {
       return Fail(Broken("object-corrupt", options_.name,
-                         fmt::format("no valid {} data near byte {}", Name(options_.compression),
+                         fmt::format("invalid {} data near byte {}", Name(options_.compression),
                                      stored_position())));
     }
     if (got == 0 && had_input == input_.size() && input_.empty()) {
       return Fail(Broken("object-truncated", options_.name,
-                         fmt::format("the {} data end early, after {} bytes",
+                         fmt::format("the {} data is truncated after {} bytes",
                                      Name(options_.compression), stored_position())));
     }
     return {};
@@ -329,7 +328,7 @@ class Decoded final : public ByteSource {
   Status ExpectNothingBehind() const {
     if (stored_position() == end_) return {};
     return Fail(Broken("object-trailing-bytes", options_.name,
-                       fmt::format("{} bytes follow the end of its {} data",
+                       fmt::format("{} unexpected bytes after the end of the {} data",
                                    end_ - stored_position(), Name(options_.compression))));
   }
 
@@ -387,7 +386,8 @@ class Part final : public ByteSource {
 
  private:
   Error Short() const {
-    return Broken("object-truncated", name_, "the archive ends within the snapshot");
+    return Broken("object-truncated", name_,
+                  "the archive is truncated in the middle of the snapshot");
   }
 
   std::unique_ptr<ByteSource> whole_;

@@ -26,9 +26,10 @@ Status SurveyFull(const FileView& files, SurveyedObject& found, const ObjectProg
       Accept(*found.snapshot, {.hash_mismatch = false, .in_store = !full.is_loose}, full.path));
   if (found.snapshot->revision >= full.name.last) return {};
   return Fail(ErrorKind::kDataDamaged, "full-short",
-              fmt::format("check {}: it ends at revision {}, its name promises {}", full.path,
+              fmt::format("check {}: it ends at revision {}, but its name indicates {}", full.path,
                           found.snapshot->revision, full.name.last),
-              "fetch it again; if it is the same, its name is wrong: use an earlier full");
+              "download the file again; if the error persists, the file is misnamed, so use an "
+              "earlier full snapshot");
 }
 
 Status SurveyDelta(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
@@ -86,9 +87,11 @@ Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std:
   if (!options.is_bare()) {
     ASSIGN_OR_RETURN(const std::uint64_t declared, DeclaredBackendSize(*file, options));
     if (declared > kMaxFullSize) {
-      return Fail(ErrorKind::kRefused, "object-too-large",
-                  fmt::format("read {}: it says that it holds {}", path, FormatSize(declared)),
-                  "look at where it comes from; etcd does not work with such a backend");
+      return Fail(
+          ErrorKind::kRefused, "object-too-large",
+          fmt::format("read {}: the database header declares a size of {}, which is too large",
+                      path, FormatSize(declared)),
+          "check where the file came from; etcd does not support a database of this size");
     }
     // bbolt allocates at most as much ahead: up to 16 MiB it doubles the file, then it adds 16 MiB
     // (bolt_unix.go, mmap sizes; db.go, DB.grow).

@@ -151,9 +151,11 @@ std::unexpected<Error> Fail(ErrorKind kind, std::string_view code, std::string m
 std::unexpected<Error> Fail(Error error) { return std::unexpected<Error>(std::move(error)); }
 
 std::unexpected<Error> NeedsFullProgram(std::string_view what) {
-  return Fail(ErrorKind::kUsage, "needs-full-program",
-              fmt::format("{}: this program is one file for data directories and backups", what),
-              "use the package for Debian 13, or the rescue image");
+  return Fail(
+      ErrorKind::kUsage, "needs-full-program",
+      fmt::format("cannot {}: the static binary supports only local data directories and backups",
+                  what),
+      "use the Debian 13 package or the rescue image");
 }
 
 std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,
@@ -162,7 +164,7 @@ std::unexpected<Error> FailErrno(std::string_view operation, std::string_view ob
   const bool forbidden = errno_value == EACCES || errno_value == EPERM;
   return Fail(errno_value == ENOSPC ? ErrorKind::kRefused : ErrorKind::kOther, CodeOf(errno_value),
               fmt::format("{} {}: {}", operation, object, reason),
-              forbidden ? "run this as root, perhaps with sudo" : "");
+              forbidden ? "run the command as root, for example with sudo" : "");
 }
 
 std::string ShellWord(std::string_view word) {

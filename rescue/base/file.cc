@@ -5,24 +5,26 @@
 namespace rescue {
 
 Status FileSystem::Exchange(std::string_view first, std::string_view second) {
-  return Fail(ErrorKind::kRefused, "unsupported",
-              fmt::format("exchange {} and {}: this file system cannot do it in one step",
-                          Printable(first), Printable(second)),
-              "ext4, xfs and btrfs can");
+  return Fail(
+      ErrorKind::kRefused, "unsupported",
+      fmt::format("exchange {} and {}: this file system does not support an atomic exchange",
+                  Printable(first), Printable(second)),
+      "use a file system that supports it, such as ext4, XFS or Btrfs");
 }
 
 Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::uint64_t count) {
   // Checked before the allocation: the count may come from a damaged file.
   if (offset > file.size() || count > file.size() - offset) {
-    return Fail(
-        ErrorKind::kDataDamaged, "out-of-file",
-        fmt::format("read {} bytes at {}: the file ends at {}", count, offset, file.size()));
+    return Fail(ErrorKind::kDataDamaged, "out-of-file",
+                fmt::format("read {} bytes at offset {}: the file has only {} bytes", count, offset,
+                            file.size()));
   }
   Bytes bytes(static_cast<std::size_t>(count));
   ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(offset, bytes));
   if (got != bytes.size()) {
-    return Fail(ErrorKind::kOther, "io",
-                fmt::format("read {} bytes at {}: only {} came", count, offset, got));
+    return Fail(
+        ErrorKind::kOther, "io",
+        fmt::format("read {} bytes at offset {}: short read of {} bytes", count, offset, got));
   }
   return bytes;
 }
@@ -31,8 +33,8 @@ Result<Bytes> ReadWhole(const FileView& view, std::string_view path, std::uint64
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
   if (file->size() > limit) {
     return Fail(ErrorKind::kDataDamaged, "too-large",
-                fmt::format("read {}: {} bytes, at most {} are expected", Printable(path),
-                            file->size(), limit));
+                fmt::format("read {}: the file is too large ({} bytes; the limit is {})",
+                            Printable(path), file->size(), limit));
   }
   auto bytes = ReadExactly(*file, 0, file->size());
   if (!bytes) return Fail(std::move(bytes.error().Within(Printable(path))));

@@ -34,14 +34,14 @@ json Read(std::string_view text, std::size_t max_depth, std::string_view wanted 
     if (event == Event::object_start || event == Event::array_start) {
       objects.emplace_back();
       if (objects.size() > max_depth) {
-        refuse(fmt::format("it is nested more than {} deep", max_depth));
+        refuse(fmt::format("the JSON is nested more than {} levels deep", max_depth));
       }
     } else if (event == Event::object_end || event == Event::array_end) {
       objects.pop_back();
     } else if (event == Event::key) {
       objects.back().last = value.get<std::string>();
       if (!objects.back().fields.insert(objects.back().last).second) {
-        refuse(fmt::format("the field {} is there twice", Printable(objects.back().last, 60)));
+        refuse(fmt::format("duplicate field {}", Printable(objects.back().last, 60)));
       }
       const auto names = std::views::transform(objects, &Object::last);
       if (!wanted.empty() && fmt::format("{}", fmt::join(names, ".")) == wanted) refuse("found");
@@ -67,9 +67,9 @@ std::string Place(std::string_view text, std::size_t position) {
 
 // What people, editors and other programs make of JSON, by the place where it ends to be that.
 std::string WhyNot(std::string_view text, std::size_t position) {
-  if (Trimmed(text).empty()) return "it is empty";
+  if (Trimmed(text).empty()) return "the input is empty";
   if (const std::size_t line = LineNotInUtf8(text); line != 0) {
-    return fmt::format("line {} is not in UTF-8: save the file as that", line);
+    return fmt::format("line {} is not valid UTF-8; save the file with UTF-8 encoding", line);
   }
   const std::size_t at = std::min(std::max(position, std::size_t{1}) - 1, text.size());
   const std::string_view before = Trimmed(text.substr(0, at));
@@ -77,15 +77,15 @@ std::string WhyNot(std::string_view text, std::size_t position) {
   const auto begins = [&](std::string_view letters) {
     return !rest.empty() && letters.find(rest[0]) != std::string_view::npos;
   };
-  std::string_view reason = "this is not JSON";
+  std::string_view reason = "invalid JSON";
   if (before.ends_with(',') && begins("}]")) {
-    reason = "this is not JSON: the comma before it is one too many";
+    reason = "invalid JSON: trailing comma";
   } else if (begins("/#")) {
-    reason = "this is not JSON, which has no comments";
+    reason = "invalid JSON: comments are not allowed";
   } else if (Trimmed(rest).empty()) {
-    reason = "this is not JSON: its end is missing";
+    reason = "invalid JSON: unexpected end of input";
   } else if (begins("`")) {
-    reason = "this is not JSON but Markdown around it";
+    reason = "invalid JSON: remove the Markdown backticks around it";
   }
   return Place(text, position) + std::string(reason);
 }

@@ -17,9 +17,9 @@ Status RedirectedFileSystem::Rename(std::string_view from, std::string_view to) 
   ASSIGN_OR_RETURN(const Place source, Find(from));
   ASSIGN_OR_RETURN(const Place target, Find(to));
   if (source.files == target.files) return source.files->Rename(source.path, target.path);
-  return Fail(
-      ErrorKind::kRefused, "across-file-systems",
-      fmt::format("rename {} to {}: they lie in different places", Printable(from), Printable(to)));
+  return Fail(ErrorKind::kRefused, "across-file-systems",
+              fmt::format("rename {} to {}: the paths are on different file systems",
+                          Printable(from), Printable(to)));
 }
 
 Status RedirectedFileSystem::Exchange(std::string_view first, std::string_view second) {
@@ -43,8 +43,8 @@ Status MountedFileSystem::CheckChangeable(std::string_view operation, std::strin
   // `at` and every directory above it hold the place together.
   if (!IsWithin(at_, path) || path.empty()) return {};
   return Fail(ErrorKind::kRefused, "mount-point",
-              fmt::format("{} {}: it holds {}, which lies elsewhere", operation, Printable(path),
-                          Printable(at_)));
+              fmt::format("{} {}: the path includes {}, which is stored in another location",
+                          operation, Printable(path), Printable(at_)));
 }
 
 Result<std::vector<DirectoryEntry>> MountedFileSystem::List(std::string_view path) const {

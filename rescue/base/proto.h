@@ -33,8 +33,8 @@ inline constexpr std::size_t kMostRepeated = 1000;
 
 inline Error MalformedMessage(std::string_view message_name) {
   return Error{ErrorKind::kDataDamaged, "raft-message-malformed",
-               "decode " + std::string(message_name) + ": not a valid message",
-               "the record is damaged"};
+               "decode " + std::string(message_name) + ": invalid protobuf message",
+               "the record is corrupt"};
 }
 
 inline protozero::data_view ProtoView(ByteView bytes) {

@@ -35,7 +35,8 @@ std::unexpected<Error> Errno(std::string_view operation, std::string_view path) 
 Status CheckPath(std::string_view path) {
   if (IsCleanPath(path)) return {};
   return Fail(ErrorKind::kRefused, "bad-path",
-              fmt::format("use {}: not a path below the directory", Printable(path)));
+              fmt::format("invalid path {}: it must be a relative path inside the directory",
+                          Printable(path)));
 }
 
 UniqueFd OpenAt(int root, std::string_view path, int flags, mode_t mode = 0,
@@ -203,7 +204,7 @@ struct Parent {
 Result<Parent> OpenParent(int root, std::string_view path) {
   RETURN_IF_ERROR(CheckPath(path));
   if (path.empty()) {
-    return Fail(ErrorKind::kRefused, "bad-path", "change the root of a directory view");
+    return Fail(ErrorKind::kRefused, "bad-path", "cannot modify the top-level directory itself");
   }
   const std::string directory = ParentPath(path);
   Parent parent{OpenAt(root, directory, O_PATH | O_DIRECTORY), {}};
@@ -442,7 +443,7 @@ std::uint64_t RealFileSystem::StorageOf(std::string_view /*path*/) const {
 Result<std::uint64_t> RealFileSystem::FreeSpace() const {
   const UniqueFd fd = OpenAt(root_.get(), "", O_RDONLY | O_DIRECTORY);
   struct statvfs st{};
-  if (!fd || ::fstatvfs(fd.get(), &st) != 0) return Errno("ask the free space of", "");
+  if (!fd || ::fstatvfs(fd.get(), &st) != 0) return Errno("get the free space of", "");
   return std::uint64_t{st.f_bavail} * st.f_frsize;
 }
 

@@ -101,15 +101,15 @@ std::string Closest(std::string_view word, const std::vector<std::string>& names
 
 std::string_view YamlFault(std::string_view message) {
   constexpr std::string_view kNoField =
-      "there should be NAME: VALUE, after as many blanks (no tabs) as in the lines around it";
+      "expected NAME: VALUE, indented with spaces (not tabs) like the lines around it";
   constexpr std::pair<std::string_view, std::string_view> kFaults[] = {
       {"illegal map value", kNoField},
       {"illegal tab when looking for indentation", kNoField},
       {"end of map not found", kNoField},
       {"end of sequence not found", kNoField},
-      {"unknown token", "nothing may begin so without quotes around it"},
-      {"end of map flow not found", "a } is missing before it"},
-      {"end of sequence flow not found", "a ] is missing before it"}};
+      {"unknown token", "a value that starts with this character must be quoted"},
+      {"end of map flow not found", "a closing } is missing on or before this line"},
+      {"end of sequence flow not found", "a closing ] is missing on or before this line"}};
   for (const auto& [said, meant] : kFaults) {
     if (said == message) return meant;
   }
@@ -162,10 +162,13 @@ Result<std::string> ParseUuid(std::string_view text) {
     for (const std::size_t dash : {8U, 13U, 18U, 23U}) uuid.insert(dash, 1, '-');
     return uuid;
   }
-  return Fail(ErrorKind::kUsage, "bad-uuid",
-              fmt::format("read the UUID {}: it is {}", Printable(text, 60),
-                          is_partitions ? "the partition's, not that of what lies in it" : "none"),
-              "cryptsetup luksUUID DEVICE prints it: 8-4-4-4-12 hexadecimal digits");
+  return Fail(
+      ErrorKind::kUsage, "bad-uuid",
+      fmt::format("invalid UUID {}: {}", Printable(text, 60),
+                  is_partitions
+                      ? "this is a partition UUID, not the UUID of the volume in the partition"
+                      : "expected 8-4-4-4-12 hexadecimal digits"),
+      "get the UUID with cryptsetup luksUUID DEVICE");
 }
 
 std::string SwapUuid(std::string uuid) {

@@ -22,9 +22,9 @@ struct WatchedView::Watch {
     if (failure) return;
     if (error.hint.empty()) {
       error.hint = error.code == "permission"
-                       ? "run this as root"
-                       : "try again; if it stays, copy the disk with ddrescue and work on the "
-                         "copy: there it is known what is lost";
+                       ? "run the command as root"
+                       : "try again; if the error persists, copy the disk with ddrescue, which "
+                         "records the unreadable sectors, and work on the copy";
     }
     failure = std::move(error);
   }
@@ -50,9 +50,10 @@ class WatchedFile final : public ReadableFile {
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     auto got = (*watch_)([&] { return base_->ReadAt(offset, into); });
     if (got && *got < into.size() && offset + *got < size()) {
-      watch_->Remember({ErrorKind::kOther, "io",
-                        fmt::format("read {}: it became shorter meanwhile", Printable(path_)),
-                        "make sure that nothing else uses the file"});
+      watch_->Remember(
+          {ErrorKind::kOther, "io",
+           fmt::format("read {}: the file was truncated while it was being read", Printable(path_)),
+           "make sure that no other process is using the file"});
     }
     return got;
   }

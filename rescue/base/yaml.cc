@@ -26,7 +26,8 @@ json ScalarOf(const YAML::Node& node) {
 }
 
 json Converted(const YAML::Node& node, int& left) {
-  if (--left < 0) throw YAML::RepresentationException(node.Mark(), "it has too many values");
+  if (--left < 0)
+    throw YAML::RepresentationException(node.Mark(), "the document has too many values");
   if (node.IsScalar()) return ScalarOf(node);
   if (node.IsSequence()) {
     json list = json::array();
@@ -37,7 +38,7 @@ json Converted(const YAML::Node& node, int& left) {
   json object = json::object();
   for (const auto& item : node) {
     if (!object.emplace(item.first.Scalar(), Converted(item.second, left)).second) {
-      throw YAML::RepresentationException(item.first.Mark(), "a field is there twice");
+      throw YAML::RepresentationException(item.first.Mark(), "duplicate field");
     }
   }
   return object;

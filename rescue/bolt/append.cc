@@ -13,7 +13,7 @@ constexpr std::size_t kMinChildren = 2;
 
 std::unexpected<Error> Damaged(std::uint64_t page, std::string_view reason) {
   return Fail(ErrorKind::kDataDamaged, "bolt-page", fmt::format("page {}: {}", page, reason),
-              "check the file (status); use another backup");
+              "check the database with the status command, or use another backup");
 }
 
 }  // namespace
@@ -24,8 +24,8 @@ Result<BucketAppender> BucketAppender::Open(const ReadableFile& file, std::strin
   ASSIGN_OR_RETURN(const auto found, database.FindBucket(AsBytes(bucket)));
   if (!found) {
     return Fail(ErrorKind::kDataDamaged, "bolt-no-bucket",
-                fmt::format("append to bbolt bucket {}: there is none", Printable(bucket)),
-                "this file is no backend of etcd");
+                fmt::format("append to bbolt bucket {}: bucket not found", Printable(bucket)),
+                "this file is not an etcd database");
   }
   BucketAppender appender(file, database.meta(), std::move(bucket), std::move(sink));
   auto loaded = appender.LoadRightEdge(*found);
@@ -37,7 +37,7 @@ Status BucketAppender::LoadRightEdge(const Bucket& bucket) {
   if (bucket.is_inline()) {
     Status added;
     RETURN_IF_ERROR(bucket.ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-      added = is_bucket ? Damaged(0, "a bucket among the keys") : AddKey(key, value);
+      added = is_bucket ? Damaged(0, "unexpected nested bucket") : AddKey(key, value);
       return added.has_value();
     }));
     return added;
@@ -48,8 +48,8 @@ Status BucketAppender::LoadRightEdge(const Bucket& bucket) {
     if (!loaded) return Fail(loaded.error().Within(fmt::format("page {}", page)));
     ASSIGN_OR_RETURN(Node node, CopyOf(*loaded));
     if (node.is_leaf) {
-      if (loaded->has_buckets()) return Damaged(page, "a bucket among the keys");
-      if (node.items.empty() && depth > 0) return Damaged(page, "an empty leaf");
+      if (loaded->has_buckets()) return Damaged(page, "unexpected nested bucket");
+      if (node.items.empty() && depth > 0) return Damaged(page, "unexpected empty leaf page");
       for (const Item& item : node.items) RETURN_IF_ERROR(AddKey(item.key, item.value));
       return {};
     }
@@ -58,22 +58,24 @@ Status BucketAppender::LoadRightEdge(const Bucket& bucket) {
     const std::uint64_t size = ImageSize(node.items);
     levels_.insert(levels_.begin() + 1, Level{std::move(node.items), size});
   }
-  return Damaged(page, fmt::format("more than {} levels deep", kMaxTreeDepth));
+  return Damaged(page, fmt::format("the tree is more than {} levels deep", kMaxTreeDepth));
 }
 
 Status BucketAppender::Append(ByteView key, ByteView value) {
   if (key.empty() || key.size() > kMaxKeySize || value.size() > kMaxValueSize) {
-    return Fail(ErrorKind::kRefused, "bolt-limit",
-                fmt::format("append to bbolt bucket {}: a key of {} bytes with a value of {}",
-                            Printable(bucket_), key.size(), value.size()),
-                fmt::format("bbolt takes keys of 1 to {} bytes and values up to {} bytes",
-                            kMaxKeySize, kMaxValueSize));
+    return Fail(
+        ErrorKind::kRefused, "bolt-limit",
+        fmt::format(
+            "append to bbolt bucket {}: unsupported size (key of {} bytes, value of {} bytes)",
+            Printable(bucket_), key.size(), value.size()),
+        fmt::format("bbolt supports keys of 1 to {} bytes and values of up to {} bytes",
+                    kMaxKeySize, kMaxValueSize));
   }
   if (!last_key_.empty() && !KeyLess(last_key_, key)) {
     return Fail(
         ErrorKind::kRefused, "bolt-order",
-        fmt::format("append to bbolt bucket {}: key {} does not come after {}", Printable(bucket_),
-                    ToHex(key.first(std::min<std::size_t>(40, key.size()))),
+        fmt::format("append to bbolt bucket {}: key {} does not sort after key {}",
+                    Printable(bucket_), ToHex(key.first(std::min<std::size_t>(40, key.size()))),
                     ToHex(ByteView(last_key_).first(std::min<std::size_t>(40, last_key_.size())))));
   }
   ++appended_;

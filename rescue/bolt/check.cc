@@ -10,7 +10,7 @@ Status CheckMemory(const Meta& meta, const CheckOptions& options) {
   const std::uint64_t needed = PageTable::MemoryNeeded(meta.high_water_mark);
   if (needed <= options.max_memory) return {};
   return Fail(ErrorKind::kRefused, "bolt-too-large",
-              fmt::format("check bbolt file: {} pages need {} bytes of memory, {} are allowed",
+              fmt::format("check bbolt file: {} pages need {} bytes of memory, but the limit is {}",
                           meta.high_water_mark, needed, options.max_memory),
               "use a machine with more memory and a higher limit");
 }

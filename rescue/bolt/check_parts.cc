@@ -157,9 +157,12 @@ class Surveyor {
   }
 
   Status Shorter() const {
-    return Fail(ErrorKind::kDataDamaged, "bolt-page",
-                fmt::format("check bbolt file: it became shorter than {} bytes meanwhile", end_),
-                "make sure that nothing else uses the file");
+    return Fail(
+        ErrorKind::kDataDamaged, "bolt-page",
+        fmt::format(
+            "check bbolt file: the file was truncated to less than {} bytes during the check",
+            end_),
+        "make sure that no other process is using the file");
   }
 
   ByteView Buffered(std::uint64_t at, std::uint64_t size) const {
@@ -298,7 +301,7 @@ class FreelistVerifier {
   Status Run() {
     const std::uint64_t page = meta_.freelist_page;
     if (page < 2 || page >= meta_.high_water_mark) {
-      Problem(page, fmt::format("the freelist cannot lie here: pages are 2 to {}",
+      Problem(page, fmt::format("the freelist is outside the valid page range, 2 to {}",
                                 meta_.high_water_mark - 1));
       return {};
     }
@@ -318,8 +321,9 @@ class FreelistVerifier {
     const std::uint64_t count = elsewhere ? reader.Read<ul64>()->Get() : info.count;
     const std::uint64_t first = sizeof(PageHeader) + (elsewhere ? kEntrySize : 0);
     if (count > (info.extent() - first) / kEntrySize) {
-      Problem(page, fmt::format("the freelist counts {} pages, more than its {} bytes hold", count,
-                                info.extent()));
+      Problem(page,
+              fmt::format("the freelist claims to list {} pages, which do not fit in its {} bytes",
+                          count, info.extent()));
       return {};
     }
     if (const auto marked = MarkEntries(page, at + first, count); !marked) {
@@ -339,13 +343,15 @@ class FreelistVerifier {
 
   bool HeaderIsSound(const PageInfo& info, std::uint64_t page) {
     if (info.id != page) {
-      Problem(page, fmt::format("the freelist's page identifies itself as page {}", info.id));
+      Problem(page,
+              fmt::format("the freelist page has the wrong page ID {} in its header", info.id));
     } else if (info.flags != kFreelistPage) {
-      Problem(page, fmt::format("the freelist's page has type 0x{:x} instead of 0x{:x}", info.flags,
+      Problem(page, fmt::format("the freelist page has type 0x{:x} instead of 0x{:x}", info.flags,
                                 kFreelistPage));
     } else if (info.overflow >= meta_.high_water_mark - page) {
-      Problem(page, fmt::format("the freelist continues for {} pages, beyond the last used page",
-                                info.overflow));
+      Problem(page, fmt::format(
+                        "the freelist has {} overflow pages, which extend past the last used page",
+                        info.overflow));
     } else {
       return true;
     }
@@ -356,7 +362,8 @@ class FreelistVerifier {
     const std::uint64_t end = page + info.overflow + 1;
     for (std::uint64_t next = page; next < end; ++next) {
       if ((table_[next].flags & PageSummary::kUsed) != 0) {
-        Problem(page, fmt::format("the freelist lies over page {}, which the tree uses", next));
+        Problem(page,
+                fmt::format("the freelist overlaps page {}, which is used by the tree", next));
         return false;
       }
     }
@@ -377,15 +384,15 @@ class FreelistVerifier {
 
   void MarkEntry(std::uint64_t list, std::uint64_t page) {
     if (page < 2 || page >= meta_.high_water_mark) {
-      Problem(list, fmt::format("the freelist names page {}, but pages are 2 to {}", page,
-                                meta_.high_water_mark - 1));
+      Problem(list, fmt::format("the freelist contains page {}, outside the valid range 2 to {}",
+                                page, meta_.high_water_mark - 1));
       return;
     }
     PageSummary& summary = table_[page];
     if ((summary.flags & PageSummary::kListedFree) != 0) {
       Problem(page, "is in the freelist twice");
     } else if ((summary.flags & PageSummary::kUsed) != 0) {
-      Problem(page, "is in the freelist, but in use");
+      Problem(page, "is in the freelist, but is also in use");
     }
     summary.flags |= PageSummary::kListedFree;
   }
@@ -399,7 +406,8 @@ class FreelistVerifier {
       if (count++ == 0) first = page;
     }
     if (count > 0) {
-      Problem(first, fmt::format("is neither in use nor in the freelist, {} pages in all", count));
+      Problem(first,
+              fmt::format("is neither in use nor in the freelist ({} such pages in total)", count));
     }
   }
 

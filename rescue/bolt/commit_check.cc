@@ -33,7 +33,8 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
   for (std::uint32_t i = 0; i < page.count(); ++i) {
     ASSIGN_OR_RETURN(const ByteView view, page.Key(i, scratch));
     key = ToBytes(view);
-    if (i == 0 && KeyLess(key, at.limits.from)) return DamagedPage("starts with too low a key");
+    if (i == 0 && KeyLess(key, at.limits.from))
+      return DamagedPage("starts with a key below the range of its parent page");
     if (!page.is_leaf()) {
       if (i > 0) below.back().limits.until = key;
       below.push_back({page.At(i).child, {at.limits.bucket, key, at.limits.until}});
@@ -50,7 +51,7 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
     }
   }
   const bool ends = page.count() == 0 || at.limits.until.empty() || KeyLess(key, at.limits.until);
-  if (!ends) return DamagedPage("ends with too high a key");
+  if (!ends) return DamagedPage("ends with a key above the range of its parent page");
   return below;
 }
 
@@ -85,7 +86,7 @@ Status CheckCommit(const ReadableFile& file, std::string_view path, const edit::
   RETURN_IF_ERROR(Walk(file, newest.meta, [&](const HungPage& at) -> Result<bool> {
     if (written.erase(at.page) > 0) return false;
     if (kept.emplace(at.page, at.limits).second) return true;
-    return DamagedPage(fmt::format("page {} is used twice", at.page));
+    return DamagedPage(fmt::format("page {} is referenced twice", at.page));
   }));
   RETURN_IF_ERROR(Walk(file, former.meta, [&](const HungPage& at) -> Result<bool> {
     const auto here = kept.find(at.page);
@@ -96,7 +97,8 @@ Status CheckCommit(const ReadableFile& file, std::string_view path, const edit::
     return kept.empty();
   }));
   if (kept.empty()) return {};
-  return DamagedPage(fmt::format("page {} hangs in the wrong place", kept.begin()->first));
+  return DamagedPage(
+      fmt::format("page {} is at the wrong position in the tree", kept.begin()->first));
 }
 
 }  // namespace rescue::bolt

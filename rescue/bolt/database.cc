@@ -104,7 +104,7 @@ class Bucket::Cursor {
     auto loaded = LoadedPage::Load(*bucket_.file_, bucket_.meta_, page);
     if (!loaded) return Fail(std::move(loaded.error().Within(fmt::format("page {}", page))));
     if (loaded->count() == 0 && !levels_.empty()) {
-      return DamagedPage(fmt::format("page {}: an empty leaf below a branch", page));
+      return DamagedPage(fmt::format("page {}: empty leaf page under a branch page", page));
     }
     levels_.push_back({*std::move(loaded), 0});
     return {};
@@ -180,7 +180,8 @@ Result<std::optional<Bucket>> Bucket::FindBucket(ByteView name) const {
   const auto header = reader.Read<BucketHeader>();
   if (!header) {
     return InBucket(
-        DamagedPage(fmt::format("its header has only {} bytes", found->value.size())).error(),
+        DamagedPage(fmt::format("the bucket header is truncated to {} bytes", found->value.size()))
+            .error(),
         inner.path_);
   }
   inner.root_page_ = header->root_page;
@@ -210,8 +211,9 @@ Status Bucket::ForEach(const Visitor& visit, ByteView from) const {
     // Also what ends the walk when pages are used twice: it can't go back without being seen here.
     if (!previous.empty() && !KeyLess(previous, *key)) {
       return InBucket({ErrorKind::kDataDamaged, "bolt-page",
-                       fmt::format("key {} comes after {}", Printable(*key), Printable(previous)),
-                       "run the full check to see where the tree is damaged"},
+                       fmt::format("keys are out of order: {} follows {}", Printable(*key),
+                                   Printable(previous)),
+                       "run the status command to check every page and locate the corruption"},
                       path_);
     }
     const auto goes_on = cursor.VisitLeaf(visit);

@@ -37,15 +37,16 @@ MetaSlot Judge(const MetaBody& body, int slot, std::uint64_t expected_page_size)
   if (body.magic != kMagic) {
     return Unusable(
         slot, "bolt-meta-magic",
-        fmt::format("magic number 0x{:08x} instead of 0x{:08x}", body.magic.Get(), kMagic));
+        fmt::format("invalid magic number 0x{:08x} (expected 0x{:08x})", body.magic.Get(), kMagic));
   }
   if (body.version != kVersion) {
-    return Unusable(slot, "bolt-meta-version",
-                    fmt::format("format version {} instead of {}", body.version.Get(), kVersion));
+    return Unusable(
+        slot, "bolt-meta-version",
+        fmt::format("unsupported format version {} (expected {})", body.version.Get(), kVersion));
   }
   if (const std::uint64_t sum = MetaChecksum(body); body.checksum != sum) {
     return Unusable(slot, "bolt-meta-checksum",
-                    fmt::format("checksum {:016x} is wrong, the content gives {:016x}",
+                    fmt::format("checksum mismatch (stored {:016x}, computed {:016x})",
                                 body.checksum.Get(), sum));
   }
   if (!IsPageSize(body.page_size)) {
@@ -55,8 +56,8 @@ MetaSlot Judge(const MetaBody& body, int slot, std::uint64_t expected_page_size)
   }
   if (expected_page_size != 0 && body.page_size != expected_page_size) {
     return Unusable(slot, "bolt-meta-page-size",
-                    fmt::format("page size {}, but the page lies at byte {}", body.page_size.Get(),
-                                expected_page_size));
+                    fmt::format("page size {} does not match the page's offset {}",
+                                body.page_size.Get(), expected_page_size));
   }
   return Meta{body.page_size,
               body.root_page,
@@ -71,8 +72,9 @@ Result<MetaSlot> ReadSlot(const ReadableFile& file, int slot, std::uint64_t offs
                           std::uint64_t expected_page_size) {
   ASSIGN_OR_RETURN(const std::optional<MetaBody> body, ReadBody(file, offset));
   if (!body) {
-    return MetaSlot(Unusable(slot, "bolt-meta-missing",
-                             fmt::format("the file ends at byte {}, before it", file.size())));
+    return MetaSlot(
+        Unusable(slot, "bolt-meta-missing",
+                 fmt::format("missing, because the file ends at byte {}", file.size())));
   }
   return Judge(*body, slot, expected_page_size);
 }
@@ -96,17 +98,19 @@ Status CheckBounds(const Meta& meta, const ReadableFile& file) {
   if (meta.high_water_mark > pages_in_file) {
     return Fail(
         ErrorKind::kDataDamaged, "bolt-truncated",
-        fmt::format("bbolt file: meta page {} counts {} pages of {} bytes, but the file ends "
-                    "after {} ({} bytes)",
+        fmt::format("bbolt file is truncated: meta page {} records {} pages of {} bytes, but the "
+                    "file has only {} pages ({} bytes)",
                     meta.slot, meta.high_water_mark, meta.page_size, pages_in_file, file.size()),
-        "the file was cut off: use a complete copy, or restore from a backup");
+        "use a complete copy of the file, or restore from a backup");
   }
   const auto inside = [&](std::uint64_t page) { return page >= 2 && page < meta.high_water_mark; };
   if (!inside(meta.root_page)) {
-    return Fail(ErrorKind::kDataDamaged, "bolt-meta-bounds",
-                fmt::format("bbolt file: meta page {} has its root at page {}, outside 2 to {}",
-                            meta.slot, meta.root_page, meta.high_water_mark),
-                "restore from a backup");
+    return Fail(
+        ErrorKind::kDataDamaged, "bolt-meta-bounds",
+        fmt::format(
+            "bbolt file: meta page {} points to root page {}, outside the valid range 2 to {}",
+            meta.slot, meta.root_page, meta.high_water_mark),
+        "restore from a backup");
   }
   return {};
 }
@@ -211,25 +215,26 @@ Result<std::optional<edit::WriteRange>> PlanOlderState(const ReadableFile& file,
 Result<ChosenMeta> ChooseMeta(const ReadableFile& file, std::optional<int> forced_slot) {
   if (forced_slot && *forced_slot != 0 && *forced_slot != 1) {
     return Fail(ErrorKind::kUsage, "bolt-slot",
-                fmt::format("bbolt file: there is no meta page {}, only 0 and 1", *forced_slot));
+                fmt::format("bbolt file: invalid meta page {} (must be 0 or 1)", *forced_slot));
   }
   if (file.size() < kMetaBytes) {
     return Fail(ErrorKind::kDataDamaged, "bolt-too-short",
-                fmt::format("bbolt file: {} bytes are too few for a meta page", file.size()),
-                "the file is empty or cut off: restore from a backup");
+                fmt::format("bbolt file is too short for a meta page ({} bytes)", file.size()),
+                "the file is empty or truncated; restore from a backup");
   }
   ASSIGN_OR_RETURN(const auto metas, ReadMetas(file));
   if (!metas[0] && !metas[1]) {
-    return Fail(ErrorKind::kDataDamaged, "bolt-no-meta",
-                fmt::format("bbolt file: neither meta page is valid; {}; {}",
-                            DescribeProblem(metas[0].error()), DescribeProblem(metas[1].error())),
-                "this is not a bbolt file, or its start was overwritten: restore from a backup");
+    return Fail(
+        ErrorKind::kDataDamaged, "bolt-no-meta",
+        fmt::format("bbolt file: neither meta page is valid; {}; {}",
+                    DescribeProblem(metas[0].error()), DescribeProblem(metas[1].error())),
+        "this is not a bbolt file, or its first pages were overwritten; restore from a backup");
   }
   const auto index = static_cast<std::size_t>(forced_slot.value_or(NewestOf(metas)->slot));
   if (!metas[index]) {
     return Fail(ErrorKind::kDataDamaged, metas[index].error().code,
                 "bbolt file: " + DescribeProblem(metas[index].error()),
-                "the other meta page is valid: use that one");
+                "use the other meta page, which is valid");
   }
   RETURN_IF_ERROR(CheckBounds(*metas[index], file));
   ChosenMeta chosen{*metas[index], std::nullopt};

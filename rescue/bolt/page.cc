@@ -7,7 +7,8 @@ namespace {
 Status FillFrom(const ReadableFile& file, std::uint64_t offset, Bytes& bytes, std::size_t from) {
   ASSIGN_OR_RETURN(const std::size_t got,
                    file.ReadAt(offset + from, std::span(bytes).subspan(from)));
-  if (got != bytes.size() - from) return DamagedPage("the file became shorter while it was read");
+  if (got != bytes.size() - from)
+    return DamagedPage("the file was truncated while it was being read");
   return {};
 }
 
@@ -15,14 +16,15 @@ Status FillFrom(const ReadableFile& file, std::uint64_t offset, Bytes& bytes, st
 
 std::unexpected<Error> DamagedPage(std::string reason) {
   return Fail(ErrorKind::kDataDamaged, "bolt-page", std::move(reason),
-              "run the full check: it names every damaged page, and what giving it up would lose");
+              "run the status command to list the corrupt pages, and plan to see what dropping "
+              "them would lose");
 }
 
 std::unexpected<Error> TooDeep(std::uint64_t page) {
   return Fail(ErrorKind::kDataDamaged, "bolt-depth",
-              fmt::format("page {}: more than {} levels deep, so the tree runs in a circle", page,
-                          kMaxTreeDepth),
-              "run the full check to see where the tree is damaged");
+              fmt::format("page {}: the tree is more than {} levels deep, which indicates a cycle",
+                          page, kMaxTreeDepth),
+              "run the status command to check every page and locate the corruption");
 }
 
 PageInfo DecodeHeader(const PageHeader& header, std::uint64_t page_size) {
@@ -43,32 +45,34 @@ PageDamage CheckHeader(const PageInfo& info, std::uint64_t page, std::uint64_t h
 std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_t element) {
   switch (damage) {
     case PageDamage::kNone:
-      return "no damage";
+      return "no corruption";
     case PageDamage::kIdentity:
-      return fmt::format("identifies itself as page {}", info.id);
+      return fmt::format("has the wrong page ID {} in its header", info.id);
     case PageDamage::kType:
-      return fmt::format("has type 0x{:x}, neither branch nor leaf", info.flags);
+      return fmt::format("has invalid type 0x{:x} (expected a branch or leaf page)", info.flags);
     case PageDamage::kExtent:
-      return fmt::format("continues for {} pages, beyond the last used page", info.overflow);
+      return fmt::format("has {} overflow pages, which extend past the last used page",
+                         info.overflow);
     case PageDamage::kEmptyBranch:
-      return "is a branch without children";
+      return "is a branch page without children";
     case PageDamage::kElementTable:
-      return fmt::format("counts {} elements, more than its {} bytes hold", info.count,
+      return fmt::format("claims to have {} elements, which do not fit in its {} bytes", info.count,
                          info.extent());
     case PageDamage::kKeySize:
       return fmt::format("element {}: key is empty or longer than {} bytes", element, kMaxKeySize);
     case PageDamage::kValueSize:
       return fmt::format("element {}: value is longer than {} bytes", element, kMaxValueSize);
     case PageDamage::kElementFlags:
-      return fmt::format("element {}: is marked neither as key nor as bucket", element);
+      return fmt::format("element {}: invalid flags (neither a key nor a bucket)", element);
     case PageDamage::kBounds:
-      return fmt::format("element {}: lies outside of the page or over another element", element);
+      return fmt::format("element {}: extends outside the page or overlaps another element",
+                         element);
     case PageDamage::kOrder:
-      return fmt::format("element {}: key is not above the one before it", element);
+      return fmt::format("element {}: key is out of order", element);
     case PageDamage::kBucketInInline:
-      return fmt::format("element {}: a bucket inside an inline bucket", element);
+      return fmt::format("element {}: unexpected nested bucket in an inline bucket", element);
   }
-  return "unknown damage";
+  return "unknown corruption";
 }
 
 OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t index) {
@@ -100,7 +104,8 @@ OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t ind
 Result<LoadedPage> LoadedPage::Load(const ReadableFile& file, const Meta& meta,
                                     std::uint64_t page) {
   if (page < 2 || page >= meta.high_water_mark) {
-    return DamagedPage(fmt::format("does not exist: pages are 2 to {}", meta.high_water_mark - 1));
+    return DamagedPage(
+        fmt::format("does not exist (valid pages are 2 to {})", meta.high_water_mark - 1));
   }
   LoadedPage loaded;
   RETURN_IF_ERROR(loaded.ReadAndScan(file, meta, page));
@@ -151,7 +156,7 @@ Result<LoadedPage> LoadedPage::FromImage(std::shared_ptr<const Bytes> image) {
   const auto header = ByteReader(*image).Read<PageHeader>();
   if (!header) {
     return DamagedPage(
-        fmt::format("inline page: {} bytes are too few for a header", image->size()));
+        fmt::format("inline page: the header is truncated to {} bytes", image->size()));
   }
   LoadedPage loaded;
   loaded.info_ = DecodeHeader(*header, image->size());

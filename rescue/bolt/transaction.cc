@@ -12,17 +12,18 @@ namespace {
 
 std::unexpected<Error> BeyondLimit(std::string reason) {
   return Fail(ErrorKind::kRefused, "bolt-limit", std::move(reason),
-              fmt::format("bbolt takes keys of 1 to {} bytes and values up to {} bytes",
+              fmt::format("bbolt supports keys of 1 to {} bytes and values of up to {} bytes",
                           kMaxKeySize, kMaxValueSize));
 }
 
 Status CheckLimits(ByteView key, std::uint64_t value_size) {
   if (key.empty() || key.size() > kMaxKeySize) {
-    return BeyondLimit(fmt::format("a key of {} bytes: {}", key.size(), Printable(key, 40)));
+    return BeyondLimit(
+        fmt::format("unsupported key size of {} bytes: {}", key.size(), Printable(key, 40)));
   }
   if (value_size > kMaxValueSize) {
-    return BeyondLimit(
-        fmt::format("a value of {} bytes for key {}", value_size, Printable(key, 40)));
+    return BeyondLimit(fmt::format("unsupported value size of {} bytes for key {}", value_size,
+                                   Printable(key, 40)));
   }
   return {};
 }
@@ -76,10 +77,10 @@ class SortedRequest {
 std::uint64_t EndOf(const PageRun& run) { return run.first + run.count; }
 
 std::unexpected<Error> BadRun(const PageRun& run, std::string_view reason) {
-  return Fail(
-      ErrorKind::kRefused, "bolt-free-run",
-      fmt::format("{} pages from page {} cannot be used as free: {}", run.count, run.first, reason),
-      "run the full check again: it names the free pages");
+  return Fail(ErrorKind::kRefused, "bolt-free-run",
+              fmt::format("{} pages starting at page {} cannot be reused as free pages: {}",
+                          run.count, run.first, reason),
+              "run the command again, so that it checks which pages are free");
 }
 
 // In ascending order, joined where they touch.
@@ -90,7 +91,7 @@ Result<std::vector<PageRun>> SortRuns(std::vector<PageRun> runs, const Meta& met
   for (const PageRun& run : runs) {
     if (run.first < 2 || run.first >= meta.high_water_mark ||
         run.count > meta.high_water_mark - run.first) {
-      return BadRun(run, fmt::format("pages are 2 to {}", meta.high_water_mark - 1));
+      return BadRun(run, fmt::format("valid pages are 2 to {}", meta.high_water_mark - 1));
     }
     if (!joined.empty() && run.first <= EndOf(joined.back())) {
       joined.back().count = std::max(EndOf(joined.back()), EndOf(run)) - joined.back().first;
@@ -154,7 +155,7 @@ Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
   const std::uint64_t needed = PageTable::MemoryNeeded(meta.high_water_mark);
   if (needed > options.max_memory) {
     return Fail(ErrorKind::kRefused, "bolt-too-large",
-                fmt::format("{} pages need {} bytes of memory, {} are allowed",
+                fmt::format("{} pages need {} bytes of memory, but the limit is {}",
                             meta.high_water_mark, needed, options.max_memory),
                 "use a machine with more memory");
   }
@@ -165,15 +166,15 @@ Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
   VerifyTree(file, options, table, report, &finder);
   if (finder.cuts_root) {
     return Fail(ErrorKind::kDataDamaged, "bolt-drop-root",
-                "drop damaged pages: the root of all buckets is one of them",
+                "cannot drop the corrupt pages: one of them is the root page of the database",
                 "try the older meta page, or restore from a backup");
   }
   for (const std::uint64_t page : finder.wanted) {
     // 0 stands for a problem that every commit solves.
     if (page == 0 || finder.found.contains(page)) continue;
     return Fail(ErrorKind::kRefused, "bolt-drop-sound",
-                fmt::format("drop damaged pages: page {} has no problem", page),
-                "run the full check again: it names the pages that can be dropped");
+                fmt::format("cannot drop the corrupt pages: page {} is not corrupt", page),
+                "run the command again, so that it checks which pages are corrupt");
   }
   for (const PageRun& run : free_runs) {
     for (std::uint64_t page = run.first; page < EndOf(run); ++page) {
@@ -194,7 +195,7 @@ Result<Meta> NextMeta(const Meta& meta) {
   if (next.transaction_id % 2 != static_cast<std::uint64_t>(next.slot)) next.transaction_id += 1;
   if (next.transaction_id > meta.transaction_id) return next;
   return Fail(ErrorKind::kDataDamaged, "bolt-meta-bounds",
-              fmt::format("no transaction comes after number {}", meta.transaction_id),
+              fmt::format("transaction ID {} is too large to be incremented", meta.transaction_id),
               "restore from a backup");
 }
 

@@ -46,14 +46,15 @@ Result<Node> TreeChanger::Load(std::uint64_t page, const Limits& limits, int dep
   auto node = CopyOf(*loaded);
   if (!node) return within(std::move(node).error());
   if (node->items.empty()) {
-    if (depth > 0) return DamagedPage(fmt::format("page {}: an empty leaf below a branch", page));
+    if (depth > 0)
+      return DamagedPage(fmt::format("page {}: empty leaf page under a branch page", page));
     return node;
   }
   // The new parent will start with these keys, so they must be in their place.
   if ((limits.lower && KeyLess(node->items.front().key, *limits.lower)) ||
       (limits.until && !KeyLess(node->items.back().key, *limits.until))) {
     return DamagedPage(
-        fmt::format("page {}: holds keys that do not belong below its parent", page));
+        fmt::format("page {}: contains keys outside the range of its parent page", page));
   }
   return node;
 }
@@ -62,7 +63,8 @@ Result<Tree> TreeChanger::OpenBucket(const Item& item) const {
   ByteReader reader(item.value);
   const auto header = reader.Read<BucketHeader>();
   if (!header) {
-    return DamagedPage(fmt::format("the bucket's header has only {} bytes", item.value.size()));
+    return DamagedPage(
+        fmt::format("the bucket header is truncated to {} bytes", item.value.size()));
   }
   Tree tree;
   tree.sequence = header->sequence;
@@ -89,13 +91,14 @@ Status TreeChanger::Cut(Tree& root, const CutPlan& cuts) {
   RETURN_IF_ERROR(CutNode(*root.root, page, {}, cuts, 0));
   if (!IsGone(*root.root)) return {};
   return Fail(ErrorKind::kDataDamaged, "bolt-drop-root",
-              "drop damaged pages: none of the buckets would be left", "restore from a backup");
+              "cannot drop the corrupt pages: no bucket would remain", "restore from a backup");
 }
 
 Status TreeChanger::CutNode(Node& node, std::uint64_t page, const Limits& limits,
                             const CutPlan& cuts, int depth) {
   if (cut_level_ >= kMaxLevels) {
-    return DamagedPage(fmt::format("page {}: lies deeper than {} levels", page, kMaxLevels));
+    return DamagedPage(
+        fmt::format("page {}: is nested more than {} levels deep", page, kMaxLevels));
   }
   ++cut_level_;
   auto status =
@@ -235,8 +238,8 @@ Result<bool> TreeChanger::ChangeItem(Item& item, const KeyEdit& edit) {
   if (item.is_bucket != (edit.bucket != nullptr)) {
     return Fail(ErrorKind::kRefused, "bolt-not-a-key",
                 fmt::format("key {} is a {}", Printable(item.key),
-                            item.is_bucket ? "bucket" : "plain key where a bucket is wanted"),
-                "this file was not made by etcd; run the full check");
+                            item.is_bucket ? "bucket" : "plain key, but a bucket was expected"),
+                "this file was not written by etcd; check it with the status command");
   }
   if (edit.bucket != nullptr) {
     auto changed = ChangeBucket(item, *edit.bucket);

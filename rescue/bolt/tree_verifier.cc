@@ -72,15 +72,15 @@ class TreeVerifier {
 
   void VerifyPage(std::uint64_t page, const Place& place, BucketWalk& walk) {
     if (page < 2 || page >= meta_.high_water_mark) {
-      Problem(
-          ProblemKind::kReference, place.parent,
-          fmt::format("points to page {}, but pages are 2 to {}", page, meta_.high_water_mark - 1),
-          place, walk, page);
+      Problem(ProblemKind::kReference, place.parent,
+              fmt::format("points to page {}, outside the valid range 2 to {}", page,
+                          meta_.high_water_mark - 1),
+              place, walk, page);
       return;
     }
     if (place.depth >= kMaxTreeDepth || level_ >= kMaxLevels) {
-      Problem(ProblemKind::kReference, page, fmt::format("lies deeper than {} levels", level_),
-              place, walk);
+      Problem(ProblemKind::kReference, page,
+              fmt::format("is nested more than {} levels deep", level_), place, walk);
       return;
     }
     if (!Claim(page, place, walk)) return;
@@ -97,7 +97,8 @@ class TreeVerifier {
     PageSummary& summary = table_[page];
     if ((summary.flags & PageSummary::kUsed) != 0) {
       Problem(ProblemKind::kReference, page,
-              fmt::format("is used twice, here below page {}", place.parent), place, walk);
+              fmt::format("is referenced twice, the second time by page {}", place.parent), place,
+              walk);
       return false;
     }
     summary.flags |= PageSummary::kUsed;
@@ -109,7 +110,7 @@ class TreeVerifier {
     for (std::uint64_t i = from; i <= to; ++i) {
       if ((table_[page + i].flags & PageSummary::kUsed) != 0) {
         Problem(ProblemKind::kReference, page,
-                fmt::format("continues over page {}, which is used elsewhere", page + i), place,
+                fmt::format("overflows into page {}, which is already in use", page + i), place,
                 walk);
         return false;
       }
@@ -164,8 +165,7 @@ class TreeVerifier {
       const auto again = ReadExactly(file_, next * meta_.page_size, meta_.page_size);
       if (again) continue;
       Problem(ProblemKind::kPage, page,
-              fmt::format("its continuation, page {}: {}", next, again.error().message), place,
-              walk);
+              fmt::format("overflow page {}: {}", next, again.error().message), place, walk);
       return false;
     }
     return true;
@@ -207,7 +207,7 @@ class TreeVerifier {
     if (node.count == 0) {
       if (place.depth == 0) return;  // an empty bucket
       Problem(ProblemKind::kReference, page,
-              fmt::format("is an empty leaf below page {}", place.parent), place, walk);
+              fmt::format("is an empty leaf page under page {}", place.parent), place, walk);
       return;
     }
     VerifyLimits(page, node, place, walk);
@@ -255,7 +255,7 @@ class TreeVerifier {
       const auto limit = ExactKey(place.lower.page, place.lower.element);
       if (first && limit && KeyLess(*first, *limit)) {
         Problem(ProblemKind::kKeyOrder, page,
-                fmt::format("starts with key {}, but page {} promises none below {}",
+                fmt::format("starts with key {}, but page {} requires keys of at least {}",
                             Printable(*first), place.lower.page, Printable(*limit)),
                 place, walk);
       }
@@ -267,8 +267,8 @@ class TreeVerifier {
     const auto limit = ExactKey(place.upper.page, place.upper.element);
     if (last && limit && !KeyLess(*last, *limit)) {
       Problem(ProblemKind::kKeyOrder, page,
-              fmt::format("ends with key {}, but page {} promises only keys below {}",
-                          Printable(*last), place.upper.page, Printable(*limit)),
+              fmt::format("ends with key {}, but page {} requires keys below {}", Printable(*last),
+                          place.upper.page, Printable(*limit)),
               place, walk);
     }
   }
@@ -334,7 +334,7 @@ class TreeVerifier {
     const auto header = reader.Read<BucketHeader>();
     if (!header) {
       BucketProblem(page, std::move(path),
-                    fmt::format("the bucket's header has only {} bytes", value.size()));
+                    fmt::format("the bucket header is truncated to {} bytes", value.size()));
       return;
     }
     if (header->root_page != 0) {

@@ -12,14 +12,14 @@ constexpr std::uint64_t kShortFile = std::uint64_t{1} << 20;
 
 std::unexpected<Error> Unlike(std::string_view path, std::string_view reason) {
   return Fail(ErrorKind::kRefused, "build-tree",
-              fmt::format("look at {}: {}", Printable(path), reason));
+              fmt::format("inspect {}: {}", Printable(path), reason));
 }
 
 // Calls `visit` for everything below and including `path`, what is inside first.
 Status Walk(const FileView& data, const std::string& path, FileType type, int depth,
             std::size_t& count, const std::function<Status(const std::string&, FileType)>& visit) {
-  if (depth > kMaxTreeDepth) return Unlike(path, "too deep");
-  if (++count > kMaxBuiltEntries) return Unlike(path, "too many entries");
+  if (depth > kMaxTreeDepth) return Unlike(path, "the directory tree is too deep");
+  if (++count > kMaxBuiltEntries) return Unlike(path, "the directory tree has too many entries");
   if (type == FileType::kDirectory) {
     ASSIGN_OR_RETURN(const auto entries, data.List(path));
     for (const DirectoryEntry& entry : entries) {
@@ -41,7 +41,7 @@ Status SyncTree(FileSystem& data, std::string_view path) {
   return WalkTree(data, path, [&](const std::string& entry, FileType type) -> Status {
     if (type == FileType::kRegular) return data.SyncFile(entry);
     if (type == FileType::kDirectory) return data.SyncDirectory(entry);
-    return Unlike(entry, "neither file nor directory");
+    return Unlike(entry, "not a regular file or directory");
   });
 }
 
@@ -49,7 +49,7 @@ Result<std::vector<After>> DescribeTree(const FileView& data, std::string_view p
   std::vector<After> list;
   RETURN_IF_ERROR(WalkTree(data, path, [&](const std::string& entry, FileType type) -> Status {
     if (type == FileType::kDirectory) return {};
-    if (type != FileType::kRegular) return Unlike(entry, "neither file nor directory");
+    if (type != FileType::kRegular) return Unlike(entry, "not a regular file or directory");
     ASSIGN_OR_RETURN(const FileStatus status, data.Stat(entry));
     After after{entry, status.size, status.modified, {}, {}};
     if (status.size > 0) {

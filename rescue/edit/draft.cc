@@ -14,7 +14,8 @@ constexpr std::uint64_t kBuiltBytes = std::uint64_t{16} << 10;
 constexpr std::size_t kMostWitnesses = 1000;
 
 std::unexpected<Error> TooLarge(std::string_view what) {
-  return Fail(ErrorKind::kRefused, "plan-too-large", fmt::format("prepare the journal: {}", what));
+  return Fail(ErrorKind::kRefused, "plan-too-large",
+              fmt::format("prepare the undo journal: {}", what));
 }
 
 // Walks over the edits once and notes, under their former names, the entries that they touch.
@@ -395,7 +396,7 @@ Result<Draft> MakeDraft(const FileView& data, const EditList& edits, std::string
     if (!std::holds_alternative<BuildDirectory>(edit)) content += BytesWritten(edit);
   }
   if (content > kMaxContentBytes) {
-    return TooLarge(fmt::format("the plan writes {}, at most {} are possible", FormatSize(content),
+    return TooLarge(fmt::format("the plan writes {}, but the limit is {}", FormatSize(content),
                                 FormatSize(kMaxContentBytes)));
   }
   Draft draft;
@@ -406,7 +407,8 @@ Result<Draft> MakeDraft(const FileView& data, const EditList& edits, std::string
   plan.paths = NamedPaths(edits);
   const std::size_t steps = NameEdits(edits).size() + 1;
   if (std::uint64_t{plan.paths.size()} * steps > kMaxNameCells) {
-    return TooLarge(fmt::format("{} names in {} steps", plan.paths.size(), steps));
+    return TooLarge(
+        fmt::format("the plan is too large ({} paths in {} steps)", plan.paths.size(), steps));
   }
 
   ASSIGN_OR_RETURN(std::string names, NamesNow(data, plan.paths));
@@ -415,8 +417,9 @@ Result<Draft> MakeDraft(const FileView& data, const EditList& edits, std::string
     if (!ChangesNames(edits[index])) return {};
     ASSIGN_OR_RETURN(std::string now, NamesNow(overlay, plan.paths));
     if (now == plan.steps.back()) {
-      return Fail(ErrorKind::kRefused, "plan-stale",
-                  Describe(edits[index]) + ": nothing would tell whether it was done");
+      return Fail(
+          ErrorKind::kRefused, "plan-stale",
+          Describe(edits[index]) + ": undo could not detect whether this step was completed");
     }
     plan.steps.push_back(std::move(now));
     return {};
@@ -463,7 +466,7 @@ std::uint64_t TailBytes(const Draft& draft) {
 Result<std::uint64_t> JournalBytes(const FileView& data, const Draft& draft) {
   const std::uint64_t plan_bytes = EncodePlan(draft.plan).size();
   if (plan_bytes > kMaxPlanBytes) {
-    return TooLarge(fmt::format("the plan takes {}, at most {} are possible",
+    return TooLarge(fmt::format("the encoded plan has a size of {}, but the limit is {}",
                                 FormatSize(plan_bytes), FormatSize(kMaxPlanBytes)));
   }
   std::uint64_t bytes = sizeof(DiskHeader) + sizeof(DiskFrame) + plan_bytes;

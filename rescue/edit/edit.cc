@@ -21,8 +21,8 @@ std::string Owner(const Attributes& attributes) {
 
 struct Describer {
   std::string operator()(const WriteRange& e) const {
-    return fmt::format("write {} bytes at {} of {}{}", e.bytes.size(), e.offset, Short(e.path),
-                       e.over_unreadable ? ", which cannot be read" : "");
+    return fmt::format("write {} bytes at offset {} of {}{}", e.bytes.size(), e.offset,
+                       Short(e.path), e.over_unreadable ? ", overwriting an unreadable range" : "");
   }
   std::string operator()(const Truncate& e) const {
     return fmt::format("set the size of {} to {} bytes", Short(e.path), e.size);

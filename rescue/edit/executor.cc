@@ -39,7 +39,7 @@ Result<std::vector<Found>> FindJournals(const FileView& files, std::string_view 
     ASSIGN_OR_RETURN(const auto file, files.Open(JoinPath(directory, entry.name)));
     found.size = file->size();
     auto journal = ReadJournal(*file);
-    if (!journal) return Fail(journal.error().Within("journal " + entry.name));
+    if (!journal) return Fail(journal.error().Within("undo journal " + entry.name));
     found.journal = *std::move(journal);
     ASSIGN_OR_RETURN(const FileStatus status, files.Stat(JoinPath(directory, entry.name)));
     found.journal.modified = status.modified;
@@ -62,9 +62,10 @@ Status RefuseUnfinished(const FileView& data, const std::vector<Found>& journals
     if (found.state() != JournalState::kUnfinished) continue;
     ASSIGN_OR_RETURN(const bool stops, IsAbout(data, found));
     if (!stops) continue;
-    return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
-                fmt::format("apply: journal {} is from a change that was interrupted", found.name),
-                "run undo first: it takes the interrupted change back");
+    return Fail(
+        ErrorKind::kUnfinishedJournal, "unfinished-journal",
+        fmt::format("apply: an earlier change was interrupted (undo journal {})", found.name),
+        "run undo first to roll back the interrupted change");
   }
   return {};
 }
@@ -113,7 +114,7 @@ Result<SpaceNeed> NeedOf(const FileView& data, const Draft& draft) {
 std::unexpected<Error> NoSpace(std::string_view what, std::uint64_t needed, std::uint64_t free,
                                std::string_view hint) {
   return Fail(ErrorKind::kRefused, "no-space",
-              fmt::format("apply: {} {}, only {} free; nothing was changed", what,
+              fmt::format("apply: {} {}, but only {} is free; nothing was changed", what,
                           FormatSize(needed), FormatSize(free)),
               hint);
 }
@@ -121,24 +122,24 @@ std::unexpected<Error> NoSpace(std::string_view what, std::uint64_t needed, std:
 Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::string_view directory,
                   const SpaceNeed& need) {
   constexpr std::string_view kMoveJournal =
-      "free some space, or keep the journal on another file system (--journal DIR)";
+      "free some space, or store the undo journal on another file system (--journal DIR)";
   // Two blocks more: the directory's own and one that its name may need.
   const std::uint64_t journal_need = WholeBlocks(need.journal_bytes) + 2 * kBlock;
   ASSIGN_OR_RETURN(const std::uint64_t journal_free, journals.FreeSpaceAt(directory));
   if (journal_need > journal_free) {
-    return NoSpace("the journal needs", journal_need, journal_free, kMoveJournal);
+    return NoSpace("the undo journal needs", journal_need, journal_free, kMoveJournal);
   }
   for (const Growth& growth : need.growth) {
     ASSIGN_OR_RETURN(const std::uint64_t free, data.FreeSpaceAt(growth.path));
     if (growth.bytes > free) {
-      return NoSpace(
-          "the new files need", growth.bytes, free,
-          "free some space where the data is; or copy the data directory to a larger disk "
-          "and rescue the copy");
+      return NoSpace("the new files need", growth.bytes, free,
+                     "free some space on the data directory's file system, or copy the data "
+                     "directory to a larger disk and recover the copy");
     }
     const bool holds_both = growth.storage == journals.StorageOf(directory);
     if (holds_both && growth.bytes + journal_need > free) {
-      return NoSpace("journal and new files need", journal_need + growth.bytes, free, kMoveJournal);
+      return NoSpace("the undo journal and the new files need", journal_need + growth.bytes, free,
+                     kMoveJournal);
     }
   }
   return {};
@@ -161,7 +162,7 @@ Status NeedBuilder(const EditList& edits, const Builder* builder) {
   for (const Edit& edit : edits) {
     if (!std::holds_alternative<BuildDirectory>(edit)) continue;
     return Fail(ErrorKind::kOther, "no-builder",
-                "apply: nothing is there that could " + Describe(edit));
+                "apply: internal error: no builder is available to " + Describe(edit));
   }
   return {};
 }
@@ -267,7 +268,8 @@ Result<std::vector<After>> ReadAfter(const FileView& data, std::vector<After> ex
     ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, after.path, after.written));
     if (status.size != after.size || digest != after.digest) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read back {}: it is not what was written", Printable(after.path)));
+                  fmt::format("verify {}: the data read back differs from the data written",
+                              Printable(after.path)));
     }
     after.modified = status.modified;
   }
@@ -281,7 +283,8 @@ Status AddBuilt(const FileSystem& data, const Journal& journal, std::vector<Afte
     ASSIGN_OR_RETURN(const FileStatus status, data.Stat(built.path));
     if (status.size != built.size) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("look at {}: it is not what was built", Printable(built.path)));
+                  fmt::format("verify {}: the file's size changed after it was built",
+                              Printable(built.path)));
     }
     built.modified = status.modified;
     after.push_back(std::move(built));
@@ -310,13 +313,14 @@ std::unexpected<Error> RollBack(FileSystem& data, JournalFile& file, const NewJo
   }
   if (restored) {
     return Fail(ErrorKind::kRolledBack, "apply-rolled-back",
-                fmt::format("apply: {}; everything was taken back", cause.message),
-                cause.hint.empty() ? "remove the cause and try again" : cause.hint);
+                fmt::format("apply: {}; all changes were rolled back", cause.message),
+                cause.hint.empty() ? "fix the cause and try again" : cause.hint);
   }
-  return Fail(ErrorKind::kUnfinishedJournal, "rollback-failed",
-              fmt::format("apply: {}; taking it back failed, too: {}", cause.message,
-                          restored.error().message),
-              fmt::format("keep journal {} and run undo once the disk works", place.name));
+  return Fail(
+      ErrorKind::kUnfinishedJournal, "rollback-failed",
+      fmt::format("apply: {}; the rollback also failed: {}", cause.message,
+                  restored.error().message),
+      fmt::format("keep the undo journal {}, and run undo when the disk works again", place.name));
 }
 
 struct Performer {
@@ -334,7 +338,8 @@ struct Performer {
   }
   Status operator()(const BuildDirectory& e) const {
     if (builder == nullptr) {
-      return Fail(ErrorKind::kOther, "no-builder", "nothing is there that could " + Describe(e));
+      return Fail(ErrorKind::kOther, "no-builder",
+                  "internal error: no builder is available to " + Describe(e));
     }
     RETURN_IF_ERROR(data.MakeDirectory(e.path, e.attributes));
     RETURN_IF_ERROR(builder->Build(data, e));
@@ -457,9 +462,9 @@ Result<UndoOutcome> Undo(FileSystem& data, FileSystem& journals,
   if (newest == nullptr) {
     RETURN_IF_ERROR(DiscardIncomplete(journals, journal_directory, present));
     return Fail(ErrorKind::kRefused, "nothing-to-undo",
-                present.empty() ? "undo: there is no journal"
-                                : "undo: the change was interrupted before it began, its journal "
-                                  "was incomplete and is removed; nothing was changed");
+                present.empty() ? "undo: no undo journal found"
+                                : "undo: the interrupted command had not modified any data yet, so "
+                                  "its incomplete undo journal was removed; nothing was changed");
   }
   const bool made_directory = (newest->journal.flags & kMadeDirectory) != 0;
   UndoOutcome outcome{newest->name, newest->journal.plan.edits.size(), made_directory};

@@ -172,8 +172,9 @@ Status ReadTail(const ReadableFile& file, Journal& journal) {
 }
 
 std::unexpected<Error> Damaged(std::string_view reason) {
-  return Fail(ErrorKind::kUnfinishedJournal, "journal-damaged", fmt::format("{}", reason),
-              "if its changes are to stay, move this journal file away");
+  return Fail(
+      ErrorKind::kUnfinishedJournal, "journal-damaged", fmt::format("{}", reason),
+      "to keep the changes that it records, move this journal file out of the journal directory");
 }
 
 constexpr std::string_view kSuffix = ".journal";
@@ -278,7 +279,8 @@ Result<Journal> ReadBack(const NewJournal& place) {
   ASSIGN_OR_RETURN(const auto file, place.files.Open(place.path()));
   ASSIGN_OR_RETURN(Journal journal, ReadJournal(*file));
   if (!journal.complete) {
-    return Fail(ErrorKind::kOther, "io", "read back the journal: it is not what was written");
+    return Fail(ErrorKind::kOther, "io",
+                "verify the undo journal: the data read back differs from the data written");
   }
   return journal;
 }
@@ -329,18 +331,19 @@ Result<Journal> ReadJournal(const ReadableFile& file) {
         std::string_view(header->magic.data(), header->magic.size()) == kJournalMagic &&
         header->crc == Crc32c(0, ByteView(bytes).first(offsetof(DiskHeader, crc)));
     if (sound && header->version != kJournalVersion) {
-      return Fail(ErrorKind::kUnfinishedJournal, "journal-version",
-                  fmt::format("the journal has version {}, this program knows {}",
-                              header->version.Get(), kJournalVersion),
-                  "use the version of etcd-rescue that wrote it");
+      return Fail(
+          ErrorKind::kUnfinishedJournal, "journal-version",
+          fmt::format("unsupported undo journal version {} (this program supports version {})",
+                      header->version.Get(), kJournalVersion),
+          "use the version of etcd-rescue that wrote it");
     }
     if (sound) journal.flags = header->flags;
-    if (!sound && prepared) return Damaged("its header is damaged");
+    if (!sound && prepared) return Damaged("the journal's header is corrupt");
     if (!sound) return journal;
   }
   if (!prepared) return journal;
   ASSIGN_OR_RETURN(const bool whole, ReadBody(file, journal));
-  if (!whole) return Damaged("it was complete once, and its records are damaged now");
+  if (!whole) return Damaged("the journal was written completely, but its records are now corrupt");
   RETURN_IF_ERROR(ReadTail(file, journal));
   journal.complete = true;
   return journal;
@@ -367,7 +370,7 @@ std::unexpected<Error> NothingChanged(Error error) {
   error.message = "apply: " + error.message + "; nothing was changed";
   if (IsReadOnly(error)) {
     error.kind = ErrorKind::kRefused;
-    if (error.code == "read-only") error.hint = "the disk or directory must be writable";
+    if (error.code == "read-only") error.hint = "make the disk or directory writable";
     error.code = "read-only";
   }
   return Fail(std::move(error));
@@ -389,8 +392,8 @@ Result<NewJournal> ChoosePlace(FileSystem& files, std::string_view directory) {
   }
   if (number > kMaxNumber) {
     return Fail(ErrorKind::kRefused, "too-many-journals",
-                fmt::format("apply: the numbers of journals in {} are used up", directory),
-                "give another directory with --journal DIR");
+                fmt::format("apply: no undo journal numbers are left in {}", directory),
+                "specify another directory with --journal DIR");
   }
   place.name = fmt::format("{:04}{}", number, kSuffix);
   return place;

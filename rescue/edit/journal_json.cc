@@ -34,31 +34,31 @@ std::string DecodeText(const json& value) {
   std::string text = value.get<std::string>();
   if (!text.starts_with(kEncoded)) return text;
   const auto bytes = ParseBase64(std::string_view(text).substr(kEncoded.size()));
-  Require(bytes.has_value(), "bad base64");
+  Require(bytes.has_value(), "invalid base64");
   return std::string(AsText(*bytes));
 }
 
 std::string DecodePath(const json& value) {
   std::string path = DecodeText(value);
-  Require(path.size() <= kMaxPath && IsCleanPath(path), "unclean path");
+  Require(path.size() <= kMaxPath && IsCleanPath(path), "invalid path");
   return path;
 }
 
 std::string DecodeEntryPath(const json& value) {
   std::string path = DecodePath(value);
-  Require(!path.empty(), "the root cannot be edited");
+  Require(!path.empty(), "the top-level directory cannot be modified");
   return path;
 }
 
 Bytes DecodeBytes(const json& value) {
   auto bytes = ParseBase64(value.get_ref<const std::string&>());
-  Require(bytes.has_value(), "bad base64");
+  Require(bytes.has_value(), "invalid base64");
   return *std::move(bytes);
 }
 
 std::uint64_t Unsigned(const json& object, const char* key, std::uint64_t limit) {
   const json& value = object.at(key);
-  Require(value.is_number_unsigned() && value.get<std::uint64_t>() <= limit, "bad number");
+  Require(value.is_number_unsigned() && value.get<std::uint64_t>() <= limit, "invalid number");
   return value.get<std::uint64_t>();
 }
 
@@ -66,7 +66,7 @@ std::int64_t Signed(const json& object, const char* key) {
   const json& value = object.at(key);
   Require(value.is_number_integer() && (!value.is_number_unsigned() ||
                                         std::in_range<std::int64_t>(value.get<std::uint64_t>())),
-          "bad time");
+          "invalid timestamp");
   return value.get<std::int64_t>();
 }
 
@@ -110,7 +110,7 @@ Attributes AttributesFrom(const json& value) {
   }
   // Whoever may write the journal must not get a program that runs as root from an undo.
   Require((attributes.mode & 04000) == 0 && !attributes.xattrs.contains("security.capability"),
-          "rights that no data has");
+          "setuid bits and file capabilities are not allowed");
   return attributes;
 }
 
@@ -143,7 +143,7 @@ Edit EditFrom(const json& value) {
   const auto op = value.at("op").get<std::string>();
   const bool over_unreadable = op == kOverwriteUnreadable;
   const auto* known = std::ranges::find(kOperations, over_unreadable ? kOperations[0] : op);
-  Require(known != std::end(kOperations), "unknown edit");
+  Require(known != std::end(kOperations), "unknown operation");
   Edit edit = EmptyEdit(static_cast<std::size_t>(known - kOperations),
                         std::make_index_sequence<std::size(kOperations)>());
   ForEachField(edit, [&]<typename T>(const char* name, T& field) {
@@ -172,11 +172,11 @@ std::vector<Range> RangesFrom(const json& value, std::uint64_t size) {
   std::vector<Range> ranges;
   std::uint64_t free_from = 0;
   for (const json& pair : value) {
-    Require(pair.at(0).is_number_unsigned() && pair.at(1).is_number_unsigned(), "bad range");
+    Require(pair.at(0).is_number_unsigned() && pair.at(1).is_number_unsigned(), "invalid range");
     const Range range{pair.at(0).get<std::uint64_t>(), pair.at(1).get<std::uint64_t>()};
     Require(range.length > 0 && range.offset >= free_from && range.offset < size &&
                 range.length <= size - range.offset,
-            "range outside its file");
+            "a range is empty, out of order or outside its file");
     free_from = range.offset + range.length;
     ranges.push_back(range);
   }
@@ -204,7 +204,7 @@ std::vector<After> FilesFrom(const json& value) {
     file.modified = TimeFrom(entry);
     file.written = RangesFrom(entry.at("written"), file.size);
     const auto digest = ParseHex(entry.at("sha256").get<std::string>());
-    Require(digest && digest->size() == file.digest.size(), "bad digest");
+    Require(digest && digest->size() == file.digest.size(), "invalid checksum");
     std::copy(digest->begin(), digest->end(), file.digest.begin());
     list.push_back(std::move(file));
   }
@@ -233,22 +233,25 @@ Former FormerFrom(const json& value) {
   former.status.modified = TimeFrom(value);
   former.min_size = Unsigned(value, "min-size", former.status.size);
   former.max_size = Unsigned(value, "max-size", directory ? 0 : kMaxJournalledSize);
-  Require(former.max_size >= former.status.size, "sizes do not enclose the former size");
+  Require(former.max_size >= former.status.size,
+          "the maximum size of a file is below its original size");
   former.saved = RangesFrom(value.at("saved"), former.status.size);
   return former;
 }
 
 void CheckTables(const JournalPlan& plan) {
-  Require(plan.paths == NamedPaths(plan.edits), "named paths do not belong to the edits");
-  Require(plan.steps.size() == NameEdits(plan.edits).size() + 1, "steps do not match the edits");
+  Require(plan.paths == NamedPaths(plan.edits), "the list of paths does not match the edits");
+  Require(plan.steps.size() == NameEdits(plan.edits).size() + 1,
+          "the list of steps does not match the edits");
   for (std::size_t i = 0; i < plan.steps.size(); ++i) {
     Require(plan.steps[i].size() == plan.paths.size() &&
                 plan.steps[i].find_first_not_of("-fd") == std::string::npos,
-            "bad step");
-    Require(i == 0 || plan.steps[i] != plan.steps[i - 1], "a step without change");
+            "invalid step");
+    Require(i == 0 || plan.steps[i] != plan.steps[i - 1], "a step changes nothing");
   }
   for (std::size_t i = 1; i < plan.former.size(); ++i) {
-    Require(plan.former[i - 1].path < plan.former[i].path, "former states are not in order");
+    Require(plan.former[i - 1].path < plan.former[i].path,
+            "the original file states are not sorted");
   }
 }
 
@@ -270,7 +273,7 @@ auto Guarded(std::string_view what, Decoder decode) -> Result<decltype(decode())
     reason = Printable(std::string_view(exception.what()));
   }
   return Fail(ErrorKind::kUnfinishedJournal, "journal-damaged",
-              fmt::format("read the journal's {}: {}", what, reason));
+              fmt::format("read the undo journal's {}: {}", what, reason));
 }
 
 }  // namespace
@@ -302,7 +305,8 @@ Result<JournalPlan> DecodePlan(std::string_view text) {
     for (const json& former : value.at("former")) plan.former.push_back(FormerFrom(former));
     // The first release's journals have none.
     if (value.contains("witnesses")) plan.witnesses = FilesFrom(value["witnesses"]);
-    Require(plan.fingerprint == Fingerprint(plan.edits), "the edits do not have their fingerprint");
+    Require(plan.fingerprint == Fingerprint(plan.edits),
+            "the edits do not match their fingerprint");
     CheckTables(plan);
     return plan;
   });

@@ -7,7 +7,7 @@ constexpr std::uint64_t kMaxFileSize = std::numeric_limits<std::int64_t>::max();
 
 std::unexpected<Error> Stale(std::string_view path, std::string_view reason) {
   return Fail(ErrorKind::kRefused, "plan-stale", fmt::format("{}: {}", Printable(path), reason),
-              "the data directory is not the one that was planned for: make a new plan");
+              "the data directory no longer matches the plan; run plan again");
 }
 
 std::unexpected<Error> NotFound(std::string_view path) {
@@ -193,7 +193,7 @@ class Overlay final : public FileView {
   Status operator()(const Exchange& e) {
     if (std::string_view(e.first).starts_with(e.second + "/") ||
         std::string_view(e.second).starts_with(e.first + "/") || e.first == e.second) {
-      return Stale(e.first, "cannot change places with what holds it");
+      return Stale(e.first, "a directory cannot be exchanged with itself or with its parent");
     }
     for (const std::string& path : {e.first, e.second}) {
       ASSIGN_OR_RETURN(const Node* node, Entry(path));
@@ -208,7 +208,7 @@ class Overlay final : public FileView {
     ASSIGN_OR_RETURN(Node * source, Parent(e.from));
     ASSIGN_OR_RETURN(Node * moved, Entry(e.from));
     if (moved->status.type != FileType::kRegular && moved->status.type != FileType::kDirectory) {
-      return Stale(e.from, "neither a regular file nor a directory");
+      return Stale(e.from, "not a regular file or directory");
     }
     if (e.to == e.from || std::string_view(e.to).starts_with(e.from + "/")) {
       return Stale(e.to, "a directory cannot be moved into itself");
@@ -226,7 +226,7 @@ class Overlay final : public FileView {
       ASSIGN_OR_RETURN(const bool empty, IsEmpty(*node));
       if (!empty) return Stale(e.path, "the directory is not empty");
     } else if (node->status.type != FileType::kRegular) {
-      return Stale(e.path, "neither a regular file nor a directory");
+      return Stale(e.path, "not a regular file or directory");
     }
     parent->children[LastName(e.path)] = nullptr;
     return {};
@@ -241,7 +241,8 @@ class Overlay final : public FileView {
   Result<Located> Find(std::string_view path) const {
     if (!IsCleanPath(path)) {
       return Fail(ErrorKind::kRefused, "bad-path",
-                  fmt::format("use {}: not a path below the directory", Printable(path)));
+                  fmt::format("invalid path {}: it must be a relative path inside the directory",
+                              Printable(path)));
     }
     const Node* node = &root_;
     std::string_view rest = path;
@@ -277,7 +278,8 @@ class Overlay final : public FileView {
   Result<Node*> Parent(std::string_view path) {
     if (path.empty() || !IsCleanPath(path)) {
       return Fail(ErrorKind::kRefused, "bad-path",
-                  fmt::format("edit {}: not a path below the directory", Printable(path)));
+                  fmt::format("edit {}: the path must be a relative path inside the directory",
+                              Printable(path)));
     }
     Node* node = &root_;
     std::string_view rest = path;
@@ -287,8 +289,8 @@ class Overlay final : public FileView {
       // Two names for one file would make the record of what is overwritten wrong.
       if (node->status.type == FileType::kSymlink) {
         return Fail(ErrorKind::kRefused, "edit-through-symlink",
-                    fmt::format("edit {}: the path goes through a symbolic link", Printable(path)),
-                    "work on the directory that the link points to");
+                    fmt::format("edit {}: the path contains a symbolic link", Printable(path)),
+                    "run the command on the directory that the link points to");
       }
       if (node->status.type != FileType::kDirectory) return NotFound(path);
       rest = rest.substr(slash + 1);
@@ -305,7 +307,7 @@ class Overlay final : public FileView {
   Result<Node*> ParentOfNew(std::string_view path) {
     ASSIGN_OR_RETURN(Node * parent, Parent(path));
     const auto taken = Child(*parent, LastName(path), path);
-    if (taken) return Stale(path, "the name is taken");
+    if (taken) return Stale(path, "the path already exists");
     if (!IsNotFound(taken.error())) return Fail(taken.error());
     return parent;
   }
@@ -359,7 +361,7 @@ Result<std::unique_ptr<FileView>> MakeOverlay(const FileView& base, const EditLi
     if (IsNotFound(error)) {
       error.kind = ErrorKind::kRefused;
       error.code = "plan-stale";
-      error.hint = "the data directory is not the one that was planned for: make a new plan";
+      error.hint = "the data directory no longer matches the plan; run plan again";
     }
     return Fail(
         error.Within(fmt::format("edit {} of {} ({})", i + 1, edits.size(), Describe(edits[i]))));

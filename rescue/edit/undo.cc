@@ -8,17 +8,17 @@ namespace rescue::edit {
 namespace {
 
 std::unexpected<Error> Changed(std::string_view path, std::string_view reason) {
-  return Fail(ErrorKind::kRefused, "changed-since",
-              fmt::format("take back: {} {}", Printable(path), reason),
-              "this data was used after the change, or is another member's: taking the change back "
-              "would destroy what is there. To go on from here, run plan: this journal does not "
-              "stop it");
+  return Fail(
+      ErrorKind::kRefused, "changed-since",
+      fmt::format("cannot undo: {} {}", Printable(path), reason),
+      "undo would destroy data that was written after the change or belongs to another member; to "
+      "continue from the current state, run plan (this undo journal does not block it)");
 }
 
 std::unexpected<Error> NotRestored(std::string_view path, std::string_view reason) {
   return Fail(ErrorKind::kUnfinishedJournal, "restore-failed",
-              fmt::format("check {} after taking back: {}", Printable(path), reason),
-              "the journal is kept: look at the disk, then run undo again");
+              fmt::format("verify {} after the rollback: {}", Printable(path), reason),
+              "check the disk for errors, then run undo again (the undo journal was kept)");
 }
 
 std::string_view Shown(std::string_view path) { return path.empty() ? "." : path; }
@@ -33,11 +33,12 @@ Status CheckFormerEntries(const FileView& data, const JournalPlan& plan, std::si
     const auto status = data.Stat(*path);
     if (!status && !IsNotFound(status.error())) return Fail(status.error());
     if (!status || status->type != former.status.type) {
-      return Changed(Shown(*path), "is not there any more");
+      return Changed(Shown(*path), "no longer exists");
     }
     if (status->size < former.min_size || status->size > former.max_size) {
-      return Changed(Shown(*path), fmt::format("has {} bytes, between {} and {} are expected",
-                                               status->size, former.min_size, former.max_size));
+      return Changed(Shown(*path),
+                     fmt::format("has {} bytes, but the expected size is between {} and {}",
+                                 status->size, former.min_size, former.max_size));
     }
   }
   return {};
@@ -65,10 +66,10 @@ Status CheckWitnesses(const FileView& data, const JournalPlan& plan, std::size_t
     if (!status && !IsNotFound(status.error())) return Fail(status.error());
     const Range& last = witness.written.back();
     if (!status || status->type != FileType::kRegular || status->size < last.offset + last.length) {
-      return Changed(*path, "is not what it was");
+      return Changed(*path, "was removed, replaced or truncated");
     }
     ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, *path, witness.written));
-    if (digest != witness.digest) return Changed(*path, "was written to by somebody else");
+    if (digest != witness.digest) return Changed(*path, "was modified by another process");
   }
   return {};
 }
@@ -85,7 +86,7 @@ Status CheckUntouched(const FileView& data, const Journal& journal, std::size_t 
     const auto former = FormerPath(names, step, path);
     if (!former || std::ranges::contains(plan.former, *former, &Former::path)) continue;
     ASSIGN_OR_RETURN(const FileStatus status, data.Stat(path));
-    if (status.modified > journal.modified) return Changed(path, "was written to since");
+    if (status.modified > journal.modified) return Changed(path, "was modified after the change");
   }
   return {};
 }
@@ -104,7 +105,7 @@ Status CheckNewDirectories(const FileView& data, const JournalPlan& plan, std::s
     for (const DirectoryEntry& entry : entries) {
       const std::string child = JoinPath(*path, entry.name);
       const auto former = FormerPath(names, step, child);
-      if (former && !known.contains(*former)) return Changed(child, "is new");
+      if (former && !known.contains(*former)) return Changed(child, "was created after the change");
     }
   }
   return {};
@@ -116,14 +117,17 @@ Status CheckFile(const FileView& data, const After& file, bool known) {
   const auto status = data.Stat(file.path);
   if (!status && !IsNotFound(status.error())) return Fail(status.error());
   if (!status || status->type != FileType::kRegular) {
-    return Changed(file.path, "is not there any more");
+    return Changed(file.path, "no longer exists");
   }
-  if (status->size != file.size) return Changed(file.path, "has another size now");
+  if (status->size != file.size)
+    return Changed(file.path, "has a different size than the undo journal recorded");
   if (!known && SecondsOf(status->modified) != SecondsOf(file.modified)) {
-    return Changed(file.path, "was written to since");
+    return Changed(file.path, "was modified after the change");
   }
   ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, file.path, file.written));
-  return digest == file.digest ? Status() : Changed(file.path, "has other content now");
+  return digest == file.digest
+             ? Status()
+             : Changed(file.path, "has different content than the undo journal recorded");
 }
 
 // What a build has made is removed: nobody may have used it since, and nothing else may be in it.
@@ -149,7 +153,7 @@ Status CheckBuilt(const FileView& data, const Journal& journal, std::size_t step
     if (!path) continue;
     ASSIGN_OR_RETURN(const auto present, DescribeTree(data, *path));
     for (const After& file : present) {
-      if (!expected.contains(file.path)) return Changed(file.path, "is new");
+      if (!expected.contains(file.path)) return Changed(file.path, "was created after the change");
     }
   }
   return {};
@@ -286,19 +290,22 @@ Status RestoreEntries(FileSystem& data, const JournalFile& file) {
 Status Prove(const FileSystem& data, const JournalFile& file) {
   const JournalPlan& plan = file.journal.plan;
   ASSIGN_OR_RETURN(const std::string names, NamesNow(data, plan.paths));
-  if (names != plan.steps.front()) return NotRestored(".", "a name is not as it was");
+  if (names != plan.steps.front())
+    return NotRestored(".", "a file or directory name differs from the original");
   for (std::size_t i = 0; i < plan.former.size(); ++i) {
     const Former& former = plan.former[i];
     ASSIGN_OR_RETURN(const FileStatus now, data.Stat(former.path));
     if (now != former.status) {
-      return NotRestored(Shown(former.path), "size, attributes or time are not as they were");
+      return NotRestored(Shown(former.path),
+                         "the size, attributes or modification time differ from the original");
     }
     if (former.saved.empty()) continue;
     ASSIGN_OR_RETURN(const auto current, data.Open(former.path));
     RETURN_IF_ERROR(
         ForEachSaved(file, i, [&](std::uint64_t offset, const Bytes& bytes, bool) -> Status {
           ASSIGN_OR_RETURN(const Bytes there, ReadExactly(*current, offset, bytes.size()));
-          if (there != bytes) return NotRestored(former.path, "its content is not as it was");
+          if (there != bytes)
+            return NotRestored(former.path, "the content differs from the original");
           return {};
         }));
   }
@@ -369,10 +376,10 @@ Result<std::size_t> FindStep(const FileView& data, const Journal& journal) {
   }
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (names[i] != plan.steps[journal.step][i]) {
-      return Changed(plan.paths[i], "was made, moved or removed");
+      return Changed(plan.paths[i], "was created, moved or removed after the change");
     }
   }
-  return Changed(".", "has other names now");
+  return Changed(".", "contains different files than the undo journal recorded");
 }
 
 Result<NamesLeft> FindNamesLeft(const FileView& data, const Journal& journal) {
@@ -404,8 +411,8 @@ Status Restore(FileSystem& data, JournalFile& file) {
   if (done) return {};
   Error error = std::move(done).error();
   if (error.code == "restore-failed") return Fail(std::move(error));
-  return Fail(ErrorKind::kUnfinishedJournal, "restore-failed", "take back: " + error.message,
-              "the journal is kept: remove the cause, then run undo");
+  return Fail(ErrorKind::kUnfinishedJournal, "restore-failed", "roll back: " + error.message,
+              "fix the cause, then run undo (the undo journal was kept)");
 }
 
 }  // namespace rescue::edit

@@ -19,8 +19,9 @@ constexpr std::size_t kMost = 8;  // lines; more would not help anybody
 bool IsThisOne(const fs::path& process) { return process.filename() == std::to_string(::getpid()); }
 
 std::string ProcessName(const fs::path& process) {
-  return fmt::format("process {} ({})", process.filename().string(),
-                     IsThisOne(process) ? "this one" : Printable(FirstLine(process / "comm"), 20));
+  return fmt::format(
+      "process {} ({})", process.filename().string(),
+      IsThisOne(process) ? "this process" : Printable(FirstLine(process / "comm"), 20));
 }
 
 // Where a link below /proc/PID leads, as its owner named it.
@@ -68,8 +69,9 @@ std::string InfoOf(const fs::path& descriptor, std::string_view name) {
 // The first thing that a process holds: a working or root directory, its program, a descriptor, a
 // mapped file, which needs none.
 std::string HeldBy(const fs::path& process, const Holds& holds) {
-  for (const auto& [name, verb] : {std::pair{"cwd", "works in"}, std::pair{"root", "has as root"},
-                                   std::pair{"exe", "was started from"}}) {
+  for (const auto& [name, verb] :
+       {std::pair{"cwd", "has its working directory in"},
+        std::pair{"root", "has its root directory in"}, std::pair{"exe", "was started from"}}) {
     const fs::path link = process / name;
     struct stat st{};
     if (::stat(link.c_str(), &st) == 0 && holds(st)) {
@@ -107,8 +109,8 @@ void AddLoops(const std::function<bool(const std::string&)>& over,
   for (const auto& entry : EntriesOf("/sys/block")) {
     const std::string file = FirstLine(entry.path() / "loop/backing_file");
     if (file.empty() || !over(file)) continue;
-    holders.push_back(
-        fmt::format("{} lies over {}", entry.path().filename().string(), Printable(file, 100)));
+    holders.push_back(fmt::format("loop device {} is backed by {}",
+                                  entry.path().filename().string(), Printable(file, 100)));
   }
 }
 
@@ -166,7 +168,7 @@ std::vector<std::string> HoldersOfMount(const std::string& mount_point) {
   AddLoops([&](const std::string& file) { return file.starts_with(mount_point + "/"); }, holders);
   for (const MountEntry& place : MountsIn("/proc/self/mountinfo")) {
     if (place.target.starts_with(mount_point + "/")) {
-      holders.push_back("something is mounted on " + Printable(place.target, 100));
+      holders.push_back("another file system is mounted on " + Printable(place.target, 100));
     }
   }
   return Cut(std::move(holders));
@@ -182,9 +184,9 @@ std::vector<std::string> HoldersOfDevice(dev_t device) {
   AddMounts(device, holders);
   for (const auto& entry : EntriesOf("/sys/dev/block/" + DeviceWord(device) + "/holders")) {
     const std::string name = FirstLine(entry.path() / "dm/name");
-    holders.push_back(fmt::format("mapping {} lies over it", name.empty()
-                                                                 ? entry.path().filename().string()
-                                                                 : Printable(name, 60)));
+    holders.push_back(
+        fmt::format("device-mapper device {} uses it",
+                    name.empty() ? entry.path().filename().string() : Printable(name, 60)));
   }
   const std::string node = "/dev/" + SysFolderOf(device).filename().string();
   AddLoops([&](const std::string& file) { return file == node; }, holders);
@@ -192,7 +194,7 @@ std::vector<std::string> HoldersOfDevice(dev_t device) {
 }
 
 std::string HoldersText(const std::vector<std::string>& holders) {
-  if (holders.empty()) return "nobody that could be found";
+  if (holders.empty()) return "the process that uses it could not be identified";
   return fmt::format("{}", fmt::join(holders, "; "));
 }
 

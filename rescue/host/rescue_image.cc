@@ -32,8 +32,9 @@ Status CarryOut(AtEnd at_end) {
   if (at_end == AtEnd::kWait) return {};
   // systemd(1): these start poweroff.target and reboot.target, which end the services in order.
   const int signal = SIGRTMIN + (at_end == AtEnd::kPowerOff ? 4 : 5);
-  return ::kill(1, signal) == 0 ? Status()
-                                : FailErrno("ask for " + std::string(Name(at_end)), "PID 1", errno);
+  return ::kill(1, signal) == 0
+             ? Status()
+             : FailErrno("request " + std::string(Name(at_end)), "from PID 1", errno);
 }
 
 std::string AskedAtBoot(const std::string& name) {

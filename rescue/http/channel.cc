@@ -51,7 +51,8 @@ Result<Response> Channel::Exchange(std::string_view request, bool has_body, cons
 
 Status Channel::Fill() {
   ASSIGN_OR_RETURN(const std::size_t count, stream_.Read(buffer_, timer_));
-  if (count == 0) return Fail(ErrorKind::kOther, failure::kBroken, "the connection ended early");
+  if (count == 0)
+    return Fail(ErrorKind::kOther, failure::kBroken, "the connection was closed unexpectedly");
   unread_ = std::string_view(buffer_.data(), count);
   return {};
 }

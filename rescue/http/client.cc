@@ -48,7 +48,7 @@ Result<Response> Client::Send(const Request& request, const Sink& sink) {
   const Timer timer(options_.limits);
   if (options_.limits.stop.stop_requested()) {
     return Fail(ErrorKind::kOther, failure::kConnectTimeout,
-                fmt::format("reach {}: the request was cancelled", request.Host()));
+                fmt::format("connect to {}: the request was cancelled", request.Host()));
   }
   const auto found = by_origin_.find(request.origin);
   bool reuses = options_.keep_alive && found != by_origin_.end() && found->second.is_clean();
@@ -65,14 +65,14 @@ Result<Response> Client::Send(const Request& request, const Sink& sink) {
     has_responded_ = has_responded_ || channel->has_responded();
     if (response && response->status == 407 && options_.use_proxy) {
       return Fail(ErrorKind::kRefused, failure::kProxy,
-                  fmt::format("reach {}: the proxy says 407", request.Host()),
+                  fmt::format("connect to {}: the proxy returned HTTP 407", request.Host()),
                   "the proxy requires authentication: set "
                   "HTTP_PROXY=http://USER:PASSWORD@HOST:PORT");
     }
     if (response) return response;
     // Servers close idle connections without notice.
     if (reuses && !has_begun && !timer.HasExpired()) continue;
-    return Fail(std::move(response.error().Within("reach " + request.Host())));
+    return Fail(std::move(response.error().Within("connect to " + request.Host())));
   }
 }
 

@@ -19,7 +19,7 @@ constexpr std::size_t kMaxProxyResponse = 16 * kKiB;
 
 std::unexpected<Error> NotReached(const Server& server, std::string_view code,
                                   std::string_view why) {
-  return Fail(ErrorKind::kOther, code, fmt::format("reach {}: {}", server.Authority(), why));
+  return Fail(ErrorKind::kOther, code, fmt::format("connect to {}: {}", server.Authority(), why));
 }
 
 Result<std::vector<Address>> LookUp(const Server& server, int flags) {
@@ -101,7 +101,7 @@ Result<UniqueFd> ConnectSocket(const Server& server, const Timer& timer) {
 
 Status Secure(Stream& stream, const Server& server, const TlsContext& tls, const Timer& timer) {
   Status started = stream.StartTls(tls, server.host, timer);
-  if (!started) started.error().Within("reach " + server.Authority());
+  if (!started) started.error().Within("connect to " + server.Authority());
   return started;
 }
 
@@ -123,7 +123,7 @@ Status OpenTunnel(Stream& stream, const Server& server, const Proxy& proxy, cons
   }
   const std::string status = head.substr(std::min(head.find(' ') + 1, head.size()), 3);
   if (status.starts_with('2')) return {};
-  const std::string text = fmt::format("reach {}: the proxy {} says {}", target,
+  const std::string text = fmt::format("connect to {}: the proxy {} returned HTTP {}", target,
                                        proxy.server.Authority(), Printable(status));
   // 502 to 504 mean that the proxy cannot reach the server at the moment.
   if (status.starts_with('5')) return Fail(ErrorKind::kOther, failure::kUnreachable, text);
@@ -151,7 +151,7 @@ Result<std::vector<Address>> Resolve(const Server& server, const Timer& timer) {
   std::thread(std::move(task)).detach();
   while (result.wait_for(kBetweenTimerChecks) != std::future_status::ready) {
     if (timer.HasExpired()) {
-      return NotReached(server, failure::kUnresolved, "the name server does not answer");
+      return NotReached(server, failure::kUnresolved, "the DNS lookup timed out");
     }
   }
   return result.get();

@@ -64,10 +64,11 @@ Result<std::optional<Proxy>> ProxyFor(const Server& server) {
   if (url.empty() || IsNamed(Variable("NO_PROXY"), server)) return std::nullopt;
   if (!url.contains("://")) url.insert(0, "http://");
   if (!url.starts_with("http")) {
-    return Fail(
-        ErrorKind::kUsage, failure::kProxy,
-        fmt::format("reach {}: {} names a proxy that is not an HTTP proxy", server.host, name),
-        fmt::format("give {} as http://HOST:PORT, or name the server in NO_PROXY", name));
+    return Fail(ErrorKind::kUsage, failure::kProxy,
+                fmt::format("connect to {}: {} specifies an unsupported proxy type (only HTTP "
+                            "proxies are supported)",
+                            server.host, name),
+                fmt::format("set {} to http://HOST:PORT, or add the server to NO_PROXY", name));
   }
   Proxy proxy;
   const std::size_t begin = url.find("://") + 3;

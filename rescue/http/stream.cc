@@ -22,7 +22,7 @@ std::unexpected<Error> TransportFailure(int error_number) {
   const char* const text = reason == 0 ? nullptr : ::ERR_reason_error_string(error);
   ::ERR_clear_error();
   if (reason == SSL_R_WRONG_VERSION_NUMBER) {
-    return Fail(ErrorKind::kOther, failure::kNotTls, "it does not speak TLS");
+    return Fail(ErrorKind::kOther, failure::kNotTls, "the server does not use TLS");
   }
   if (text != nullptr) {
     const bool is_alert = reason >= SSL_AD_REASON_OFFSET && reason < SSL_AD_REASON_OFFSET + 256;
@@ -31,7 +31,7 @@ std::unexpected<Error> TransportFailure(int error_number) {
   }
   return Fail(
       ErrorKind::kOther, failure::kBroken,
-      error_number == 0 ? "the connection broke" : std::system_category().message(error_number));
+      error_number == 0 ? "the connection was lost" : std::system_category().message(error_number));
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ bool Timer::Wait(std::span<pollfd> events, Clock::duration patience) const {
 
 std::string Timer::DescribeTimeout(std::chrono::milliseconds patience) const {
   const std::chrono::duration<double> waited = std::min(patience, limits_.total.value_or(patience));
-  return fmt::format("no answer within {:g} s", waited.count());
+  return fmt::format("timed out after {:g} s", waited.count());
 }
 
 void Stream::FreeBio::operator()(BIO* bio) const { ::BIO_free_all(bio); }
@@ -112,7 +112,7 @@ Result<std::size_t> Stream::Complete(const std::function<long()>& call, const Ti
 
 Status Stream::StartTls(const TlsContext& context, const std::string& host, const Timer& timer) {
   BIO* const tls = context ? ::BIO_new_ssl(context.get(), /*client=*/1) : nullptr;
-  if (tls == nullptr) return Fail(ErrorKind::kOther, failure::kBroken, "TLS is not set up");
+  if (tls == nullptr) return Fail(ErrorKind::kOther, failure::kBroken, "TLS is not configured");
   bio_.reset(::BIO_push(tls, bio_.release()));
   SSL* const ssl = SslOf(tls);
   // A server name is sent only for host names. A proxy in front of the server may route by it.
@@ -124,10 +124,12 @@ Status Stream::StartTls(const TlsContext& context, const std::string& host, cons
   if (done && *done > 0) return {};
   if (const std::string problem = CertificateProblem();
       !problem.empty() && ::SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE) {
-    return Fail(ErrorKind::kRefused, failure::kUntrusted, "its certificate is refused: " + problem);
+    return Fail(ErrorKind::kRefused, failure::kUntrusted,
+                "the server's certificate was rejected: " + problem);
   }
   if (!done) return Fail(done.error());
-  return Fail(ErrorKind::kOther, failure::kBroken, "it closed the connection in the TLS handshake");
+  return Fail(ErrorKind::kOther, failure::kBroken,
+              "the server closed the connection during the TLS handshake");
 }
 
 std::string Stream::CertificateProblem() const {
@@ -136,7 +138,7 @@ std::string Stream::CertificateProblem() const {
   if (reason == X509_V_OK) return {};
   const bool is_for_other_host =
       reason == X509_V_ERR_HOSTNAME_MISMATCH || reason == X509_V_ERR_IP_ADDRESS_MISMATCH;
-  return is_for_other_host ? "it is another server's" : ::X509_verify_cert_error_string(reason);
+  return is_for_other_host ? "hostname mismatch" : ::X509_verify_cert_error_string(reason);
 }
 
 Result<std::size_t> Stream::Read(std::span<char> into, const Timer& timer) {
@@ -150,7 +152,7 @@ Status Stream::Write(std::string_view text, const Timer& timer) {
       return ::BIO_write(bio_.get(), text.data(), static_cast<int>(text.size()));
     };
     ASSIGN_OR_RETURN(const std::size_t count, Complete(write, timer));
-    if (count == 0) return Fail(ErrorKind::kOther, failure::kBroken, "the connection broke");
+    if (count == 0) return Fail(ErrorKind::kOther, failure::kBroken, "the connection was lost");
     text.remove_prefix(count);
   }
   return {};

@@ -8,10 +8,11 @@ namespace {
 
 constexpr std::uint64_t kLargestMark = 64 * kKiB;  // a configuration of a thousand members
 constexpr std::size_t kPiece = 1 << 20;            // of a log that is written as a stream
-constexpr std::string_view kPlanHint = "this is a flaw in the plan, not in the data: report it";
+constexpr std::string_view kPlanHint =
+    "this is a bug in etcd-rescue, not a problem with the data; please report it";
 
 std::unexpected<Error> Refuse(const std::string& code, std::string message) {
-  return Fail(ErrorKind::kRefused, code, "append to log: " + std::move(message),
+  return Fail(ErrorKind::kRefused, code, "append to the WAL: " + std::move(message),
               std::string(kPlanHint));
 }
 
@@ -30,7 +31,7 @@ Status CheckFollows(std::uint64_t last_index, std::uint64_t last_term,
   if (hard_state.commit > last_index) {
     return Refuse(
         "append-commit-beyond-log",
-        fmt::format("commit index {} lies after the last entry {}", hard_state.commit, last_index));
+        fmt::format("commit index {} is beyond the last entry, {}", hard_state.commit, last_index));
   }
   return {};
 }
@@ -51,7 +52,7 @@ void WriteMissingHead(RecordWriter& writer, const Log& log) {
 Status CheckTail(const Log& log) {
   if (log.end.kind != LogEndKind::kDamaged) return {};
   return Fail(ErrorKind::kRefused, "append-damaged-log",
-              "append to log: records are lost: " + log.end.reason, "use the strategy restore");
+              "cannot append to a corrupt WAL: " + log.end.reason, "use the restore strategy");
 }
 
 struct Position {
@@ -67,13 +68,14 @@ Result<Position> AppendPosition(const Log& log, std::span<const Entry> entries,
   }
   const std::uint64_t index = *options.keep_through;
   if (entries.empty() || index > log.last_index()) {
-    return Refuse("append-replaces-nothing",
-                  fmt::format("nothing would replace the entries after {}", index));
+    return Refuse(
+        "append-replaces-nothing",
+        fmt::format("there are no new entries to replace the entries after index {}", index));
   }
   if (const EntryRef* entry = log.Find(index)) return Position{index, entry->term};
   const SnapshotMark* mark = log.newest_mark();
   if (mark != nullptr && mark->index == index) return Position{index, mark->term};
-  return Refuse("append-not-consecutive", fmt::format("the log holds no entry {}", index));
+  return Refuse("append-not-consecutive", fmt::format("entry {} not found", index));
 }
 
 // The four bytes that lead a CRC-32C from one value to another: its register, run backwards from
@@ -114,8 +116,9 @@ Bytes VoidMark(ByteView old) {
 Result<edit::Edit> PlanOtherData(const FileView& view, const Log& log, const EntryRef& entry,
                                  Bytes data) {
   if (data.size() != entry.data_size || data.size() < kFreeBytes) {
-    return Refuse("append-other-length", fmt::format("entry {} has {} bytes, not {}", entry.index,
-                                                     entry.data_size, data.size()));
+    return Refuse("append-other-length",
+                  fmt::format("entry {} has {} bytes, but its replacement has {}", entry.index,
+                              entry.data_size, data.size()));
   }
   EntryReader reader(view, log);
   ASSIGN_OR_RETURN(const Entry old, reader.Read(entry));

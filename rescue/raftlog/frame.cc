@@ -88,7 +88,7 @@ std::uint64_t EncodeLengthWord(std::uint64_t record_bytes) {
 
 Result<Record> DecodeRecord(ByteView bytes) {
   Record record;
-  RETURN_IF_ERROR(ReadMessage(bytes, "log record", Field{1, record.type}, Field{2, record.crc},
+  RETURN_IF_ERROR(ReadMessage(bytes, "WAL record", Field{1, record.type}, Field{2, record.crc},
                               Field{3, record.data}));
   record.data_offset = OffsetIn(bytes, record.data);
   return record;
@@ -108,7 +108,7 @@ auto FieldsOf(MaybeConst<Metadata> auto& metadata) {
 }
 
 Bytes EncodeMetadata(const Metadata& metadata) { return Encode(metadata); }
-Result<Metadata> DecodeMetadata(ByteView bytes) { return Decode<Metadata>(bytes, "log metadata"); }
+Result<Metadata> DecodeMetadata(ByteView bytes) { return Decode<Metadata>(bytes, "WAL metadata"); }
 
 Bytes EncodeSnapshotMark(const SnapshotMark& mark) {
   std::string encoded;
@@ -144,8 +144,9 @@ Result<ByteView> FrameReader::Peek(std::uint64_t offset, std::uint64_t count) {
     buffer_.resize(got);
     if (got < before + count) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {} bytes at {}: only {} came", want, buffer_offset_, got),
-                  "the file changes while it is read; stop etcd first");
+                  fmt::format("read {} bytes at offset {}: short read of {} bytes", want,
+                              buffer_offset_, got),
+                  "the file changed while it was being read; stop etcd first");
     }
   }
   return ByteView(buffer_).subspan(static_cast<std::size_t>(offset - buffer_offset_),
@@ -173,9 +174,9 @@ Result<Frame> FrameReader::Read(std::uint64_t offset, std::uint64_t max_record_b
   }
   if (frame.size.record > max_record_bytes) {
     return Fail(ErrorKind::kRefused, "log-too-large",
-                fmt::format("record of {} at {}: at most {} are read",
+                fmt::format("the record of {} at offset {} exceeds the limit of {}",
                             FormatSize(frame.size.record), offset, FormatSize(max_record_bytes)),
-                "such a record does not come from etcd");
+                "etcd does not write records of this size; check where the file came from");
   }
   ASSIGN_OR_RETURN(frame.payload, Peek(offset + kLengthWordBytes, frame.size.payload()));
   frame.kind = FrameKind::kFrame;
@@ -191,7 +192,8 @@ Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t fro
     ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(end - count, chunk));
     if (got != chunk.size()) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {} bytes at {}: only {} came", count, end - count, got));
+                  fmt::format("read {} bytes at offset {}: short read of {} bytes", count,
+                              end - count, got));
     }
     if (!IsZero(chunk)) {
       const auto last = std::find_if(chunk.rbegin(), chunk.rend(),

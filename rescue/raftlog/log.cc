@@ -9,9 +9,9 @@ constexpr std::string_view kSuffix = ".wal";
 
 std::unexpected<Error> LogChanged(std::string_view path, const EntryRef& ref) {
   return Fail(ErrorKind::kDataDamaged, "log-changed",
-              fmt::format("read entry {} at {} of {}: something else is there", ref.index,
-                          ref.record_offset, Printable(path)),
-              "the file changed since it was inspected; stop etcd and inspect again");
+              fmt::format("read entry {} at offset {} of {}: the entry is no longer at this offset",
+                          ref.index, ref.record_offset, Printable(path)),
+              "the file changed after it was inspected; stop etcd and run the command again");
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ Result<Entry> EntryReader::Read(const EntryRef& ref) {
 }
 
 Result<ByteView> EntryReader::ReadData(const EntryRef& ref) {
-  if (ref.segment >= log_.segments.size()) return LogChanged("the log", ref);
+  if (ref.segment >= log_.segments.size()) return LogChanged("the WAL", ref);
   const std::string& path = log_.segments[ref.segment].path;
   if (!open_ || open_->number != ref.segment) {
     ASSIGN_OR_RETURN(auto file, view_.Open(path));

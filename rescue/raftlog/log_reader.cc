@@ -46,16 +46,17 @@ class LogScanner {
       const SegmentName& next = log_.segments[number_ + 1].name;
       if (next.sequence != here.sequence + 1) {
         Stop(LogEndKind::kDamaged, "log-segment-missing",
-             fmt::format("segment {:x} is followed by segment {:x}", here.sequence, next.sequence));
+             fmt::format("a WAL file is missing between sequence numbers {:x} and {:x}",
+                         here.sequence, next.sequence));
         break;
       }
       ++number_;
     }
     if (!metadata_) {
       return Fail(ErrorKind::kDataDamaged, "log-metadata-missing",
-                  fmt::format("read log: {}: no metadata record{}", Position(offset_),
-                              damage_ ? " before the damage: " + damage_->what : std::string()),
-                  "without a log only the strategy restore is possible");
+                  fmt::format("read the WAL: {}: no metadata record found{}", Position(offset_),
+                              damage_ ? " before the corruption: " + damage_->what : std::string()),
+                  "use the restore strategy, the only one that works without a WAL");
     }
     RETURN_IF_ERROR(Finish());
     DropSuperseded();
@@ -72,13 +73,14 @@ class LogScanner {
       if (name && entry.type != FileType::kDirectory && entry.type != FileType::kOther) {
         log_.segments.push_back(Segment{*name, JoinPath(log_.directory, entry.name), 0, 0, 0});
       } else if (entry.name.ends_with(".tmp")) {
-        log_.notes.push_back(
-            fmt::format("ignored {}: preallocated for the next segment", Printable(entry.name)));
+        log_.notes.push_back(fmt::format("ignored {}: preallocated space for the next WAL file",
+                                         Printable(entry.name)));
       } else if (entry.name.ends_with(".broken")) {
-        log_.notes.push_back(fmt::format(
-            "ignored {}: the copy that etcd made when it cut a torn log", Printable(entry.name)));
+        log_.notes.push_back(
+            fmt::format("ignored {}: a copy that etcd made when it repaired a torn WAL file",
+                        Printable(entry.name)));
       } else {
-        log_.notes.push_back(fmt::format("ignored {}: not a segment", Printable(entry.name)));
+        log_.notes.push_back(fmt::format("ignored {}: not a WAL file", Printable(entry.name)));
       }
     }
     if (log_.segments.empty()) return NoSegment();
@@ -86,9 +88,10 @@ class LogScanner {
   }
 
   Status NoSegment() const {
-    return Fail(ErrorKind::kDataDamaged, "log-missing",
-                fmt::format("read log: no segment (*.wal) in {}", Printable(log_.directory)),
-                "without a log only the strategy restore is possible");
+    return Fail(
+        ErrorKind::kDataDamaged, "log-missing",
+        fmt::format("read the WAL: no WAL files (*.wal) found in {}", Printable(log_.directory)),
+        "use the restore strategy, the only one that works without a WAL");
   }
 
   Status CheckSizes() {
@@ -97,10 +100,11 @@ class LogScanner {
       ASSIGN_OR_RETURN(const auto file, view_.Open(segment.path));
       segment.size = file->size();
       if (segment.size > options_.max_segment_bytes) {
-        return Fail(ErrorKind::kRefused, "log-too-large",
-                    fmt::format("read log: {} has {}, at most {} are read", segment.path,
-                                FormatSize(segment.size), FormatSize(options_.max_segment_bytes)),
-                    "etcd's segments have 64 MB; this file does not come from etcd");
+        return Fail(
+            ErrorKind::kRefused, "log-too-large",
+            fmt::format("read the WAL: {} has a size of {}, but the limit is {}", segment.path,
+                        FormatSize(segment.size), FormatSize(options_.max_segment_bytes)),
+            "etcd's WAL files are about 64 MB each; check where this file came from");
       }
       total += segment.size;
     }
@@ -119,18 +123,20 @@ class LogScanner {
     log_.end.lacks_crc_record = log_.end.lacks_metadata_record = true;
     while (true) {
       auto frame = reader.Read(offset_, options_.max_record_bytes);
-      if (!frame) return Fail(std::move(frame.error().Within("read log: " + segment.path)));
+      if (!frame) return Fail(std::move(frame.error().Within("read the WAL: " + segment.path)));
       if (frame->kind == FrameKind::kZeroWord || frame->kind == FrameKind::kEndOfFile) break;
       if (frame->kind == FrameKind::kCutShort) {
-        Stop(LogEndKind::kTorn, "log-torn-frame", "the record reaches past the end of the file");
+        Stop(LogEndKind::kTorn, "log-torn-frame", "the record extends past the end of the file");
         break;
       }
       TakeFrame(*frame);
       if (too_many_records_) {
-        return Fail(ErrorKind::kRefused, "log-too-large",
-                    fmt::format("read log: more than {} entries or {} snapshot records",
-                                options_.max_entries, kMaxMarks),
-                    "a log of this size does not come from etcd");
+        return Fail(
+            ErrorKind::kRefused, "log-too-large",
+            fmt::format(
+                "read the WAL: it has more than {} entries or more than {} snapshot records",
+                options_.max_entries, kMaxMarks),
+            "etcd does not write a WAL of this size; check where the files came from");
       }
       if (damage_) break;
       offset_ += frame->size.frame();
@@ -138,7 +144,7 @@ class LogScanner {
     }
     segment.used = offset_;
     if (!damage_ && offset_ == 0) {
-      log_.notes.push_back(fmt::format("{} holds no record", segment.path));
+      log_.notes.push_back(fmt::format("{} contains no records", segment.path));
     }
     return {};
   }
@@ -157,8 +163,9 @@ class LogScanner {
     if (record->type != static_cast<std::uint64_t>(RecordType::kCrc)) {
       const std::uint32_t crc = Crc32c(crc_, record->data);
       if (crc != record->crc) {
-        return bad("log-crc-mismatch",
-                   fmt::format("checksum is {:08x}, the record says {:08x}", crc, record->crc));
+        return bad(
+            "log-crc-mismatch",
+            fmt::format("checksum mismatch (computed {:08x}, stored {:08x})", crc, record->crc));
       }
       crc_ = crc;
     }
@@ -197,9 +204,9 @@ class LogScanner {
       return Stop(LogEndKind::kDamaged, "log-record-malformed", "the entry cannot be decoded");
     }
     if (!MakeRoomFor(outline->index)) {
-      return Stop(
-          LogEndKind::kDamaged, "log-hole",
-          fmt::format("entry {} follows entry {}", outline->index, log_.entries.back().index));
+      return Stop(LogEndKind::kDamaged, "log-hole",
+                  fmt::format("gap in the Raft log: entry {} follows entry {}", outline->index,
+                              log_.entries.back().index));
     }
     if (log_.entries.size() >= options_.max_entries) {
       too_many_records_ = true;
@@ -227,11 +234,10 @@ class LogScanner {
   void TakeCrc(const Record& record) {
     // A fresh chain (0) takes any value: the older segments were purged.
     if (crc_ != 0 && record.crc != crc_) {
-      return Stop(
-          LogEndKind::kCorruptLastRecord, "log-crc-mismatch",
-          fmt::format(
-              "the segment continues checksum {:08x}, but the one before it ends with {:08x}",
-              record.crc, crc_));
+      return Stop(LogEndKind::kCorruptLastRecord, "log-crc-mismatch",
+                  fmt::format("checksum mismatch: this WAL file starts with {:08x}, but the "
+                              "previous one ends with {:08x}",
+                              record.crc, crc_));
     }
     crc_ = record.crc;
     log_.end.lacks_crc_record = false;
@@ -240,7 +246,7 @@ class LogScanner {
   void TakeMetadata(const Record& record) {
     if (metadata_ && !Equal(*metadata_, record.data)) {
       return Stop(LogEndKind::kDamaged, "log-metadata-conflict",
-                  "member or cluster ID differ from those at the start of the log");
+                  "the member ID or cluster ID differs from the one at the start of the WAL");
     }
     const auto metadata = DecodeMetadata(record.data);
     if (!metadata) {
@@ -306,7 +312,7 @@ class LogScanner {
     LogEnd& tail = log_.end;
     if (!damage_) {
       if (tail.nonzero_end == tail.offset) return {};
-      damage_ = Damage{LogEndKind::kTorn, "log-zeroed", "zeros, but not up to the end of the file"};
+      damage_ = Damage{LogEndKind::kTorn, "log-zeroed", "a zeroed range is followed by more data"};
     }
     FrameReader reader(file);
     // Also inside the bad frame: its length may be what is wrong.
@@ -327,7 +333,7 @@ class LogScanner {
       }
     }
     if (tail.segments_after_end > 0) {
-      tail.reason += fmt::format("; {} segments follow", tail.segments_after_end);
+      tail.reason += fmt::format("; {} more WAL files follow", tail.segments_after_end);
     }
     return {};
   }
@@ -339,7 +345,7 @@ class LogScanner {
     log_.entries.clear();
   }
   std::string Position(std::uint64_t offset) const {
-    return fmt::format("{} at {}", log_.segments[number_].path, offset);
+    return fmt::format("{} at offset {}", log_.segments[number_].path, offset);
   }
 
   const FileView& view_;

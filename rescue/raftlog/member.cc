@@ -64,7 +64,7 @@ Result<MemberContext> ParseMemberContext(std::string_view text) {
   }
   return Fail(
       ErrorKind::kDataDamaged, "member-json-malformed",
-      fmt::format("decode member: not a member as JSON: {}", Printable(text.substr(0, 80), 80)));
+      fmt::format("decode member: invalid member JSON: {}", Printable(text.substr(0, 80), 80)));
 }
 
 Result<Member> ParseMemberJson(std::string_view text) {

@@ -17,8 +17,8 @@ std::optional<std::uint64_t> ParseDatabaseName(std::string_view file_name) {
 }
 
 std::unexpected<Error> BadSnap(const std::string& code, std::string why) {
-  return Fail(ErrorKind::kDataDamaged, code, "read .snap: " + std::move(why),
-              "etcd sets such a file aside as .broken and takes the next older one");
+  return Fail(ErrorKind::kDataDamaged, code, "read .snap file: " + std::move(why),
+              "etcd renames such a file to *.broken and uses the previous .snap file");
 }
 
 constexpr std::size_t kMaxStoreDepth = 128;
@@ -50,7 +50,7 @@ class StoreReader final : public nlohmann::json_sax<nlohmann::json> {
   Result<StoreMembership> Finish(bool valid) {
     if (!valid || !has_root_) {
       return Fail(ErrorKind::kDataDamaged, "snap-store-malformed",
-                  "decode v2 store: not a store as JSON");
+                  "decode v2 store: invalid store JSON");
     }
     return std::move(store_);
   }
@@ -87,14 +87,14 @@ class StoreReader final : public nlohmann::json_sax<nlohmann::json> {
     if (id)
       store_.removed.insert(*id);
     else
-      Note(fmt::format("removed member \"{}\": not an ID", Printable(name)));
+      Note(fmt::format("removed member \"{}\": invalid member ID", Printable(name)));
     return store_.removed.size() <= kMaxMembers;
   }
 
   bool TakeMember(const std::vector<std::string_view>& node, std::string_view value) {
     const auto id = ParseMemberId(node[2]);
     if (!id) {
-      Note(fmt::format("member \"{}\": not an ID", Printable(node[2])));
+      Note(fmt::format("member \"{}\": invalid member ID", Printable(node[2])));
       return true;
     }
     Member& member = store_.members[*id];
@@ -196,16 +196,16 @@ Result<SnapFile> DecodeSnapFile(ByteView content) {
   std::uint32_t crc = 0;
   ByteView data;
   const Status read = ReadMessage(content, "snapshot file", Field{1, crc}, Field{2, data});
-  if (!read) return BadSnap("snap-malformed", "not a snapshot file");
+  if (!read) return BadSnap("snap-malformed", "invalid file format");
   // etcd takes a checksum of 0 for an unfinished file.
-  if (data.empty() || crc == 0) return BadSnap("snap-empty", "the file is empty or unfinished");
+  if (data.empty() || crc == 0) return BadSnap("snap-empty", "the file is empty or incomplete");
   const std::uint32_t found = Crc32c(0, data);
   if (found != crc) {
     return BadSnap("snap-crc-mismatch",
-                   fmt::format("checksum is {:08x}, the file says {:08x}", found, crc));
+                   fmt::format("checksum mismatch (computed {:08x}, stored {:08x})", found, crc));
   }
   auto snapshot = DecodeSnapshot(data);
-  if (!snapshot) return BadSnap("snap-malformed", "the raft snapshot cannot be decoded");
+  if (!snapshot) return BadSnap("snap-malformed", "the Raft snapshot cannot be decoded");
   SnapFile file;
   file.metadata = std::move(snapshot->metadata);
   ASSIGN_OR_RETURN(file.store, ParseStoreJson(AsText(snapshot->data)));
@@ -216,7 +216,7 @@ Result<SnapFile> ReadSnap(const FileView& view, std::string_view path) {
   ASSIGN_OR_RETURN(const auto opened, view.Open(path));
   if (opened->size() > kMaxSnapBytes) {
     return BadSnap("snap-too-large",
-                   fmt::format("{}: {}, at most {} are read", Printable(path),
+                   fmt::format("{} has a size of {}, but the limit is {}", Printable(path),
                                FormatSize(opened->size()), FormatSize(kMaxSnapBytes)));
   }
   ASSIGN_OR_RETURN(const Bytes content, ReadExactly(*opened, 0, opened->size()));

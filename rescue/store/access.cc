@@ -56,13 +56,15 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
     access.prefix = rest;
   }
   if (access.bucket.empty()) {
-    return Fail(ErrorKind::kUsage, "bad-store", fmt::format("read {}: it names no bucket", from),
-                "such as s3://BUCKET/PREFIX; also abs://, gs://, swift:// and oss://");
+    return Fail(ErrorKind::kUsage, "bad-store",
+                fmt::format("read {}: the URL has no bucket name", from),
+                "use a URL such as s3://BUCKET/PREFIX; abs://, gs://, swift:// and oss:// are also "
+                "supported");
   }
   if (kIsOneFile) {
     access.endpoint = options.endpoint;
     auto refused = NeedsFullProgram("read " + access.Label());
-    refused.error().hint = CopyCommand(access) + "; then --from backups";
+    refused.error().hint = CopyCommand(access) + "; then use --from backups";
     return refused;
   }
   ASSIGN_OR_RETURN(access.secret, options.secret.empty()
@@ -70,9 +72,9 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
                                       : ReadSecret(access.scheme, options.secret));
   if (access.secret.empty()) {
     return Fail(ErrorKind::kUsage, "no-store-secret",
-                fmt::format("read {}: there is no secret for it", access.Label()),
-                "--store-secret takes what the cluster's backups use (the rescue image: credential "
-                "etcd-rescue.store-secret); or: " +
+                fmt::format("read {}: no credentials found for the object store", access.Label()),
+                "pass the credentials of the cluster's backup job with --store-secret (in the "
+                "rescue image, as the credential etcd-rescue.store-secret); or: " +
                     HintFor(access));
   }
   access.endpoint = options.endpoint.empty() ? access.Field("endpoint") : options.endpoint;

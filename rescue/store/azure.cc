@@ -45,7 +45,8 @@ class Azure final : public Provider {
         SignAzure(access_.Field("storageAccount"), access_.Field("storageKey"), now, request)) {
       return {};
     }
-    return Fail(ErrorKind::kUsage, "no-store-secret", "sign for Azure: storageKey is no base64");
+    return Fail(ErrorKind::kUsage, "no-store-secret",
+                "sign the Azure request: storageKey is not valid base64");
   }
 
   Request Read(const Object& object) const override {

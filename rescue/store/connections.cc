@@ -29,8 +29,8 @@ Result<http::TlsContext> MakeTlsContext(const std::string& ca, bool skips_verifi
   }
   if (count > 0) return context;
   return Fail(ErrorKind::kUsage, "store-certificate",
-              "read the store's CA: it holds no certificate",
-              "--store-ca takes a PEM file: -----BEGIN CERTIFICATE-----");
+              "read the object store's CA: no certificate found",
+              "pass a PEM file (-----BEGIN CERTIFICATE-----) with --store-ca");
 }
 
 Error AsStoreError(Error error, const Server& server) {
@@ -38,16 +38,18 @@ Error AsStoreError(Error error, const Server& server) {
   if (error.code == failure::kProxy) return error;
   if (error.code == failure::kUntrusted) {
     return {ErrorKind::kRefused, "store-certificate", std::move(error.message),
-            fmt::format("--store-ca names the CA that signed it; this machine's clock says {}",
+            fmt::format("specify the CA that signed the certificate with --store-ca, and check "
+                        "this machine's clock ({})",
                         FormatTime(std::time(nullptr)))};
   }
-  std::string hint = "is this machine on the network? --store-endpoint names another server";
+  std::string hint =
+      "check this machine's network connection, or specify another server with --store-endpoint";
   if (error.code == failure::kTimeout || error.code == failure::kBroken) {
     hint = "try again later";
   } else if (error.code == failure::kMalformed) {
-    hint = "does --store-endpoint name the right address?";
+    hint = "check that --store-endpoint is the address of the object store";
   } else if (error.code == failure::kNotTls) {
-    hint = fmt::format("--store-endpoint http://{}, if that network can be trusted",
+    hint = fmt::format("if you trust the network, connect without TLS: --store-endpoint http://{}",
                        server.Authority());
   }
   return {ErrorKind::kOther, "io", std::move(error.message), hint};

@@ -107,15 +107,15 @@ constexpr OtherName kNames[] = {
 
 // Logins that are not done here, by what a secret says of them.
 constexpr std::pair<std::string_view, std::string_view> kElsewhere[] = {
-    {"AWS_CREDENTIAL_SOURCE", "the machine's metadata service"},
-    {"AWS_SSO_SESSION", "a login in a browser"},
-    {"AWS_SSO_START_URL", "a login in a browser"},
-    {"AWS_CREDENTIAL_PROCESS", "a program of its own"},
-    {"AWS_SOURCE_PROFILE", "another profile's role"},
-    {"credential_source.environment_id", "the machine's metadata service"},
-    {"credential_source.url", "the machine's metadata service"},
-    {"credential_source.executable.command", "a program of its own"},
-    {"source_credentials.type", "another account's role"},
+    {"AWS_CREDENTIAL_SOURCE", "the instance metadata service"},
+    {"AWS_SSO_SESSION", "a browser login (SSO)"},
+    {"AWS_SSO_START_URL", "a browser login (SSO)"},
+    {"AWS_CREDENTIAL_PROCESS", "an external credential program"},
+    {"AWS_SOURCE_PROFILE", "a role assumed through another profile"},
+    {"credential_source.environment_id", "the instance metadata service"},
+    {"credential_source.url", "the instance metadata service"},
+    {"credential_source.executable.command", "an external credential program"},
+    {"source_credentials.type", "impersonation of another account"},
 };
 
 // Variables that name a JSON file or a folder.
@@ -231,7 +231,7 @@ class SecretReader {
       try {
         return TakeDocument(*document);
       } catch (const json::exception&) {  // a field of another type than everywhere else
-        return Fail(ErrorKind::kUsage, "bad-store-secret", "it does not look like a secret");
+        return Fail(ErrorKind::kUsage, "bad-store-secret", "unrecognized credentials format");
       }
     }
     // As AWS' console gives a new key.
@@ -258,9 +258,9 @@ class SecretReader {
     for (const auto& [name, text] : files) {
       if (!is_alone || !name.ends_with(".json") || text == first->second) continue;
       return Fail(ErrorKind::kUsage, "bad-store-secret",
-                  fmt::format("both {} and {} are there, with different content",
+                  fmt::format("found both {} and {}, and their content differs",
                               Printable(first->first), Printable(name)),
-                  "name the right file with --store-secret");
+                  "specify the correct file with --store-secret");
     }
     for (const auto& [name, text] : files) {
       if (is_alone && name != first->first) continue;
@@ -295,8 +295,8 @@ class SecretReader {
       ASSIGN_OR_RETURN(
           std::string token,
           ReadText(fields["tokenPath"],
-                   "a pod's tokens lie on its node, below /var/lib/kubelet/pods/: put that "
-                   "file's content into the secret as `token`"));
+                   "find the pod's token file on its node, under /var/lib/kubelet/pods/, and add "
+                   "its content to the credentials as `token`"));
       token = Plain(token);
       if (token.starts_with('{')) {
         ASSIGN_OR_RETURN(const json document, ParseJson(token));
@@ -321,8 +321,9 @@ class SecretReader {
       return TakeDocument(document["items"][0]);
     }
     if (kind == "List") {
-      return Fail(ErrorKind::kUsage, "bad-store-secret", "it is a list of several",
-                  "kubectl get secret NAME -o json prints one");
+      return Fail(ErrorKind::kUsage, "bad-store-secret",
+                  "the file is a list that does not contain exactly one Secret",
+                  "export a single Secret with kubectl get secret NAME -o json");
     }
     if (kind != "Secret") return TakeFields("", document);
     Fields files;
@@ -334,7 +335,7 @@ class SecretReader {
             std::string_view(part) == "data" ? ParseBase64(text) : ToBytes(AsBytes(text));
         if (!plain) {
           return Fail(ErrorKind::kUsage, "bad-store-secret",
-                      fmt::format("{} is no base64", Printable(name)));
+                      fmt::format("{} is not valid base64", Printable(name)));
         }
         files[name] = AsText(*plain);
       }
@@ -359,8 +360,8 @@ class SecretReader {
       std::vector<std::string> names;
       for (const auto& [each, value] : clouds.items()) names.push_back(Printable(each));
       return Fail(ErrorKind::kUsage, "no-store-secret",
-                  fmt::format("it has no cloud {}", ShellWord(name)),
-                  fmt::format("OS_CLOUD names one of {}", fmt::join(names, ", ")));
+                  fmt::format("cloud {} not found", ShellWord(name)),
+                  fmt::format("set OS_CLOUD to one of: {}", fmt::join(names, ", ")));
     }
     json flat = *cloud;
     if (const json auth = flat.value("auth", json()); auth.is_object()) flat.update(auth);
@@ -427,8 +428,7 @@ std::string Environment(const std::string& name) {
 Result<std::string> ReadText(const std::string& path, std::string_view hint) {
   ASSIGN_OR_RETURN(const auto bytes, ReadSmallFile(path, kLargestFile));
   if (bytes) return std::string(AsText(*bytes));
-  return Fail(ErrorKind::kUsage, "not-found", fmt::format("read {}: there is no such file", path),
-              hint);
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("read {}: no such file", path), hint);
 }
 
 Result<Fields> ReadSecret(std::string_view scheme, const std::string& path) {
@@ -501,27 +501,27 @@ std::string NeedsElse(const Fields& fields) {
   const std::string type = ValueIn(fields, "authType");
   const bool is_done = type.empty() || type.contains("password") || type.contains("credential") ||
                        type.contains("token");
-  return is_done ? "" : "a login of type " + Printable(type, 40);
+  return is_done ? "" : "the authentication type " + Printable(type, 40);
 }
 
 std::string HintFor(const Access& access) {
   if (access.scheme == "s3") {
-    return "aws configure export-credentials > key.json; then --store-secret key.json";
+    return "aws configure export-credentials > key.json; then use --store-secret key.json";
   }
   if (access.scheme == "gs") {
-    return "gcloud auth print-access-token > accessToken; then --store-secret accessToken";
+    return "gcloud auth print-access-token > accessToken; then use --store-secret accessToken";
   }
   if (access.scheme == "swift") {
-    return "export OS_TOKEN=$(openstack token issue -f value -c id), beside OS_AUTH_URL";
+    return "set OS_AUTH_URL and run export OS_TOKEN=$(openstack token issue -f value -c id)";
   }
   if (access.scheme == "abs") {
     return fmt::format(
         "az storage container generate-sas --account-name ACCOUNT -n {} --permissions rlt --expiry "
-        "DATE --auth-mode login --as-user -o tsv > sasToken; then --store-secret sasToken "
+        "DATE --auth-mode login --as-user -o tsv > sasToken; then use --store-secret sasToken "
         "--store-endpoint https://ACCOUNT.blob.core.windows.net",
         access.bucket);
   }
-  return "--store-secret takes what the cluster's backups use: the mounted folder, or its JSON";
+  return "pass the backup job's mounted Secret directory, or its JSON file, with --store-secret";
 }
 
 }  // namespace rescue::store

@@ -84,33 +84,34 @@ bool Exchange::Learn(const Answer& refusal, Corrections& corrections) {
 
 Error Exchange::Refused(const Request& request, const Answer& answer) const {
   const std::string code = CodeIn(answer);
-  const std::string text =
-      fmt::format("{} {}: the store says {}{}{}", request.method == "HEAD" ? "look at" : "read",
-                  access_.Label(), answer.status, code.empty() ? "" : " ", code);
+  const std::string text = fmt::format(
+      "{} {}: the object store returned HTTP {}{}{}", request.method == "HEAD" ? "access" : "read",
+      access_.Label(), answer.status, code.empty() ? "" : " ", code);
   if (code.starts_with("Expired")) {
     return {ErrorKind::kRefused, "permission", text,
-            "the secret holds a token that has ended: get a new one"};
+            "the token in the credentials has expired; get a new token"};
   }
   if (IsPassing(answer)) {
     return {ErrorKind::kOther, "io", text,
-            "try again later; --store-endpoint names another address"};
+            "try again later, or specify another address with --store-endpoint"};
   }
   switch (answer.status) {
     case 401:
     case 403:
       return {ErrorKind::kRefused, "permission", text,
-              code == "InvalidObjectState"
-                  ? "it lies in an archive (Glacier): bring it back first, such as with `aws s3api "
-                    "restore-object`"
-                  : "look at the store's secret, and whether it may list and read there"};
+              code == "InvalidObjectState" ? "the object is in archive storage (Glacier); restore "
+                                             "it first, for example with `aws s3api restore-object`"
+                                           : "check that the credentials are valid and have "
+                                             "permission to list and read the bucket"};
     case 404:
-      return {ErrorKind::kUsage, "not-found", text, "look at the bucket's name and the endpoint"};
+      return {ErrorKind::kUsage, "not-found", text, "check the bucket name and the endpoint"};
     case 412:
-      return {ErrorKind::kRefused, "store-changed", text + ": an object was replaced meanwhile",
-              "run the command again: it lists the store anew"};
+      return {ErrorKind::kRefused, "store-changed",
+              text + ": an object was replaced after the bucket was listed",
+              "run the command again to get a new listing"};
     default:
       return {ErrorKind::kRefused, "store-refused", text,
-              "try again later; --store-endpoint names another address"};
+              "try again later, or specify another address with --store-endpoint"};
   }
 }
 
@@ -155,8 +156,9 @@ Result<Listing> Exchange::List(Connections& connections, const std::string& pref
     if (answered.insert(asked).second) return answer;
     // The newest backups come last: a part of the list would pass an older one off as the newest.
     return Fail(ErrorKind::kRefused, "store-refused",
-                fmt::format("list {}: the store gives one page again and again", access_.Label()),
-                "copy the backups into a folder, and name that with --from");
+                fmt::format("list {}: the object store keeps returning the same page of results",
+                            access_.Label()),
+                "copy the backups to a local directory, and specify it with --from");
   });
 }
 

@@ -156,7 +156,7 @@ Status Fetcher::Fetch(Connections& connections, Piece& piece) {
       backoff = Backoff(kSilence);
     } else if (!backoff.Wait()) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {}: the store sends nothing after byte {} of {}",
+                  fmt::format("read {}: the download stalled at byte {} of {}",
                               exchange_.access().Label(), start, object.size),
                   "try again later");
     }

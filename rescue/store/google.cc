@@ -32,7 +32,7 @@ class Google final : public Provider {
     } else if (access_.Has("private_key")) {
       const auto token = GoogleToken(access_.Field("client_email"), access_.Field("private_key_id"),
                                      access_.Field("private_key"), host_ + "/", now);
-      if (!token) return Lacks(access_, "private_key that signs");
+      if (!token) return Lacks(access_, "valid private_key");
       token_ = *token;
     }
     return {};

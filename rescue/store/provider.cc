@@ -16,8 +16,8 @@ Endpoint::Endpoint(std::string text) {
 
 Result<Element> XmlOf(const Answer& answer) {
   if (auto root = ParseXml(answer.body)) return *std::move(root);
-  return Fail(ErrorKind::kOther, "io", "read the store's answer: it is no XML",
-              "is this an object store? --store-endpoint names its address");
+  return Fail(ErrorKind::kOther, "io", "read the object store's response: invalid XML",
+              "check that --store-endpoint is the address of the object store");
 }
 
 bool IsExcluded(const Element& parent) {
@@ -31,8 +31,8 @@ std::string Quoted(const std::string& tag) {
 }
 
 std::unexpected<Error> Strange() {
-  return Fail(ErrorKind::kOther, "io", "read the store's answer: it is not what such a store says",
-              "does --store-endpoint name the right address?");
+  return Fail(ErrorKind::kOther, "io", "read the object store's response: unexpected content",
+              "check that --store-endpoint is the address of the object store");
 }
 
 bool HasUniqueName(std::string_view key) {
@@ -55,13 +55,15 @@ Result<Answer> LogInAt(Connections& connections, const Request& request) {
   ASSIGN_OR_RETURN(Answer answer, connections.Send(request));
   if (answer.status / 100 == 2) return answer;
   const std::string code = CodeIn(answer);
-  const std::string text = fmt::format("log in at {}: it says {}{}{}", request.origin,
-                                       answer.status, code.empty() ? "" : " ", code);
+  const std::string text =
+      fmt::format("log in to {}: the server returned HTTP {}{}{}", request.origin, answer.status,
+                  code.empty() ? "" : " ", code);
   if (answer.status / 100 == 5 || answer.status == 429) {
     return Fail(ErrorKind::kOther, "io", text, "try again later");
   }
-  return Fail(ErrorKind::kRefused, "permission", text,
-              "look at the store's secret; a token in it ends after some hours: get a new one");
+  return Fail(
+      ErrorKind::kRefused, "permission", text,
+      "check the credentials; if they contain a token, it may have expired, so get a new one");
 }
 
 Request PostForm(const std::string& url, const Fields& form) {
@@ -85,8 +87,8 @@ std::unexpected<Error> Lacks(const Access& access, std::string_view fields) {
   const std::string elsewhere = NeedsElse(access.secret);
   return Fail(ErrorKind::kUsage, "no-store-secret",
               elsewhere.empty()
-                  ? fmt::format("read {}: its secret has no {}", access.Label(), fields)
-                  : fmt::format("read {}: its secret leads to {}, which is not used here",
+                  ? fmt::format("read {}: the credentials contain no {}", access.Label(), fields)
+                  : fmt::format("read {}: the credentials require {}, which is not supported",
                                 access.Label(), elsewhere),
               HintFor(access));
 }

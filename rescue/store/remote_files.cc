@@ -82,10 +82,10 @@ class RemoteFiles::Reader {
     }
     std::array<int, 2> down{};
     std::array<int, 2> up{};
-    if (::pipe2(down.data(), O_CLOEXEC) != 0) return FailErrno("make", "a pipe", errno);
+    if (::pipe2(down.data(), O_CLOEXEC) != 0) return FailErrno("create", "a pipe", errno);
     const UniqueFd its_in(down[0]);
     ask_ = UniqueFd(down[1]);
-    if (::pipe2(up.data(), O_CLOEXEC) != 0) return FailErrno("make", "a pipe", errno);
+    if (::pipe2(up.data(), O_CLOEXEC) != 0) return FailErrno("create", "a pipe", errno);
     const UniqueFd its_out(up[1]);
     answers_ = UniqueFd(up[0]);
     // Larger pipes: fewer changes between the two.
@@ -101,7 +101,7 @@ class RemoteFiles::Reader {
     const int error =
         ::posix_spawn(&process_, "/proc/self/exe", &actions, nullptr, arguments.data(), ::environ);
     (void)::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return FailErrno("start", "the reader of stores", error);
+    if (error != 0) return FailErrno("start", "the object store reader", error);
     return {};
   }
 
@@ -143,7 +143,8 @@ class RemoteFiles::Reader {
 
  private:
   static std::unexpected<Error> Ended() {
-    return Fail(ErrorKind::kOther, "io", "read the store: the process that talks to it has ended",
+    return Fail(ErrorKind::kOther, "io",
+                "read the object store: the reader process exited unexpectedly",
                 "run the command again");
   }
 
@@ -191,7 +192,7 @@ class RemoteFile final : public ReadableFile {
 
 std::unexpected<Error> NotThere(std::string_view path) {
   return Fail(ErrorKind::kUsage, "not-found",
-              fmt::format("open {}: there is no such object", Printable(path)));
+              fmt::format("open {}: object not found", Printable(path)));
 }
 
 }  // namespace
@@ -271,7 +272,7 @@ Status LeavePowers() {
   if (::geteuid() == 0 &&
       (::setgroups(0, nullptr) != 0 || ::setresgid(kNobody, kNobody, kNobody) != 0 ||
        ::setresuid(kNobody, kNobody, kNobody) != 0)) {
-    return FailErrno("give up the rights of", "root", errno);
+    return FailErrno("drop the privileges of", "root", errno);
   }
   (void)::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   (void)::prctl(PR_SET_DUMPABLE, 0);
@@ -324,8 +325,9 @@ Result<std::string> ReadFirstText(int in) {
     std::string text(head.size, '\0');
     if (ReadAll(in, std::as_writable_bytes(std::span(text)))) return text;
   }
-  return Fail(ErrorKind::kUsage, "no-store", "read a store: nothing says which one",
-              "this command is started by others");
+  return Fail(ErrorKind::kUsage, "no-store",
+              "read an object store: no store was specified on standard input",
+              "do not run this internal command directly; etcd-rescue starts it when needed");
 }
 
 }  // namespace
@@ -344,7 +346,8 @@ Status ServeStore(int in, int out) {
     ASSIGN_OR_RETURN(listing, ListPrefix(*exchange, connections));
     if (exchange->access().Field("insecureSkipVerify") == "true") {
       listing.notes.emplace_back(
-          "who answers was not checked: the store's secret says insecureSkipVerify");
+          "the server's TLS certificate was not verified, because the credentials set "
+          "insecureSkipVerify");
     }
     return {};
   };

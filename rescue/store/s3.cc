@@ -76,7 +76,8 @@ class S3 : public Provider {
     if (auto listing = ListVersions(prefix, ask)) return listing;
     ASSIGN_OR_RETURN(Listing plain, ListNewest(prefix, ask));
     plain.notes.emplace_back(
-        "the bucket keeps versions, but this key may not list them: deleted backups are not shown");
+        "deleted backups are not shown: the bucket is versioned, but the credentials are not "
+        "allowed to list versions");
     return plain;
   }
 
@@ -180,11 +181,15 @@ class S3 : public Provider {
       if (count > 0) listing.notes.push_back(fmt::format("{} objects were {}", count, what));
     };
     say(deleted,
-        fmt::format("deleted; the bucket still has them, and they are used{}",
-                    may_read_tags ? "" : " (this key may not read which of them were excluded)"));
-    say(replaced, "overwritten; what they were first is used");
-    say(renewed, "written again and again; the newest version is used, and the bucket has others");
-    say(gone, "deleted, and are left out; the bucket still has them");
+        fmt::format(
+            "deleted, but their versions are still in the bucket and are used{}",
+            may_read_tags
+                ? ""
+                : " (the credentials are not allowed to read the tags that exclude backups)"));
+    say(replaced, "overwritten; their original versions are used");
+    say(renewed,
+        "overwritten; their latest versions are used, and older versions remain in the bucket");
+    say(gone, "deleted and are ignored, although their versions are still in the bucket");
     return listing;
   }
 };
@@ -283,7 +288,7 @@ Result<std::unique_ptr<Provider>> MakeS3(const Access& access) {
   const bool is_oss = access.scheme == "oss";
   const bool has_role = !is_oss && access.Has("roleARN");
   if (has_role && !access.Has("accessKeyID")) {
-    if (!access.Has("token")) return Lacks(access, "token beside its roleARN");
+    if (!access.Has("token")) return Lacks(access, "token for their roleARN");
     return std::make_unique<Amazon>(access);
   }
   for (const char* const field : {"accessKeyID", "secretAccessKey"}) {

@@ -159,9 +159,9 @@ class Swift final : public Provider {
       }
     }
     return Fail(ErrorKind::kUsage, "no-store",
-                fmt::format("read {}: the token's catalogue names no object store{}",
+                fmt::format("read {}: the token's service catalog lists no object store{}",
                             access_.Label(), region.empty() ? "" : " in region " + region),
-                "name it with --store-endpoint");
+                "specify its address with --store-endpoint");
   }
 
   Request To(const std::string& object) const {
