@@ -254,8 +254,9 @@ std::vector<int> SilenceThese(const std::vector<std::string>& devices) {
 }
 
 std::unexpected<Error> NoAnswer(std::string_view why, std::string_view code = "no-secret") {
-  return Fail(ErrorKind::kCannotUnlock, code, fmt::format("read what was typed: {}", why),
-              "start again and type or paste it, or name a file with --secret");
+  return Fail(ErrorKind::kCannotUnlock, code,
+              fmt::format("cannot read the secret from the terminal: {}", why),
+              "run the command again and type or paste the secret, or pass a file with --secret");
 }
 
 std::vector<pollfd> InputsOf(const std::vector<int>& terminals) {
@@ -279,6 +280,16 @@ std::optional<std::size_t> WaitForInput(const std::vector<int>& terminals, int t
       if (events[i].revents != 0) return i;
     }
   }
+}
+
+// Returns true if more input follows the last character faster than a person can type. The delay
+// lets a paste on a serial line, which arrives byte by byte, fill the input queue.
+bool IsPasteArriving(int terminal) {
+  constexpr int kDelayMilliseconds = 20;
+  constexpr int kMinPending = 4;
+  (void)::poll(nullptr, 0, kDelayMilliseconds);
+  int pending = 0;
+  return ::ioctl(terminal, FIONREAD, &pending) != 0 || pending >= kMinPending;
 }
 
 }  // namespace
@@ -344,7 +355,7 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
                                    std::string_view question, AnswerForm form) {
   const auto terminals = SilenceThese(devices);
-  if (terminals.empty()) return NoAnswer("there is no terminal to ask on", "no-terminal");
+  if (terminals.empty()) return NoAnswer("no terminal is available", "no-terminal");
   const Question asking(/*brackets=*/true);
   for (const int fd : terminals) Say(fd, question);
   std::vector<Answer> answers;
@@ -353,18 +364,18 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
   std::optional<std::size_t> maybe;  // complete, unless more follows at once
   while (true) {
     const auto at = WaitForInput(terminals, maybe ? kQuietMilliseconds : -1);
-    if (!at && !maybe) return NoAnswer("it was interrupted");
+    if (!at && !maybe) return NoAnswer("the prompt was interrupted");
     const std::size_t which = at ? *at : *maybe;
     const auto state = at ? answers[which].Read(terminals[which]) : Answer::State::kComplete;
     if (state == Answer::State::kTooLong) {
-      return NoAnswer(fmt::format("it is longer than {} bytes", kMaxAnswer), "bad-secret");
+      return NoAnswer(fmt::format("the input is longer than {} bytes", kMaxAnswer), "bad-secret");
     }
     if (state == Answer::State::kComplete) {
       SecretBytes text = answers[which].Take();
       for (const int fd : terminals) {
         Say(fd, fmt::format("\r\n({} characters read)\r\n", text.size()));
       }
-      if (text.empty()) return NoAnswer("nothing");
+      if (text.empty()) return NoAnswer("nothing was entered");
       return text;
     }
     maybe = state == Answer::State::kMaybeComplete ? std::optional(which) : std::nullopt;
@@ -378,8 +389,9 @@ bool IsTyped(std::string_view question, const std::vector<std::string>& words) {
   const Question asking(/*brackets=*/false);
   ReadLines(/*whole=*/false, /*signals=*/false);  // who stops here is told that nothing was written
   Say(terminal, question);
-  std::string right;      // which is shown
-  std::size_t wrong = 0;  // characters behind it, for which '?' stands, as in the wizard
+  std::string right;      // the start of one of the words
+  std::size_t wrong = 0;  // characters after it, which are not stored
+  bool is_pasted = false;
   bool is_entered = false;
   while (WaitForInput(terminals, -1)) {
     char c = 0;
@@ -394,8 +406,10 @@ bool IsTyped(std::string_view question, const std::vector<std::string>& words) {
     }
     const auto goes_on = [&](const auto& word) { return word.starts_with(right + c); };
     if (wrong > 0 || std::ranges::none_of(words, goes_on)) {
+      is_pasted = (is_pasted && wrong > 0) || IsPasteArriving(terminal);
       ++wrong;
-      Say(terminal, "?");
+      const char shown = is_pasted ? '*' : c >= ' ' && c <= '~' ? c : '?';
+      Say(terminal, {&shown, 1});
     } else {
       right += c;
       Say(terminal, {&c, 1});

@@ -70,8 +70,8 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
                                    std::string_view question, AnswerForm form);
 
-// Asks on standard input's terminal; true when one of the words was typed, and Enter. What is right
-// so far is shown, and '?' for the rest: it may be a secret that was meant for elsewhere.
+// Asks on standard input's terminal. Returns true if one of the words was entered. Typed text is
+// echoed. Pasted text that matches no word is echoed as '*', because it may be a secret.
 bool IsTyped(std::string_view question, const std::vector<std::string>& words);
 
 // From now on it echoes nothing. Without a question what was typed stays there for the shell.
