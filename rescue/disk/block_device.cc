@@ -21,13 +21,13 @@ namespace {
 
 std::unexpected<Error> InUse(const std::string& path, const std::string& by,
                              const std::string& way) {
-  return Fail(ErrorKind::kRefused, "disk-in-use",
-              fmt::format("open {}: it is in use: {}", path, by), way + ", then run this again");
+  return Fail(ErrorKind::kRefused, "disk-in-use", fmt::format("{} is in use: {}", path, by),
+              way + ", then run this command again");
 }
 
 // Who has it open says no more than that.
 std::string WayToSee(const std::string& path) {
-  return fmt::format("end what uses it (fuser -v {} shows that)", ShellWord(path));
+  return fmt::format("stop the process that uses it (find it with fuser -v {})", ShellWord(path));
 }
 
 bool IsSwap(dev_t device, const SystemPaths& system) {
@@ -46,7 +46,7 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
   if (const auto target = mount != mounts.end() ? mount->target : FindBtrfsMount(name, system)) {
     state.in_use = "mounted on " + Printable(*target);
     state.way = *target == "/"
-                    ? "this machine runs from it: leave --disk out, and its own etcd is meant"
+                    ? "this machine runs from that disk: omit --disk to work on the local etcd"
                     : "umount " + ShellWord(*target);
     return;
   }
@@ -64,7 +64,7 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
     const pid_t owner = OwnerOf(mapping);
     const bool is_crypt = host::FirstLine(shown / "uuid").starts_with("CRYPT-");
     if (owner != 0) {
-      state.way = fmt::format("wait for the end of {}", host::ProcessName(owner));
+      state.way = fmt::format("wait for {} to finish", host::ProcessName(owner));
     } else if (!mapping.empty()) {
       state.way = fmt::format("{} {}", is_crypt ? "cryptsetup close" : "dmsetup remove",
                               ShellWord(mapping));
@@ -79,10 +79,11 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
 Status LookAtBlockDevice(int fd, const std::string& path, const SystemPaths& system,
                          DiskState& state) {
   if (::ioctl(fd, BLKGETSIZE64, &state.size) != 0) {
-    return FailErrno("ask the size of", path, errno);
+    return FailErrno("get the size of", path, errno);
   }
   int read_only = 0;
-  if (::ioctl(fd, BLKROGET, &read_only) != 0) return FailErrno("look at", path, errno);
+  if (::ioctl(fd, BLKROGET, &read_only) != 0)
+    return FailErrno("get the read-only flag of", path, errno);
   state.read_only = read_only != 0;
   // /dev/disk/by-id/... and /dev/mapper/... lead to the name that the kernel uses.
   FindUser(host::SysFolderOf(state.device).filename(), path, system, state);
@@ -115,9 +116,10 @@ constexpr int kAttempts = 64;  // another process may take the free device first
 constexpr auto kDetachLimit = std::chrono::seconds(5);
 
 std::unexpected<Error> NoLoop(const std::string& name, std::string_view step) {
-  return Fail(ErrorKind::kRefused, "no-loop-device",
-              fmt::format("open {} as a loop device: {}: {}", name, step, std::strerror(errno)),
-              "run as root with the kernel's loop driver (modprobe loop)");
+  return Fail(
+      ErrorKind::kRefused, "no-loop-device",
+      fmt::format("cannot open {} as a loop device: {}: {}", name, step, std::strerror(errno)),
+      "run as root, and load the kernel's loop driver (modprobe loop)");
 }
 
 }  // namespace
@@ -136,8 +138,8 @@ Result<DiskState> LookAtDisk(const std::string& path, const SystemPaths& system)
   struct stat st{};
   if (!fd || ::fstat(fd.get(), &st) != 0) {
     return Fail(ErrorKind::kNoStateDisk, "no-such-disk",
-                fmt::format("open {}: {}", path, std::strerror(errno)),
-                "etcd-rescue disks lists what is there");
+                fmt::format("cannot open {}: {}", path, std::strerror(errno)),
+                "run `etcd-rescue disks` to list the attached disks");
   }
   DiskState state;
   if (S_ISBLK(st.st_mode)) {
@@ -147,8 +149,8 @@ Result<DiskState> LookAtDisk(const std::string& path, const SystemPaths& system)
   }
   if (!S_ISREG(st.st_mode)) {
     return Fail(ErrorKind::kNoStateDisk, "no-such-disk",
-                fmt::format("open {}: neither a block device nor an image file", path),
-                "etcd-rescue disks lists what is there");
+                fmt::format("cannot open {}: it is neither a block device nor an image file", path),
+                "run `etcd-rescue disks` to list the attached disks");
   }
   state.is_image_file = true;
   state.device = st.st_dev;
@@ -163,17 +165,17 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   if (!state.in_use.empty()) return InUse(path, state.in_use, state.way);
   if (writable && state.read_only) {
     return Fail(ErrorKind::kRefused, "disk-read-only",
-                fmt::format("open {} for writing: it is read-only", path),
-                "attach the disk writable (and check blockdev --getro); inspect and plan also work "
-                "read-only");
+                fmt::format("cannot open {} for writing: the disk is read-only", path),
+                "attach the disk read-write (check with blockdev --getro); inspect and plan also "
+                "work on a read-only disk");
   }
   const std::string writer = host::WriterOf(state.device, state.inode);
   if (!writer.empty()) {
     return InUse(path, writer + " has it open for writing",
-                 "end that, or the virtual machine that runs in it");
+                 "stop that process, or shut down the virtual machine that it runs");
   }
   const std::string loop = state.is_image_file ? LoopDeviceOver(state.device, state.inode) : "";
-  if (!loop.empty()) return InUse(path, "bound to " + loop, "losetup -d " + loop);
+  if (!loop.empty()) return InUse(path, "attached to " + loop, "losetup -d " + loop);
   const int flags = (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC;
   UniqueFd fd(::open(path.c_str(), flags));
   if (!fd) return FailErrno("open", path, errno);
@@ -183,7 +185,8 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   }
   // The kernel's own claim below ends at once, because the mapping needs it.
   if (!Lock(fd.get(), writable)) {
-    return InUse(path, "another run of etcd-rescue works on it", "wait for its end");
+    return InUse(path, "another etcd-rescue process is working on it",
+                 "wait for that process to finish");
   }
   const UniqueFd exclusive(::open(path.c_str(), flags | O_EXCL));
   if (exclusive) return fd;
@@ -198,7 +201,7 @@ Result<LoopDevice> LoopDevice::Attach(int file, bool read_only, const std::strin
   if (!control) return NoLoop(name, "open /dev/loop-control");
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     const int number = ::ioctl(control.get(), LOOP_CTL_GET_FREE);
-    if (number < 0) return NoLoop(name, "ask for a free device");
+    if (number < 0) return NoLoop(name, "request a free device");
     const std::string path = fmt::format("/dev/loop{}", number);
     UniqueFd fd(::open(path.c_str(), (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC));
     if (!fd) return NoLoop(name, "open " + path);
@@ -209,7 +212,7 @@ Result<LoopDevice> LoopDevice::Attach(int file, bool read_only, const std::strin
     if (read_only) config.info.lo_flags |= LO_FLAGS_READ_ONLY;
     if (::ioctl(fd.get(), LOOP_CONFIGURE, &config) != 0) {
       if (errno == EBUSY) continue;
-      return NoLoop(name, "bind " + path);
+      return NoLoop(name, "attach " + path);
     }
     struct stat st{};
     if (::fstat(fd.get(), &st) != 0) return NoLoop(name, "stat " + path);
@@ -227,8 +230,9 @@ Status LoopDevice::Detach() {
     return {};
   }
   return Fail(ErrorKind::kOther, "not-sealed",
-              fmt::format("release {}: something else still has it open", path_),
-              fmt::format("see who uses it (fuser -v {}), then losetup -d {}", path_, path_));
+              fmt::format("cannot detach {}: another process still has it open", path_),
+              fmt::format("find that process (fuser -v {}) and stop it, then run losetup -d {}",
+                          path_, path_));
 }
 
 }  // namespace rescue::disk

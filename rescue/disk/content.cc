@@ -32,7 +32,7 @@ void Probe(int fd, Content& content) {
   (void)blkid_probe_enable_partitions(probe.get(), 1);
   const int code = blkid_do_safeprobe(probe.get());
   if (code == -2) {
-    content.why = "it has the marks of several formats at once; it is left alone";
+    content.why = "the disk has signatures of several formats, so it is skipped";
     return;
   }
   if (code != 0) return;
@@ -120,8 +120,9 @@ void LookForRest(int fd, Content& content) {
   }
   if (repair.empty()) return;
   const std::string name = content.word.substr(content.word.find('_') + 1);
-  content.why = fmt::format("it has {}, whose beginning is damaged", name);
-  content.next = fmt::format("copy the disk first; then {}, and run this again", repair);
+  content.why = fmt::format("the start of the {} file system is corrupt", name);
+  content.next =
+      fmt::format("copy the disk first; then run {}, and run this command again", repair);
 }
 
 // Everything but LUKS2.
@@ -135,7 +136,8 @@ void LookForOthers(int fd, Content& content) {
     if (found != std::end(kWrapped)) {
       content.word = found->word;
       if (!found->unpack.empty()) {
-        content.next = fmt::format("unpack it: {}; then --disk with what comes out", found->unpack);
+        content.next =
+            fmt::format("unpack the file with {}, then pass the result to --disk", found->unpack);
       }
     }
     if (content.word.empty()) LookForRest(fd, content);
@@ -144,13 +146,13 @@ void LookForOthers(int fd, Content& content) {
     content.kind = ContentKind::kContainer;
     if (content.why.empty()) content.why = std::string(container->meaning);
   } else if (content.kind == ContentKind::kPartitioned) {
-    content.why = fmt::format("it has a partition table ({})", content.word);
+    content.why = fmt::format("the disk has a partition table ({})", content.word);
   } else if (std::ranges::contains(kFileSystems, content.word)) {
     content.kind = ContentKind::kFileSystem;
     if (content.why.empty()) content.why = content.word + " without encryption";
   } else if (!content.word.empty()) {
     content.kind = ContentKind::kOther;
-    content.why = fmt::format("{}: no file system that etcd-rescue opens", content.word);
+    content.why = fmt::format("{}: not a supported file system", content.word);
   } else if (content.why.empty()) {
     content.why = kNothingKnown;
   }
@@ -172,7 +174,7 @@ void NameVolume(const std::string& path, std::string& command) {
   if (volume.size() == path.size()) return FillIn(command, " DEVICE", " " + ShellWord(path));
   if (slash == std::string::npos) {
     return FillIn(command, " DEVICE",
-                  fmt::format(" /dev/loopNp{} (N as `losetup -fP --show {}` says)", volume,
+                  fmt::format(" /dev/loopNp{} (get N from `losetup -fP --show {}`)", volume,
                               ShellWord(path.substr(0, path.size() - volume.size() - 1))));
   }
   const std::string group = volume.substr(0, slash);
@@ -193,7 +195,7 @@ Content LookInside(int fd, const std::string& path) {
   } else if (header.error().code == "luks1") {
     content.kind = ContentKind::kContainer;
     content.word = "LUKS1";
-    content.why = "LUKS1: Constellation's state disks are LUKS2";
+    content.why = "LUKS1 is not supported, only LUKS2";
   } else if (header.error().code == "not-luks") {
     LookForOthers(fd, content);
   } else if (header.error().kind != ErrorKind::kVolumeRefused) {
@@ -202,7 +204,7 @@ Content LookInside(int fd, const std::string& path) {
     // A broken header is not chosen by itself, but it is named, and --disk says what is wrong.
     content.kind = ContentKind::kLuks2;
     content.word = "LUKS2";
-    content.why = "LUKS2 header not usable: " + header.error().message;
+    content.why = "the LUKS2 header is unusable: " + header.error().message;
   }
   return content;
 }
@@ -214,22 +216,23 @@ Status CheckOpenable(const std::string& path, const Content& content) {
       return {};
     case ContentKind::kContainer: {
       const Refusal& container = *RefusalOfFormat(content.word);
-      auto refusal = RefuseDisk(
-          Reason(container),
-          fmt::format("open {}: {}", path, content.why.empty() ? container.meaning : content.why));
+      auto refusal = RefuseDisk(Reason(container),
+                                fmt::format("cannot open {}: {}", path,
+                                            content.why.empty() ? container.meaning : content.why));
       if (!content.next.empty()) refusal.error().hint = content.next;
       NameVolume(path, refusal.error().hint);
       return refusal;
     }
     case ContentKind::kPartitioned:
-      return RefuseDisk("partition-table", fmt::format("open {}: {}", path, content.why));
+      return RefuseDisk("partition-table", fmt::format("cannot open {}: {}", path, content.why));
     case ContentKind::kOther:
-      return RefuseDisk("file-system-unsupported",
-                        fmt::format("open {}: it has {}", path, content.word));
+      return RefuseDisk(
+          "file-system-unsupported",
+          fmt::format("cannot open {}: {} is not a supported file system", path, content.word));
     case ContentKind::kUnknown:
       break;
   }
-  return RefuseDisk("not-luks", fmt::format("open {}: {}", path, content.why));
+  return RefuseDisk("not-luks", fmt::format("cannot open {}: {}", path, content.why));
 }
 
 }  // namespace rescue::disk

@@ -29,7 +29,7 @@ struct Content {
   bool operator==(const Content&) const = default;
 };
 
-inline constexpr std::string_view kNothingKnown = "no LUKS2 header, nothing known on it";
+inline constexpr std::string_view kNothingKnown = "no LUKS2 header or other known format was found";
 
 // Of the open disk `path`. Reads only.
 Content LookInside(int fd, const std::string& path);

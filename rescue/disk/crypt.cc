@@ -32,9 +32,9 @@ std::string Complaint(int code) {
 // `size` bytes long; after the content come zeros.
 Result<UniqueFd> MemoryFile(ByteView content, std::uint64_t size) {
   UniqueFd fd(::memfd_create("luks2-header", MFD_CLOEXEC));
-  if (!fd) return FailErrno("create", "a header in memory", errno);
+  if (!fd) return FailErrno("create", "an in-memory copy of the LUKS2 header", errno);
   if (!WriteTo(fd.get(), content) || ::ftruncate(fd.get(), static_cast<off_t>(size)) != 0) {
-    return FailErrno("write", "a header in memory", errno);
+    return FailErrno("write", "an in-memory copy of the LUKS2 header", errno);
   }
   return fd;
 }
@@ -47,8 +47,9 @@ Status CompareUnderstanding(crypt_device* device, const Header& header) {
       header.uuid == crypt_get_uuid(device)) {
     return {};
   }
-  return RefuseDisk("header-json",
-                    "compare the header: libcryptsetup reads it differently than we do");
+  return RefuseDisk(
+      "header-json",
+      "cannot trust the LUKS2 header: libcryptsetup and etcd-rescue parse it differently");
 }
 
 std::unexpected<Error> WrongSecret(const Header& header, int tried) {
@@ -56,18 +57,18 @@ std::unexpected<Error> WrongSecret(const Header& header, int tried) {
   // after it has replaced that by the derived one (Constellation: disk-mapper/internal/setup,
   // bootstrapper/internal/diskencryption).
   if (HasStateToken(header) && !IsInitialized(header)) {
-    return Fail(
-        ErrorKind::kCannotUnlock, "disk-not-initialised",
-        fmt::format("unlock disk {}: its token says that it was never initialised, and the secret "
-                    "opens none of its key slots ({} tried)",
-                    header.uuid, tried),
-        "such a disk still has the random passphrase of its first boot, which no master secret "
-        "opens: the node had not joined the cluster, look for another survivor");
+    return Fail(ErrorKind::kCannotUnlock, "disk-not-initialised",
+                fmt::format("cannot unlock disk {}: its LUKS2 token marks it as never initialised, "
+                            "and the secret opens none of its key slots ({} tried)",
+                            header.uuid, tried),
+                "use another survivor: this node never joined the cluster, so its disk still has "
+                "the random passphrase from its first boot");
   }
-  return Fail(ErrorKind::kCannotUnlock, "wrong-secret",
-              fmt::format("unlock disk {}: the secret opens none of its key slots ({} tried)",
-                          header.uuid, tried),
-              "check that this secret belongs to the cluster of this disk");
+  return Fail(
+      ErrorKind::kCannotUnlock, "wrong-secret",
+      fmt::format("cannot unlock disk {}: the secret opens none of its key slots ({} tried)",
+                  header.uuid, tried),
+      "check that the secret belongs to the same cluster as this disk");
 }
 
 std::unexpected<Error> NotEnoughMemory(const Header& header, const KeySlot& slot,
@@ -75,9 +76,10 @@ std::unexpected<Error> NotEnoughMemory(const Header& header, const KeySlot& slot
   const std::uint64_t needed = MemoryFor(slot);
   return Fail(
       ErrorKind::kCannotUnlock, "not-enough-memory",
-      fmt::format("unlock disk {}: key slot {} needs {} MiB of memory, this machine has {} MiB",
-                  header.uuid, slot.number, needed / kMiB, available / kMiB),
-      fmt::format("start the machine with at least {} MiB more memory",
+      fmt::format(
+          "cannot unlock disk {}: key slot {} needs {} MiB of memory, but only {} MiB is available",
+          header.uuid, slot.number, needed / kMiB, available / kMiB),
+      fmt::format("restart this machine with at least {} MiB more memory",
                   (needed - std::min(needed, available)) / kMiB + 1));
 }
 
@@ -127,12 +129,12 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
   const char* type = nullptr;
   const auto status = crypt_token_status(checked.get(), token.number, &type);
   if (status != CRYPT_TOKEN_EXTERNAL) {
-    return Fail(
-        ErrorKind::kCannotUnlock, "token-plugin-missing",
-        fmt::format("open with token {} of type {}: libcryptsetup has no plugin for it",
-                    token.number, kTpm2Token),
-        "install systemd's plugin (Debian 12: package systemd; 13: systemd-cryptsetup), or give a "
-        "passphrase or a recovery key");
+    return Fail(ErrorKind::kCannotUnlock, "token-plugin-missing",
+                fmt::format("cannot unlock the disk with LUKS2 token {} of type {}: libcryptsetup "
+                            "has no plugin for that type",
+                            token.number, kTpm2Token),
+                "install systemd's plugin (package systemd on Debian 12, systemd-cryptsetup on "
+                "Debian 13), or use a passphrase or a recovery key");
   }
   const char* pin_text =
       pin == nullptr ? nullptr : reinterpret_cast<const char*>(pin->Reveal().data());
@@ -154,18 +156,19 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
     return Unlocked{std::make_shared<SecretBytes>(std::move(volume_key)), code, 1, token.number};
   }
   if (code == -ENOANO) {
-    return Fail(ErrorKind::kCannotUnlock, "pin-needed",
-                fmt::format("open with token {}: it needs a PIN{}", token.number,
-                            pin == nullptr ? "" : ", and this one is wrong"),
-                "give the PIN with --passphrase-file (every wrong one counts against the "
-                "TPM's lockout)");
+    return Fail(
+        ErrorKind::kCannotUnlock, "pin-needed",
+        fmt::format("cannot unlock the disk with LUKS2 token {}: it needs a PIN{}", token.number,
+                    pin == nullptr ? "" : ", and the given PIN is wrong"),
+        "pass the PIN with --passphrase-file (every wrong PIN counts towards the TPM's lockout)");
   }
   // What systemd's plugin says so that its caller waits for a device to appear.
   if (code == -EAGAIN) {
     return Fail(ErrorKind::kCannotUnlock, "no-tpm",
-                fmt::format("open with token {}: this machine has no TPM", token.number),
-                "a token opens a disk only on the machine that it was enrolled on; give a "
-                "passphrase or a recovery key");
+                fmt::format("cannot unlock the disk with LUKS2 token {}: this machine has no TPM",
+                            token.number),
+                "use a passphrase or a recovery key; a TPM token works only on the machine where "
+                "it was enrolled");
   }
   trouble = fmt::format("token {}: {}", token.number, Complaint(code));
   return std::nullopt;
@@ -201,7 +204,7 @@ Result<CheckedHeader> CheckedHeader::Load(const Header& header, const std::strin
                        ? crypt_init(&device, name.c_str())
                        : crypt_init_data_device(&device, name.c_str(), data_device.c_str());
   if (made < 0) {
-    return RefuseDisk("activation-failed", fmt::format("open disk {} with libcryptsetup: {}",
+    return RefuseDisk("activation-failed", fmt::format("cannot open disk {} with libcryptsetup: {}",
                                                        header.uuid, Complaint(made)));
   }
   CheckedHeader checked(std::move(file), device);
@@ -210,8 +213,9 @@ Result<CheckedHeader> CheckedHeader::Load(const Header& header, const std::strin
   (void)crypt_metadata_locking(device, 0);
   const int loaded = crypt_load(device, CRYPT_LUKS2, nullptr);
   if (loaded < 0) {
-    return RefuseDisk("activation-failed", fmt::format("load the checked header of disk {}: {}",
-                                                       header.uuid, Complaint(loaded)));
+    return RefuseDisk(
+        "activation-failed",
+        fmt::format("cannot load the LUKS2 header of disk {}: {}", header.uuid, Complaint(loaded)));
   }
   RETURN_IF_ERROR(CompareUnderstanding(device, header));
   return checked;
@@ -226,17 +230,19 @@ Status CheckedHeader::Activate(const std::string& name, const SecretBytes& volum
                                                 reinterpret_cast<const char*>(key.data()),
                                                 key.size(), CRYPT_ACTIVATE_PRIVATE);
   if (code >= 0) return {};
-  return RefuseDisk("activation-failed",
-                    fmt::format("map the volume as {}: {}", name, Complaint(code)));
+  return RefuseDisk("activation-failed", fmt::format("cannot create the decrypted device {}: {}",
+                                                     name, Complaint(code)));
 }
 
 Status CheckedHeader::Deactivate(const std::string& name) {
   cryptsetup_complaint.clear();
   const int code = crypt_deactivate_by_name(device_.get(), name.c_str(), 0);
   if (code >= 0 || code == -ENODEV) return {};
-  return Fail(ErrorKind::kOther, "not-sealed", fmt::format("close {}: {}", name, Complaint(code)),
-              fmt::format("see who uses it (fuser -v {}), then cryptsetup close {}",
-                          MappingPath(name), name));
+  return Fail(
+      ErrorKind::kOther, "not-sealed", fmt::format("cannot close {}: {}", name, Complaint(code)),
+      fmt::format(
+          "find the process that uses it (fuser -v {}) and stop it, then run cryptsetup close {}",
+          MappingPath(name), name));
 }
 
 Result<std::uint64_t> AvailableMemory() {
@@ -245,7 +251,8 @@ Result<std::uint64_t> AvailableMemory() {
     std::uint64_t kib = 0;
     if (word == "MemAvailable:" && file >> kib) return kib * kKiB;
   }
-  return Fail(ErrorKind::kOther, "io", "read MemAvailable from /proc/meminfo: it is not there");
+  return Fail(ErrorKind::kOther, "io",
+              "cannot determine the available memory: /proc/meminfo has no MemAvailable line");
 }
 
 Result<Unlocked> UnlockKey(const Header& header, std::span<const secret::DiskKey> keys,
@@ -264,9 +271,10 @@ Result<Unlocked> UnlockKey(const Header& header, std::span<const secret::DiskKey
   }
   if (trouble.too_large != nullptr) return NotEnoughMemory(header, *trouble.too_large, *available);
   if (trouble.damage.empty()) return WrongSecret(header, tried);
-  return Fail(ErrorKind::kCannotUnlock, "unlock-failed",
-              fmt::format("unlock disk {}: {} ({} tried)", header.uuid, trouble.damage, tried),
-              "the key slot itself seems damaged: restore a header backup");
+  return Fail(
+      ErrorKind::kCannotUnlock, "unlock-failed",
+      fmt::format("cannot unlock disk {}: {} ({} tried)", header.uuid, trouble.damage, tried),
+      "restore a backup of the LUKS2 header: the key slot appears to be corrupt");
 }
 
 Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
@@ -283,13 +291,14 @@ Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
   }
   if (trouble.empty()) {
     return Fail(ErrorKind::kCannotUnlock, "no-token",
-                fmt::format("unlock disk {}: it has no token of type {}", header.uuid, kTpm2Token),
-                "give the passphrase (--passphrase-file) or key file (--key-file)");
+                fmt::format("cannot unlock disk {}: it has no LUKS2 token of type {}", header.uuid,
+                            kTpm2Token),
+                "pass the passphrase with --passphrase-file, or the key file with --key-file");
   }
   return Fail(ErrorKind::kCannotUnlock, "token-failed",
-              fmt::format("unlock disk {}: {}", header.uuid, trouble),
-              "a TPM opens it only on the machine, and with the boot state, that it was "
-              "enrolled for; give a passphrase or a recovery key instead");
+              fmt::format("cannot unlock disk {}: {}", header.uuid, trouble),
+              "use a passphrase or a recovery key; a TPM unlocks the disk only on the machine, and "
+              "in the boot state, that it was enrolled for");
 }
 
 Status DropKernelKeys(const std::string& luks_uuid) {
@@ -306,11 +315,11 @@ Status DropKernelKeys(const std::string& luks_uuid) {
   std::vector<long> left;
   const auto are_gone = [&] { return (left = KernelKeysOf(luks_uuid)).empty(); };
   if (Await(std::chrono::steady_clock::now() + kPatience, are_gone)) return {};
-  return Fail(ErrorKind::kOther, "not-sealed",
-              fmt::format("drop the volume key: the kernel's keyring still has it (key {:x})",
-                          left.front()),
-              "another program opened this disk: close it there; the key is gone when the machine "
-              "is off");
+  return Fail(
+      ErrorKind::kOther, "not-sealed",
+      fmt::format("cannot remove the volume key from the kernel keyring (key {:x})", left.front()),
+      "close the disk in the other program that opened it, or power off the machine to erase the "
+      "key");
 }
 
 }  // namespace rescue::disk

@@ -52,13 +52,13 @@ Result<Task> NewTask(int type, const char* name) {
                      dm_task_secure_data(task.get()) == 1;
   if (ready) return task;
   return Fail(ErrorKind::kOther, "device-mapper",
-              fmt::format("prepare a device-mapper call: {}", device_mapper_complaint));
+              fmt::format("cannot prepare a device-mapper request: {}", device_mapper_complaint));
 }
 
 std::unexpected<Error> Failed(std::string_view operation, const std::string& name) {
   return Fail(ErrorKind::kOther, "device-mapper",
-              fmt::format("{} mapping {}: {}", operation, name,
-                          device_mapper_complaint.empty() ? "the kernel refused"
+              fmt::format("cannot {} device-mapper device {}: {}", operation, name,
+                          device_mapper_complaint.empty() ? "the kernel rejected the request"
                                                           : device_mapper_complaint));
 }
 
@@ -123,11 +123,10 @@ constexpr std::uint64_t kMinStore = 16 * kMiB;
 Status CheckDeviceMapper() {
   const auto task = NewTask(DM_DEVICE_VERSION, nullptr);
   if (task && dm_task_run(task->get()) == 1) return {};
-  return Fail(
-      ErrorKind::kRefused, "no-device-mapper",
-      fmt::format("talk to the kernel's device-mapper: {}", device_mapper_complaint),
-      "run as root, after modprobe dm-mod; where the kernel has none, as in most containers, "
-      "attach the disk to another machine, or to one that runs the rescue image");
+  return Fail(ErrorKind::kRefused, "no-device-mapper",
+              fmt::format("cannot access the kernel's device-mapper: {}", device_mapper_complaint),
+              "run modprobe dm-mod, and run this command as root; if device-mapper is unavailable, "
+              "as in most containers, attach the disk to another machine or boot the rescue image");
 }
 
 Result<std::string> CreateMapping(const std::string& name, const std::vector<MappingLine>& table) {
@@ -179,17 +178,18 @@ Result<LoopDevice> MakeStore(std::uint64_t origin_size) {
   const std::uint64_t wanted = std::min(kMaxStore, origin_size + origin_size / 64 + kMinStore);
   const std::uint64_t size = std::min(wanted, available / 2) / kMiB * kMiB;
   if (size < kMinStore) {
-    return Fail(
-        ErrorKind::kRefused, "not-enough-memory",
-        fmt::format("make a view of the disk: {} of memory are free, at least {} are needed",
-                    FormatSize(available), FormatSize(2 * kMinStore)),
-        "start the machine with more memory");
+    return Fail(ErrorKind::kRefused, "not-enough-memory",
+                fmt::format("cannot create a copy-on-write overlay of the disk: {} of memory is "
+                            "available, but at least {} is needed",
+                            FormatSize(available), FormatSize(2 * kMinStore)),
+                "restart this machine with more memory");
   }
   const UniqueFd file(::memfd_create("view-store", MFD_CLOEXEC));
   if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0) {
-    return FailErrno("create", "the view's store in memory", errno);
+    return FailErrno("create", "the in-memory store of the copy-on-write overlay", errno);
   }
-  return LoopDevice::Attach(file.get(), /*read_only=*/false, "the view's store");
+  return LoopDevice::Attach(file.get(), /*read_only=*/false,
+                            "the store of the copy-on-write overlay");
 }
 
 Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint64_t size,
@@ -210,8 +210,8 @@ Result<std::uint64_t> UsageOf(const std::string& view) {
   if (status.lines.size() == 1) std::istringstream(status.lines[0].words) >> used >> slash >> total;
   if (slash == '/' && used <= total) return used * kSector;
   return Fail(ErrorKind::kRefused, "view-full",
-              "look at the disk through the view: its store in memory is full",
-              "start the machine with more memory; the disk itself is unchanged");
+              "cannot read the disk: its in-memory copy-on-write overlay is full",
+              "restart this machine with more memory; the disk itself is unchanged");
 }
 
 }  // namespace rescue::disk

@@ -56,7 +56,7 @@ Status MendExt4(const std::string& view) {
   const UniqueFd fd(::open(view.c_str(), O_RDWR | O_CLOEXEC));
   if (!fd) return FailErrno("open", view, errno);
   auto block = FindSpare(fd.get());
-  if (!block) return FailErrno("find", "a spare superblock", ENOENT);
+  if (!block) return FailErrno("find", "a backup superblock", ENOENT);
   block->group = 0;
   // Only the first one says that the journal has to be replayed; without that, the kernel would
   // throw it away, and what etcd wrote last.

@@ -62,7 +62,7 @@ Result<FoundDisk> ExamineNamed(const std::string& path, const SystemPaths& syste
   const auto examined = ExaminePath(whole->path, system);
   if (!examined || !IsRaidMember(*examined)) return disk;
   Refuse(disk, examined->content,
-         fmt::format("it is a partition of the RAID that {} is part of", whole->path));
+         fmt::format("this partition belongs to a RAID array that includes {}", whole->path));
   disk.is_candidate = false;
   return disk;
 }
@@ -81,10 +81,10 @@ std::unexpected<Error> Several(const std::vector<FoundDisk>& disks) {
       disks, [](const FoundDisk& disk) { return fmt::format("{}, on {}", disk.why, disk.path); });
   const auto options = std::views::transform(
       disks, [](const FoundDisk& disk) { return "--disk " + ShellWord(disk.path); });
-  return Fail(
-      ErrorKind::kNoStateDisk, "several-state-disks",
-      fmt::format("choose the disk: {} could be meant: {}", disks.size(), fmt::join(what, "; ")),
-      fmt::format("name the one that is meant: {}", fmt::join(options, ", or ")));
+  return Fail(ErrorKind::kNoStateDisk, "several-state-disks",
+              fmt::format("cannot choose a disk: there are {} candidates: {}", disks.size(),
+                          fmt::join(what, "; ")),
+              fmt::format("specify which disk to use: {}", fmt::join(options, ", or ")));
 }
 
 // "sda2" before "sda10", and a volume behind the disk that it lies on.
@@ -282,11 +282,10 @@ Result<std::vector<FoundDisk>> FindBeside(const FoundDisk& disk, const SystemPat
 std::optional<Error> RefuseSuspended(std::span<const FoundDisk> disks) {
   const auto memory = std::ranges::find(disks, "swsuspend", &FoundDisk::content);
   if (memory == disks.end() || memory->in_use) return std::nullopt;
-  Error error =
-      ErrorFor("suspended", fmt::format("this machine was suspended to disk ({}): when it resumes, "
-                                        "it goes on with the file systems that it remembers, and "
-                                        "breaks what was written since",
-                                        memory->path));
+  Error error = ErrorFor(
+      "suspended", fmt::format("the disk's machine is hibernated (image in {}): when it resumes, "
+                               "its stale file system state will corrupt anything written now",
+                               memory->path));
   const Content& swap = memory->inside;
   if (!swap.uuid.empty()) FillIn(error.hint, " DEVICE", fmt::format(" -U {} DEVICE", swap.uuid));
   if (!swap.label.empty()) {
@@ -316,8 +315,8 @@ Result<FoundDisk> ExamineDisk(const std::string& selector, const SystemPaths& sy
   if (matching.size() > 1) return Several(matching);
   return Fail(
       ErrorKind::kNoStateDisk, "no-such-disk",
-      fmt::format("find disk {}: no such device, and no disk is called so", Printable(selector)),
-      "etcd-rescue disks lists what is there");
+      fmt::format("cannot find disk {}: no device or disk has that name", Printable(selector)),
+      "run `etcd-rescue disks` to list the attached disks");
 }
 
 bool IsCalled(const FoundDisk& disk, const std::string& selector) {
@@ -374,9 +373,9 @@ Result<FoundDisk> ChooseDisk(const std::vector<FoundDisk>& disks) {
   if (candidates.size() == 1) return candidates.front();
   if (candidates.size() > 1) return Several(candidates);
   return Fail(ErrorKind::kNoStateDisk, "no-state-disk",
-              disks.empty() ? "find the disk with etcd: there are no disks"
-                            : "find the disk with etcd: none of the disks is one: " + ListOf(disks),
-              "attach the broken node's disk, or name it with --disk DEVICE");
+              disks.empty() ? "cannot find etcd's disk: no disks are attached"
+                            : "cannot find etcd's disk among the attached disks: " + ListOf(disks),
+              "attach the broken node's disk, or specify it with --disk DEVICE");
 }
 
 std::string Describe(const FoundDisk& disk) {

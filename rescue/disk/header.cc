@@ -33,25 +33,25 @@ Sha256Digest ChecksumOf(ByteView whole) {
 std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Found& found) {
   const auto start = Slice(area, offset, kBinaryHeaderSize);
   found.is_cut = !start;
-  if (!start) return "it lies after the end";
+  if (!start) return "it starts beyond the end of the disk";
   BinaryHeader& binary = found.binary;
   std::memcpy(&binary, start->data(), sizeof(binary));
   found.has_magic = binary.magic == magic;
-  if (!found.has_magic) return "its first bytes are not LUKS2's";
+  if (!found.has_magic) return "the LUKS2 signature is missing";
   if (binary.version != 2) return fmt::format("its version is {}, not 2", binary.version.Get());
   if (!std::ranges::contains(kMetadataSizes, binary.metadata_size.Get()) ||
       binary.offset != offset || (offset != 0 && binary.metadata_size != offset)) {
-    return "its size or position is impossible";
+    return "its size or offset is invalid";
   }
   const auto whole = Slice(area, offset, binary.metadata_size);
   found.is_cut = !whole;
-  if (!whole) return "it goes on after the end";
+  if (!whole) return "it extends beyond the end of the disk";
   if (Text(BytesOf(binary.checksum_alg)) != "sha256") {
-    return "its checksum is not sha256";
+    return "its checksum algorithm is not sha256";
   }
   const Sha256Digest checksum = ChecksumOf(*whole);
   if (std::memcmp(checksum.data(), binary.checksum, checksum.size()) != 0) {
-    return "its checksum is wrong";
+    return "checksum mismatch";
   }
   found.whole = *whole;
   found.facts = {.damage = "",
@@ -74,7 +74,7 @@ Found LookAt(ByteView area, std::uint64_t offset, const Magic& magic) {
 Found LookForSecondary(ByteView area, const Found& primary) {
   if (!primary.whole.empty()) return LookAt(area, primary.whole.size(), kSecondaryMagic);
   Found best;
-  best.facts.damage = "it was not found";
+  best.facts.damage = "not found";
   for (const std::uint64_t offset : kMetadataSizes) {
     Found found = LookAt(area, offset, kSecondaryMagic);
     if (!found.whole.empty()) return found;
@@ -88,18 +88,19 @@ std::unexpected<Error> NeitherCopy(ByteView area, const Found& primary, const Fo
   if (!area.empty()) std::memcpy(&start, area.data(), std::min(area.size(), sizeof(start)));
   if (area.size() >= 8 && start.magic == kPrimaryMagic && start.version == 1) {
     return RefuseDisk("luks1",
-                      "read the header: this is LUKS1, which has no tokens and no integrity");
+                      "cannot read the LUKS2 header: the disk uses LUKS1, which is not supported");
   }
   if (!primary.has_magic && !secondary.has_magic) {
-    return RefuseDisk("not-luks", "read the header: there is no LUKS2 header");
+    return RefuseDisk("not-luks", "no LUKS2 header was found");
   }
   if (primary.is_cut || (!primary.has_magic && secondary.is_cut)) {
-    return RefuseDisk("header-truncated", fmt::format("read the header: only {} of it are there",
-                                                      FormatSize(area.size())));
+    return RefuseDisk("header-truncated",
+                      fmt::format("the LUKS2 header is truncated: only {} could be read",
+                                  FormatSize(area.size())));
   }
   return RefuseDisk(
       "header-damaged",
-      fmt::format("read the header: both copies are damaged; first copy: {}; second copy: {}",
+      fmt::format("both copies of the LUKS2 header are corrupt (first copy: {}; second copy: {})",
                   primary.facts.damage, secondary.facts.damage));
 }
 
@@ -107,9 +108,9 @@ void NoteDamage(Header& header) {
   const auto note = [&](const HeaderCopy& copy, std::string_view which, std::string_view other) {
     if (copy.damage.empty()) return;
     header.findings.push_back(
-        {"copy-damaged", fmt::format("the {} copy of the LUKS2 header is damaged ({}); the {} one "
-                                     "is used",
-                                     which, copy.damage, other)});
+        {"copy-damaged",
+         fmt::format("the {} copy of the LUKS2 header is corrupt ({}), so the {} copy is used",
+                     which, copy.damage, other)});
   };
   note(header.primary, "first", "second");
   note(header.secondary, "second", "first");
@@ -144,28 +145,29 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
   const std::uint64_t first = primary.facts.sequence;
   const std::uint64_t second = secondary.facts.sequence;
   const std::string differences = Differences(primary, secondary);
-  const std::string content = differences.empty() ? "they say the same" : "differs: " + differences;
+  const std::string content =
+      differences.empty() ? "their contents are identical" : "they differ in: " + differences;
   if (first == second) {
     if (differences.empty()) return;
     header.findings.push_back(
         {"copies-differ",
-         fmt::format("the two copies of the LUKS2 header say different things with the same "
-                     "sequence number {}: somebody edited it; the first one is used, as the node "
-                     "does; {}",
-                     first, content)});
+         fmt::format(
+             "the two copies of the LUKS2 header have the same sequence number {} but different "
+             "contents, which indicates tampering. The first copy is used, as on the node; {}",
+             first, content)});
   } else if (first > second && first - second == 1) {
     header.findings.push_back(
         {"interrupted-write",
-         fmt::format("the two copies of the LUKS2 header have the sequence numbers {} and {}: a "
-                     "change was interrupted; the newer first one is used; {}",
+         fmt::format("the two copies of the LUKS2 header have sequence numbers {} and {} because "
+                     "an update was interrupted. The first copy is newer and is used; {}",
                      first, second, content)});
   } else {
     header.findings.push_back(
         {"epoch-game",
-         fmt::format("the two copies of the LUKS2 header have the sequence numbers {} and {}, "
-                     "which no interrupted change leaves: somebody edited it so that the {} one "
-                     "wins, and it does, as on the node; {}",
-                     first, second, first > second ? "first" : "second", content)});
+         fmt::format(
+             "the two copies of the LUKS2 header have sequence numbers {} and {}, which indicates "
+             "tampering, not an interrupted update. The {} copy is used, as on the node; {}",
+             first, second, first > second ? "first" : "second", content)});
   }
 }
 
@@ -183,7 +185,7 @@ Result<std::string> JsonText(const Found& copy) {
   // follow.
   if (end == std::string_view::npos ||
       area.find_first_not_of('\0', end) != std::string_view::npos) {
-    return RefuseDisk("header-json", "read the header: there is something after the JSON text");
+    return RefuseDisk("header-json", "invalid LUKS2 header: unexpected data follows the JSON text");
   }
   return std::string(area.substr(0, end));
 }
@@ -193,7 +195,7 @@ Status ReadFromStart(int fd, const std::string& device, Bytes& into, std::uint64
   const std::size_t have = into.size();
   into.resize(size);
   const ssize_t got = ReadFromAt(fd, std::span(into).subspan(have), have);
-  if (got < 0) return FailErrno("read the header of", device, errno);
+  if (got < 0) return FailErrno("read the LUKS2 header of", device, errno);
   into.resize(have + static_cast<std::size_t>(got));
   return {};
 }
@@ -263,7 +265,7 @@ Result<std::uint64_t> HashUpTo(int fd, const std::string& device, std::uint64_t 
   while (from < end) {
     const auto want = static_cast<std::size_t>(std::min<std::uint64_t>(piece.size(), end - from));
     const ssize_t got = ReadFromAt(fd, std::span(piece).first(want), from);
-    if (got < 0) return FailErrno("read the header of", device, errno);
+    if (got < 0) return FailErrno("read the LUKS2 header of", device, errno);
     hasher.Update(ByteView(piece).first(static_cast<std::size_t>(got)));
     from += static_cast<std::uint64_t>(got);
     if (static_cast<std::size_t>(got) < want) break;
@@ -282,9 +284,10 @@ Result<Header> ReadHeader(int fd, const std::string& device) {
   auto header = ReadMetadata(fd, device, area);
   if (!header) return Fail(header.error().Within(device));
   if (header->key_slots_size > kMaxKeySlotsSize) {
-    return RefuseDisk("header-bounds",
-                      fmt::format("{}: read the header: {} of key slots, more than LUKS2 allows",
-                                  device, FormatSize(header->key_slots_size)));
+    return RefuseDisk(
+        "header-bounds",
+        fmt::format("{}: invalid LUKS2 header: the key slot area of {} is larger than LUKS2 allows",
+                    device, FormatSize(header->key_slots_size)));
   }
   // The metadata stays as it was judged; only what lies after the bytes above is read now.
   const std::uint64_t whole = HeaderAreaSize(*header);
@@ -295,9 +298,10 @@ Result<Header> ReadHeader(int fd, const std::string& device) {
   hasher.Update(area);
   ASSIGN_OR_RETURN(const std::uint64_t end, HashUpTo(fd, device, area.size(), whole, hasher));
   if (end < whole) {
-    return RefuseDisk("header-truncated",
-                      fmt::format("{}: read the header: it takes {}, the disk ends after {}",
-                                  device, FormatSize(whole), FormatSize(end)));
+    return RefuseDisk(
+        "header-truncated",
+        fmt::format("{}: the LUKS2 header is truncated: it needs {}, but the disk ends after {}",
+                    device, FormatSize(whole), FormatSize(end)));
   }
   header->area_digest = hasher.Finish();
   header->area = std::move(area);

@@ -92,7 +92,7 @@ class Checker {
     }
     if (header_.key_slots_size > kMaxKeySlotsSize || HeaderAreaSize(header_) > device_size_) {
       return Refusal("header-bounds",
-                     "its key slot area is larger than the disk or than LUKS2 allows");
+                     "its key slot area is larger than the disk, or larger than LUKS2 allows");
     }
     RETURN_IF_ERROR(CheckSegment(header_.segments.front()));
     for (const KeySlot& slot : header_.key_slots) RETURN_IF_ERROR(CheckKeySlot(slot));
@@ -103,7 +103,7 @@ class Checker {
 
  private:
   std::unexpected<Error> Refusal(Reason reason, std::string_view what) const {
-    return RefuseDisk(reason, fmt::format("check the LUKS2 header: {}", what));
+    return RefuseDisk(reason, fmt::format("the LUKS2 header was rejected: {}", what));
   }
 
   // A refusal that the operator may have accepted.
@@ -112,7 +112,7 @@ class Checker {
     if (row.acceptable.empty() || !policy_.accepted.contains(std::string(row.code))) {
       return Refusal(reason, what);
     }
-    findings_.push_back({std::string(row.code), "accepted as asked: " + std::move(what)});
+    findings_.push_back({std::string(row.code), "accepted on request: " + std::move(what)});
     return {};
   }
 
@@ -135,19 +135,17 @@ class Checker {
   Status CheckNulls() {
     for (const KeySlot& slot : header_.key_slots) {
       if (!IsNull(slot.area_cipher)) continue;
-      return Refusal(
-          "null-cipher-keyslot",
-          fmt::format("key slot {} is not encrypted (cipher {}): it would open with any secret, on "
-                      "an attacker's volume key",
-                      slot.number, Printable(slot.area_cipher, 60)));
+      return Refusal("null-cipher-keyslot",
+                     fmt::format("key slot {} is not encrypted (cipher {}), so any secret would "
+                                 "open it and yield a volume key that an attacker chose",
+                                 slot.number, Printable(slot.area_cipher, 60)));
     }
     for (const Segment& segment : header_.segments) {
       if (!IsNull(segment.cipher)) continue;
-      return Refusal(
-          "null-cipher-segment",
-          fmt::format("segment {} is not encrypted (cipher {}): the disk's content would be read "
-                      "from, and written to, plain sectors",
-                      segment.number, Printable(segment.cipher, 60)));
+      return Refusal("null-cipher-segment",
+                     fmt::format("segment {} is not encrypted (cipher {}), so data would be read "
+                                 "and written as plain text",
+                                 segment.number, Printable(segment.cipher, 60)));
     }
     return {};
   }
@@ -155,8 +153,8 @@ class Checker {
   Status CheckConfiguration() {
     if (!header_.requirements.empty()) {
       return Refusal("foreign-requirement",
-                     fmt::format("it demands \"{}\": an unfinished re-encryption, or an "
-                                 "attack that looks like one (CVE-2021-4122)",
+                     fmt::format("it requires \"{}\", which indicates an unfinished re-encryption "
+                                 "or an attack that imitates one (CVE-2021-4122)",
                                  Printable(header_.requirements.front(), 60)));
     }
     for (const std::string& flag : header_.config_flags) {
@@ -171,13 +169,13 @@ class Checker {
     }
     if (!header_.has_stray_bytes) return {};
     return Refuse("header-padding",
-                  "the binary header holds data where LUKS2 has zeros: a partition table or "
-                  "another format may be hidden there");
+                  "the binary header has data where LUKS2 requires zeros, which could hide a "
+                  "partition table or another format");
   }
 
   Status CheckIdentity() {
     if (ParseUuid(header_.uuid).value_or("") == LowerCase(header_.uuid)) return {};
-    return Refusal("bad-uuid", fmt::format("\"{}\" is no UUID", header_.uuid));
+    return Refusal("bad-uuid", fmt::format("\"{}\" is not a valid UUID", header_.uuid));
   }
 
   Status CheckTokens() {
@@ -185,8 +183,9 @@ class Checker {
     for (const Token& token : header_.tokens) {
       if (token.number == 0 && token.type == kStateTokenType && token.key_slots.empty()) continue;
       RETURN_IF_ERROR(
-          Refuse("foreign-token", fmt::format("token {} of type \"{}\" is not what a node writes",
-                                              token.number, Printable(token.type, 60))));
+          Refuse("foreign-token",
+                 fmt::format("token {} of type \"{}\" is not expected on a Constellation disk",
+                             token.number, Printable(token.type, 60))));
     }
     return {};
   }
@@ -214,17 +213,18 @@ class Checker {
           derivation.iterations <= kMaxHashIterations) {
         return {};
       }
-      return Refuse("kdf-cost", fmt::format("{} asks for {} iterations of pbkdf2, beyond what any "
-                                            "node writes",
-                                            name, derivation.iterations));
+      return Refuse(
+          "kdf-cost",
+          fmt::format("{} requires {} iterations of pbkdf2, which is outside the allowed range",
+                      name, derivation.iterations));
     }
     const bool sane = derivation.memory_kib >= kMinMemoryKib &&
                       derivation.memory_kib <= kMaxMemoryKib && derivation.iterations >= 1 &&
                       derivation.iterations <= kMaxWorkKib / derivation.memory_kib &&
                       derivation.threads >= 1 && derivation.threads <= kMaxThreads;
     if (sane) return {};
-    return Refuse("kdf-cost", fmt::format("{} asks for {} with {} KiB, {} passes, {} threads, "
-                                          "beyond what any node writes",
+    return Refuse("kdf-cost", fmt::format("{} requires {} with {} KiB, {} passes and {} threads, "
+                                          "which is outside the allowed range",
                                           name, derivation.type, derivation.memory_kib,
                                           derivation.iterations, derivation.threads));
   }
@@ -242,14 +242,15 @@ class Checker {
     RETURN_IF_ERROR(WantNumber(kCode, name, "cipher key size", slot.area_key_size,
                                FindCipher(slot.area_cipher)->key_sizes));
     if (slot.priority > 2) {
-      return Refusal(kCode, fmt::format("{} has priority {}", name, slot.priority));
+      return Refusal(kCode, fmt::format("{} has the invalid priority {}", name, slot.priority));
     }
     RETURN_IF_ERROR(CheckDerivation(name, slot.derivation));
     const std::uint64_t start = 2 * header_.metadata_size;
     if (slot.area_size < slot.key_size * kStripes ||
         !IsInside(slot.area_offset, slot.area_size, start, start + header_.key_slots_size)) {
-      return Refusal("header-bounds", fmt::format("{} lies at {}+{}, outside the key slot area",
-                                                  name, slot.area_offset, slot.area_size));
+      return Refusal("header-bounds",
+                     fmt::format("{} (offset {}, {} bytes) is outside the key slot area", name,
+                                 slot.area_offset, slot.area_size));
     }
     return {};
   }
@@ -284,19 +285,21 @@ class Checker {
     RETURN_IF_ERROR(
         WantText(kCode, name, "journal integrity", segment.journal_integrity, {journal}));
     if (!segment.integrity.empty() && segment.cipher != "aes-xts-plain64") {
-      return Refusal(kCode, fmt::format("{} has integrity with {}", name, segment.cipher));
+      return Refusal(
+          kCode, fmt::format("{} uses integrity protection with the unsupported cipher {}", name,
+                             segment.cipher));
     }
     if (!segment.flags.empty()) {
-      return Refusal(kCode,
-                     fmt::format("{} has the flag {}", name, Printable(segment.flags.front(), 60)));
+      return Refusal(kCode, fmt::format("{} has the unsupported flag {}", name,
+                                        Printable(segment.flags.front(), 60)));
     }
     RETURN_IF_ERROR(CheckPlace(segment, name));
     volume_key_sizes_ = FindCipher(segment.cipher)->key_sizes;
     if (segment.integrity.empty()) {
       if (policy_.profile == Profile::kConstellation) {
         findings_.push_back({"no-integrity",
-                             "the disk has no integrity protection: whoever holds it could have "
-                             "changed data without a trace"});
+                             "the disk has no integrity protection, so tampering with its data "
+                             "cannot be detected"});
       }
       return {};
     }
@@ -312,11 +315,10 @@ class Checker {
         IsInside(segment.offset, size, 0, device_size_)) {
       return {};
     }
-    return Refusal(
-        "header-bounds",
-        fmt::format("{} lies at {}+{}, the disk has {} bytes: it was cut off or the header "
-                    "was edited",
-                    name, segment.offset, size, device_size_));
+    return Refusal("header-bounds",
+                   fmt::format("{} (offset {}, {} bytes) does not fit the disk of {} bytes: the "
+                               "disk is truncated or the header was modified",
+                               name, segment.offset, size, device_size_));
   }
 
   Status CheckDigest(const Digest& digest) {
@@ -326,10 +328,13 @@ class Checker {
     const auto value = ParseBase64(digest.digest);
     const std::size_t size = digest.hash == "sha512" ? 64 : 32;
     if (!IsSalt(digest.salt) || !value || value->size() != size) {
-      return Refusal("foreign-digest", fmt::format("{} has no salt or no value", name));
+      return Refusal("foreign-digest",
+                     fmt::format("{} has a missing or invalid salt or value", name));
     }
     if (digest.iterations >= 1 && digest.iterations <= kMaxHashIterations) return {};
-    return Refuse("kdf-cost", fmt::format("{} asks for {} iterations", name, digest.iterations));
+    return Refuse("kdf-cost",
+                  fmt::format("{} requires {} iterations, which is outside the allowed range", name,
+                              digest.iterations));
   }
 
   // The volume key that a slot gives is the one that the digest confirms for the segment.
@@ -339,10 +344,10 @@ class Checker {
     const bool strict = policy_.profile == Profile::kConstellation;
     if (digest == nullptr || digest->segments.size() != 1 ||
         (strict && header_.digests.size() != 1)) {
-      return Refusal("foreign-digest",
-                     fmt::format("it has {} digests, and not one of them alone is bound to "
-                                 "segment 0",
-                                 header_.digests.size()));
+      return Refusal(
+          "foreign-digest",
+          fmt::format("it has {} digests, expected exactly one that is bound to segment 0 only",
+                      header_.digests.size()));
     }
     for (const KeySlot& slot : header_.key_slots) {
       if (!strict || std::ranges::contains(digest->key_slots, slot.number)) continue;

@@ -18,13 +18,13 @@ constexpr int kMaxDepth = 8;             // the deepest regular value lies 4 lev
 constexpr std::size_t kMaxObjects = 32;  // lib/luks2/luks2.h, LUKS2_KEYSLOTS_MAX, LUKS2_TOKENS_MAX
 
 std::unexpected<Error> BadJson(std::string_view what) {
-  return RefuseDisk("header-json", fmt::format("read the header's JSON: {}", what));
+  return RefuseDisk("header-json", fmt::format("invalid JSON in the LUKS2 header: {}", what));
 }
 
 Result<Json> ParseStrictly(std::string_view text) {
   for (const char c : text) {
     if ((c < ' ' && c != '\n' && c != '\r' && c != '\t') || c > '~') {
-      return BadJson("it has bytes that are not ASCII text");
+      return BadJson("it contains bytes that are not ASCII text");
     }
   }
   auto json = ParseJson(text, kMaxDepth);
@@ -102,7 +102,7 @@ Status ReadObject(const Json& object, const std::string& path, std::vector<std::
     return false;
   };
   if (!(read(members) && ...)) {
-    return BadJson(fmt::format("{}: {} is missing, or not of its type", Printable(path), wrong));
+    return BadJson(fmt::format("{}: {} is missing or has the wrong type", Printable(path), wrong));
   }
   for (const auto& [name, value] : object.items()) {
     if (((name != members.name) && ...))
@@ -123,7 +123,8 @@ Status ForEachNumbered(const Json& objects, const std::string& section, Header& 
   for (const auto& [name, value] : objects.items()) {
     const auto number = ParseDecimal(name);
     if (!number || *number >= kMaxObjects) {
-      return BadJson(fmt::format("{} has an entry named {}", section, Printable(name, 40)));
+      return BadJson(
+          fmt::format("{} has an entry with the invalid name {}", section, Printable(name, 40)));
     }
     ordered[*number] = &value;
   }
@@ -237,11 +238,11 @@ Status DecodeConfig(const Json& json, Header& header) {
     // A list in early versions, {"mandatory": [...]} since.
     const bool is_list = !requirements->is_object() || !requirements->contains("mandatory");
     if (!Take(is_list ? *requirements : requirements->at("mandatory"), &header.requirements)) {
-      return BadJson("config.requirements is not a list of texts");
+      return BadJson("config.requirements is not a list of strings");
     }
   }
   if (json_size != header.metadata_size - kBinaryHeaderSize) {
-    return BadJson(fmt::format("config.json_size is {}, but the copy has room for {}", json_size,
+    return BadJson(fmt::format("config.json_size is {}, but the JSON area has {} bytes", json_size,
                                header.metadata_size - kBinaryHeaderSize));
   }
   return {};
@@ -270,7 +271,7 @@ std::vector<std::string> DifferingFields(std::string_view a, std::string_view b,
                                          std::size_t limit) {
   const auto first = ParseStrictly(a);
   const auto second = ParseStrictly(b);
-  if (!first || !second) return {"one of them is not the JSON of a header"};
+  if (!first || !second) return {"the JSON text, which is invalid in one copy"};
   std::vector<std::string> found;
   for (const Json& step : Json::diff(*first, *second)) {
     if (found.size() == limit) break;

@@ -5,20 +5,21 @@
 namespace rescue::disk {
 namespace {
 
-constexpr std::string_view kFormats = "the node would take the disk for a new one and format it";
+constexpr std::string_view kFormats = "the node would treat the disk as new and format it";
 
 // disk-mapper/cmd/main.go asks IsInitialized first, and that looks at token 0 alone, at nothing in
 // it but diskIsInitialized (internal/cryptsetup/cryptsetup.go,
 // ConstellationStateDiskTokenIsInitialized).
 std::string TokenObjection(const Header& header) {
   const auto zero = std::ranges::find(header.tokens, 0, &Token::number);
-  if (zero == header.tokens.end()) return fmt::format("token 0 is missing: {}", kFormats);
+  if (zero == header.tokens.end()) return fmt::format("LUKS2 token 0 is missing, so {}", kFormats);
   if (!zero->initialized.has_value()) {
-    return fmt::format("token 0 of type \"{}\" does not say whether the disk is initialised: {}",
-                       Printable(zero->type, 60), kFormats);
+    return fmt::format(
+        "LUKS2 token 0 of type \"{}\" does not record whether the disk is initialised, so {}",
+        Printable(zero->type, 60), kFormats);
   }
   if (!*zero->initialized) {
-    return fmt::format("token 0 says that the disk is not initialised: {}", kFormats);
+    return fmt::format("LUKS2 token 0 marks the disk as not initialised, so {}", kFormats);
   }
   return {};
 }
@@ -32,8 +33,7 @@ void AddUnknownFields(const Header& header, std::vector<std::string>& objections
   if (!header.requirements.empty()) field = "config.requirements";
   if (field.empty()) return;
   objections.push_back(fmt::format(
-      "the header has the field {}, which the node's own check does not know: it stops while it "
-      "boots",
+      "the node would fail to boot, because its header check rejects the unknown LUKS2 field {}",
       field));
 }
 
@@ -42,8 +42,8 @@ void AddUnknownFields(const Header& header, std::vector<std::string>& objections
 void AddRefusedValues(const Header& header, std::vector<std::string>& objections) {
   const auto object = [&](std::string_view what, bool good) {
     if (good) return;
-    objections.push_back(
-        fmt::format("{} is not what the node's own check demands: it stops while it boots", what));
+    objections.push_back(fmt::format(
+        "the node would fail to boot, because its LUKS2 header check rejects {}", what));
   };
   object("the number of key slots", !header.key_slots.empty());
   object("the number of segments", !header.segments.empty());

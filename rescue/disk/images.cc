@@ -160,11 +160,11 @@ void RefuseOlderImage(const std::string& image, FoundDisk& disk) {
   disk.is_candidate = false;
   std::string next(Reason("older-image").row().next);
   FillIn(next, "NEWEST", ShellWord(newest));
-  Refuse(
-      disk, "older_image",
-      fmt::format("its machine went on in {}, which lies over it: here is only what it had before",
-                  Printable(newest, 200)),
-      std::move(next));
+  Refuse(disk, "older_image",
+         fmt::format(
+             "this image is outdated: its virtual machine wrote later changes to the overlay {}",
+             Printable(newest, 200)),
+         std::move(next));
 }
 
 }  // namespace rescue::disk

@@ -17,22 +17,19 @@ struct KeyHolder {
 };
 
 constexpr std::string_view kOnTalos =
-    "boot the node; then, from where talosctl works: talosctl -n NODE debug etcd-rescue-*.oci.tar "
-    "--args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
+    "boot the node, then run this on a machine with talosctl: talosctl -n NODE debug "
+    "etcd-rescue-*.oci.tar --args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
 constexpr std::string_view kWithToken =
-    "with it plugged in: cryptsetup open --token-only DEVICE etcd; then name --disk "
-    "/dev/mapper/etcd";
+    "plug it in and run cryptsetup open --token-only DEVICE etcd; then use --disk /dev/mapper/etcd";
 
 constexpr KeyHolder kHolders[] = {
-    {"talos-tpm2", "talos-tpm", "only Talos itself opens it, with the TPM of its machine",
-     kOnTalos},
-    {"sideroKMS", "talos-kms", "only Talos itself opens it, with a key that its KMS keeps",
-     kOnTalos},
-    {"clevis", "clevis", "clevis opens it",
-     "on a machine with clevis that can do that: clevis luks pass -d DEVICE -s SLOT | etcd-rescue "
-     "plan --disk DEVICE --passphrase-file -"},
-    {"systemd-fido2", "hardware-token", "a FIDO2 key opens it", kWithToken},
-    {"systemd-pkcs11", "hardware-token", "a smart card opens it", kWithToken},
+    {"talos-tpm2", "talos-tpm", "only Talos can unlock it, with the node's TPM", kOnTalos},
+    {"sideroKMS", "talos-kms", "only Talos can unlock it, with a key from its KMS", kOnTalos},
+    {"clevis", "clevis", "it must be unlocked with clevis",
+     "on a machine where clevis can unlock the disk, run: clevis luks pass -d DEVICE -s SLOT | "
+     "etcd-rescue plan --disk DEVICE --passphrase-file -"},
+    {"systemd-fido2", "hardware-token", "it must be unlocked with a FIDO2 key", kWithToken},
+    {"systemd-pkcs11", "hardware-token", "it must be unlocked with a smart card", kWithToken},
     {kTpm2Token, "", "", ""}};
 
 struct Holding {
@@ -107,16 +104,16 @@ Status CheckKeysAreKnown(const FoundDisk& disk, const Header& header) {
   // What lies on others has no device that another program could be given.
   if (disk.below.empty()) FillIn(next, "DEVICE", ShellWord(disk.path));
   return Fail(ErrorKind::kCannotUnlock, opener->holder->code,
-              fmt::format("unlock {}: {}", disk.path, opener->what), next);
+              fmt::format("cannot unlock {}: {}", disk.path, opener->what), next);
 }
 
 std::string WhatOpens(const FoundDisk& disk) {
   const Header& header = *disk.inside.header;
   if (const auto opener = OpenerOf(header)) return "encrypted: " + opener->what;
-  if (OpensOnlyWithTpm(header)) return "encrypted: the TPM of its machine opens it";
+  if (OpensOnlyWithTpm(header)) return "encrypted: it must be unlocked with the node's TPM";
   return secret::IsTalosVolume(disk.partition)
-             ? "encrypted: asks for the machine's UUID, or its passphrase"
-             : "encrypted: asks for its passphrase";
+             ? "encrypted: needs the machine's UUID or a passphrase"
+             : "encrypted: needs a passphrase";
 }
 
 bool HasTpmToken(const Header& header) {

@@ -97,14 +97,14 @@ Result<std::string> Layers::OpenLuks(const FoundDisk& disk, const std::string& d
       std::ranges::find(keys, uuid, [](const LuksKey& one) { return one.header->uuid; });
   if (key == keys.end()) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                fmt::format("open {}: its key is not known", disk.path));
+                fmt::format("cannot open {}: no key is available for it", disk.path));
   }
   const Header& header = *key->header;
   ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOfHeader(disk, header));
   if (digest != header.area_digest) {
     return RefuseDisk(
         "header-changed",
-        fmt::format("read the header of {} again: it is not the one that was checked", disk.path));
+        fmt::format("the LUKS2 header of {} changed after it was checked", disk.path));
   }
   ASSIGN_OR_RETURN(CheckedHeader crypt, CheckedHeader::Load(header, device));
   const std::string name = luks_.empty() ? name_ : fmt::format("{}-{}", name_, opened_.size());
@@ -163,8 +163,8 @@ Status Layers::CheckMirrors() const {
       const std::size_t halves = std::strtoul(words[0].c_str(), nullptr, 10);
       if (words.size() > halves + 3 && words[halves + 3] == std::string(halves, 'A')) continue;
       return Fail(ErrorKind::kOther, "flush-failed",
-                  "write to all halves of the RAID 1: one of them took no more writes",
-                  "detach the disk that failed (see the kernel's log), then run verify again");
+                  "cannot write to all members of the RAID 1 array: one of them has failed",
+                  "detach the failed disk (see dmesg), then run verify again");
     }
   }
   return {};
@@ -207,8 +207,8 @@ Status Layers::ProveClosed() const {
     if (is_ours) left += " mapping " + mapping;
   }
   if (!left.empty()) {
-    return Fail(ErrorKind::kOther, "not-sealed", "still there:" + left,
-                "close it by hand (umount, dmsetup remove) before detaching the disk");
+    return Fail(ErrorKind::kOther, "not-sealed", "these devices remain:" + left,
+                "close them manually (umount, dmsetup remove) before you detach the disk");
   }
   return {};
 }

@@ -42,7 +42,7 @@ struct TextPlace {
 constexpr std::uint32_t kIgnored = 1;  // this copy is switched off
 
 std::unexpected<Error> Damaged(std::string_view why) {
-  return RefuseDisk("lvm-damaged", fmt::format("read LVM's metadata: {}", why));
+  return RefuseDisk("lvm-damaged", fmt::format("invalid LVM metadata: {}", why));
 }
 
 // zlib's CRC from another start, and without the inversion at either end.
@@ -70,7 +70,7 @@ Result<Bytes> FindLabel(const ReadAt& read) {
         Slice(*bytes, label->offset, kSector - std::min<std::uint64_t>(label->offset, kSector));
     if (rest) return ToBytes(*rest);
   }
-  return Damaged("there is no good label in the first four sectors");
+  return Damaged("the first four sectors contain no valid label");
 }
 
 // A list that ends with a pair of zeros.
@@ -86,7 +86,7 @@ std::optional<std::vector<Place>> ReadPlaces(ByteReader& reader) {
 // The text in force; empty when there is none in this area. The area is a ring behind its header.
 Result<std::string> ReadText(const ReadAt& read, const Place& area, std::uint64_t device_size) {
   if (area.size <= kSector || area.size > device_size || area.offset > device_size - area.size) {
-    return Damaged("an area lies outside of the disk");
+    return Damaged("a metadata area is outside the disk");
   }
   ASSIGN_OR_RETURN(const Bytes block, read(area.offset, kSector));
   ByteReader reader(block);
@@ -96,14 +96,15 @@ Result<std::string> ReadText(const ReadAt& read, const Place& area, std::uint64_
   if (!place || AsText(BytesOf(header->magic)) != kMagic || header->version != 1 ||
       header->start != area.offset || header->size != area.size ||
       LvmCrc(ByteView(block).subspan(sizeof(ul32))) != header->crc) {
-    return Damaged("the header of an area is damaged");
+    return Damaged("the header of a metadata area is corrupt");
   }
   if ((place->offset == 0 && place->size == 0) || (place->flags & kIgnored) != 0) return "";
   const std::uint64_t ring = area.size - kSector;
   if (place->offset < kSector || place->offset >= area.size || place->size > ring ||
       place->size > kMaxText) {
-    return Damaged(fmt::format("a text of {} bytes at {} of an area of {}", place->size.Get(),
-                               place->offset.Get(), area.size.Get()));
+    return Damaged(
+        fmt::format("a record of {} bytes at offset {} does not fit a metadata area of {} bytes",
+                    place->size.Get(), place->offset.Get(), area.size.Get()));
   }
   const std::uint64_t first = std::min<std::uint64_t>(place->size, area.size - place->offset);
   ASSIGN_OR_RETURN(Bytes text, read(area.offset + place->offset, first));
@@ -112,7 +113,7 @@ Result<std::string> ReadText(const ReadAt& read, const Place& area, std::uint64_
     Append(text, rest);
   }
   if (text.size() != place->size || LvmCrc(text) != place->crc) {
-    return Damaged("the text is not the one that its checksum is of");
+    return Damaged("checksum mismatch in the metadata text");
   }
   const std::string_view whole = AsText(text);
   return std::string(whole.substr(0, whole.find('\0')));
@@ -156,7 +157,7 @@ class GroupReader {
     group_.sequence = NumberOf(text_, "seqno");
     group_.extent = NumberOf(text_, "extent_size", kMaxExtent);
     if (group_.extent == 0 || group_.extent > kMaxExtent || group_.id.empty()) {
-      return Damaged("the group has no UUID, or extents of an impossible size");
+      return Damaged("the volume group has no UUID or an invalid extent size");
     }
     for (const auto& [name, disk] : Sections(text_, "physical_volumes")) {
       RETURN_IF_ERROR(ReadDisk(name, *disk));
@@ -183,10 +184,10 @@ class GroupReader {
     LvmDisk disk{TextAt(section, "/id"), TextAt(section, "/device"), NumberOf(section, "pe_start"),
                  NumberOf(section, "pe_count")};
     if (disk.id.empty() || disk.start > kMaxCount || disk.extents > kMaxCount) {
-      return Damaged(fmt::format("{} has no UUID, or impossible numbers", Printable(name, 40)));
+      return Damaged(fmt::format("{} has no UUID or an invalid extent range", Printable(name, 40)));
     }
     if (std::ranges::contains(group_.disks, disk.id, &LvmDisk::id)) {
-      return Damaged("two of its disks have one UUID");
+      return Damaged("two physical volumes have the same UUID");
     }
     numbers_.emplace(name, group_.disks.size());
     group_.disks.push_back(std::move(disk));
@@ -261,35 +262,35 @@ class GroupReader {
       return Damaged(fmt::format("volume {}: a segment {}", Printable(volume, 60), why));
     };
     Stretch segment{NumberOf(section, "start_extent"), NumberOf(section, "extent_count"), 0, {}};
-    if (segment.start != expected) return bad("does not follow the one before");
+    if (segment.start != expected) return bad("does not start where the previous segment ends");
     if (segment.length == 0 || segment.length > kMaxCount ||
         (segment.start + segment.length) * group_.extent > kMaxVolume) {
-      return bad("has an impossible size");
+      return bad("has an invalid size");
     }
     const auto list = section.find("stripes");
     const std::uint64_t stripes = NumberOf(section, "stripe_count");
     if (list == section.end() || !list->is_array() || stripes == 0 || stripes > list->size() ||
         list->size() != 2 * stripes || segment.length % stripes != 0) {
-      return bad("does not say where it lies");
+      return bad("has no valid location");
     }
     if (stripes > 1) {
       segment.stripe = NumberOf(section, "stripe_size");
       if (segment.stripe == 0 || segment.stripe > kMaxExtent ||
           group_.extent % segment.stripe != 0) {
-        return bad("has stripes of an impossible size");
+        return bad("has an invalid stripe size");
       }
     }
     const std::uint64_t each = segment.length / stripes;
     for (std::size_t i = 0; i < list->size(); i += 2) {
       const json& name = (*list)[i];
       const json& start = (*list)[i + 1];
-      if (!name.is_string() || !start.is_number_unsigned())
-        return bad("does not say where it lies");
+      if (!name.is_string() || !start.is_number_unsigned()) return bad("has no valid location");
       const auto disk = numbers_.find(name.get<std::string>());
       if (disk == numbers_.end()) return Stretch{segment.start, segment.length, 0, {}};
       const std::uint64_t first = start.get<std::uint64_t>();
       const std::uint64_t extents = group_.disks[disk->second].extents;
-      if (first > extents || each > extents - first) return bad("lies outside of its disk");
+      if (first > extents || each > extents - first)
+        return bad("extends beyond its physical volume");
       segment.areas.push_back({disk->second, first});
       used_.push_back({disk->second, first, each});
     }
@@ -301,7 +302,7 @@ class GroupReader {
     for (std::size_t i = 1; i < used_.size(); ++i) {
       const Used& before = used_[i - 1];
       if (before.disk == used_[i].disk && before.start + before.count > used_[i].start) {
-        return Damaged(fmt::format("two volumes lie over each other on {}",
+        return Damaged(fmt::format("two logical volumes overlap on {}",
                                    Printable(group_.disks[before.disk].id, 40)));
       }
     }
@@ -326,7 +327,7 @@ Result<LvmMember> ReadLvmMember(const ReadAt& read, std::uint64_t size) {
   const auto header = reader.Read<MemberHeader>();
   // The first list is of the areas with data.
   const auto areas = header && ReadPlaces(reader) ? ReadPlaces(reader) : std::nullopt;
-  if (!areas) return Damaged("its label is cut off");
+  if (!areas) return Damaged("the label is truncated");
   LvmMember member;
   member.id = WithDashes(AsText(BytesOf(header->id)));
   Status damage;
@@ -350,12 +351,12 @@ Result<LvmGroup> ParseLvmGroup(std::string_view text) {
   if (!parsed) return Damaged(parsed.error());
   if (TextAt(*parsed, "/contents") != "Text Format Volume Group" ||
       NumberOf(*parsed, "version") != 1) {
-    return Damaged("the text is no volume group");
+    return Damaged("the text does not describe a volume group");
   }
   const auto is_section = [](const json& value) { return value.is_object(); };
   const auto section = std::ranges::find_if(*parsed, is_section);
   if (std::ranges::count_if(*parsed, is_section) != 1)
-    return Damaged("it names no group, or several");
+    return Damaged("the text must describe exactly one volume group");
   auto group = GroupReader(*section).Read();
   if (group) group->name = section.key();
   return group;

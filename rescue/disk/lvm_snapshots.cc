@@ -11,11 +11,11 @@ std::string NameOf(const LvmGroup& group, const std::string& volume) {
 
 // Both ways were tried with lvm2 2.03.16, on groups that were not active.
 Error RefuseMerging(const LvmGroup& group, const LvmVolume& volume) {
-  Error error = ErrorFor("lvm-merging",
-                         fmt::format("{} waits for a merge: whatever activates it (a start of the "
-                                     "machine, vgchange -ay) first takes it back to its snapshot "
-                                     "{}, and what was written since is gone",
-                                     NameOf(group, volume.name), Printable(volume.merges, 80)));
+  Error error =
+      ErrorFor("lvm-merging",
+               fmt::format("{} has a pending LVM merge: activating it (by booting, or with "
+                           "vgchange -ay) reverts it to snapshot {} and discards all later writes",
+                           NameOf(group, volume.name), Printable(volume.merges, 80)));
   if (!volume.kind.empty()) {
     FillIn(error.hint, "lvremove VG/SNAPSHOT",
            "vgcfgbackup -f vg.txt VG && sed -i '/merge = /d' vg.txt && vgcfgrestore --force -f "
@@ -37,9 +37,10 @@ std::optional<Error> RefuseWriting(const LvmGroup& group, const LvmVolume& volum
   if (waiting != group.volumes.end()) return RefuseMerging(group, *waiting);
   if (volume.snapshot.empty()) return std::nullopt;
   const std::string name = NameOf(group, volume.name);
-  Error error = ErrorFor("lvm-snapshot",
-                         fmt::format("{} has a snapshot, {}, which a write beside LVM would damage",
-                                     name, Printable(volume.snapshot, 80)));
+  Error error = ErrorFor(
+      "lvm-snapshot",
+      fmt::format("{} has the LVM snapshot {}, which a write that bypasses LVM would corrupt", name,
+                  Printable(volume.snapshot, 80)));
   NameVolume(":" + name, error.hint);
   return error;
 }

@@ -60,11 +60,11 @@ std::expected<json, std::string> ParseLvmText(std::string_view text) {
     } else if (c == '[' || c == ']' || c == '}') {
       same += c;
     } else if (c != ',' && std::isspace(static_cast<unsigned char>(c)) == 0) {
-      return std::unexpected(fmt::format("the text cannot be read from byte {} on", start));
+      return std::unexpected(fmt::format("syntax error at byte {}", start));
     }
   }
   auto parsed = ParseJson(same + '}', kMaxNesting);
-  if (!parsed || at > text.size()) return std::unexpected("the text cannot be read");
+  if (!parsed || at > text.size()) return std::unexpected("syntax error");
   return *std::move(parsed);
 }
 

@@ -64,15 +64,15 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
   if (disks > 1) {
     return RefuseDisk(
         "btrfs-parts",
-        fmt::format("look at the btrfs superblock: it lies on {} disks", disks.Get()));
+        fmt::format("the btrfs file system spans {} disks, which is not supported", disks.Get()));
   }
   const std::uint64_t block = std::strtoull(value("FSBLOCKSIZE").c_str(), nullptr, 10);
   const std::uint64_t blocks = std::strtoull(value("FSLASTBLOCK").c_str(), nullptr, 10);
   if (block != 0 && blocks != 0 && blocks <= size / block) return value("TYPE");
   return RefuseDisk(
       "file-system-bounds",
-      fmt::format("look at the {} superblock: it claims {} blocks of {} bytes, which are {}, the "
-                  "volume has {} bytes: it was cut off, or the superblock was edited",
+      fmt::format("the {} superblock specifies {} blocks of {} bytes ({} bytes), but the volume "
+                  "has only {} bytes: the volume is truncated or the superblock was modified",
                   value("TYPE"), blocks, block, blocks * block, size));
 }
 
@@ -90,12 +90,13 @@ Result<std::string> Mount(const std::string& device, const std::string& file_sys
   (void)::rmdir(target.c_str());
   // ext4's protection against that (feature mmp): its mark there goes on changing.
   if (error == EBUSY) {
-    return Fail(ErrorKind::kRefused, "disk-in-use",
-                fmt::format("mount the volume's {}: another machine has it mounted", file_system),
-                "unmount it there, or stop that machine, then run this again");
+    return Fail(
+        ErrorKind::kRefused, "disk-in-use",
+        fmt::format("cannot mount the {} file system: another machine has it mounted", file_system),
+        "unmount it on that machine, or shut that machine down, then run this command again");
   }
-  return RefuseDisk("mount-failed",
-                    fmt::format("mount the volume's {}: {}", file_system, std::strerror(error)));
+  return RefuseDisk("mount-failed", fmt::format("cannot mount the {} file system: {}", file_system,
+                                                std::strerror(error)));
 }
 
 // Options under which the kernel writes nothing, also to a file system that was not unmounted.
@@ -113,7 +114,7 @@ Result<std::string> FileSystemOn(const std::string& device, bool allow_all) {
   (void)::ioctl(fd.get(), BLKFLSBUF, 0);
   std::uint64_t size = 0;
   if (::ioctl(fd.get(), BLKGETSIZE64, &size) != 0)
-    return FailErrno("ask the size of", device, errno);
+    return FailErrno("get the size of", device, errno);
   ASSIGN_OR_RETURN(std::string type, Recognise(fd.get(), allow_all, size));
   if (!type.empty()) return type;
   constexpr off_t kExt4Magic = 1024 + 56;
@@ -122,11 +123,10 @@ Result<std::string> FileSystemOn(const std::string& device, bool allow_all) {
   if (got < 0) return FailErrno("read", "the volume's superblock", errno);
   if (got == sizeof(magic) && magic == 0xef53) {
     return RefuseDisk("file-system-damaged",
-                      "look into the volume: the superblock of its ext4 is damaged");
+                      "cannot read the volume: its ext4 superblock is corrupt");
   }
-  return RefuseDisk("no-file-system",
-                    fmt::format("look into the volume: there is no ext4{} file system on it",
-                                allow_all ? ", xfs or btrfs" : ""));
+  return RefuseDisk("no-file-system", fmt::format("no ext4{} file system was found on the volume",
+                                                  allow_all ? ", xfs or btrfs" : ""));
 }
 
 Result<std::string> MountPrivately(const std::string& device, const std::string& file_system,
@@ -141,18 +141,18 @@ Result<std::string> MountWithoutJournalReplay(const std::string& device,
     if (file_system == known) return Mount(device, file_system, name, /*read_only=*/true, options);
   }
   return Fail(ErrorKind::kUsage, "no-backup-disk",
-              fmt::format("mount {}: it holds {}", device,
+              fmt::format("cannot mount {}: it contains {}", device,
                           file_system.empty() ? "no file system" : file_system),
-              "bring the backups on ext4, xfs, btrfs, vfat or iso9660");
+              "put the backups on an ext4, xfs, btrfs, vfat or iso9660 file system");
 }
 
 Status Flush(const std::string& mount_point) {
   const UniqueFd fd(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (fd && ::syncfs(fd.get()) == 0) return {};
-  return Fail(
-      ErrorKind::kOther, "flush-failed",
-      fmt::format("flush {}: {}", mount_point, std::strerror(errno)),
-      "the disk may have lost the last writes: check the kernel's log, then run verify again");
+  return Fail(ErrorKind::kOther, "flush-failed",
+              fmt::format("cannot flush {}: {}", mount_point, std::strerror(errno)),
+              "check the kernel log (dmesg), then run verify again: the disk may have lost the "
+              "last writes");
 }
 
 Status Unmount(const std::string& mount_point) {
@@ -160,10 +160,10 @@ Status Unmount(const std::string& mount_point) {
   if (const auto unmounted = UnmountAt(mount_point); !unmounted && unmounted.error() != EINVAL) {
     const std::string reason = std::strerror(unmounted.error());
     return Fail(ErrorKind::kOther, "not-sealed",
-                fmt::format("unmount {}: {}: {}", mount_point, reason,
+                fmt::format("cannot unmount {}: {} ({})", mount_point, reason,
                             host::HoldersText(host::HoldersOfMount(mount_point))),
-                fmt::format("end what holds it, then umount {} and remove its mappings (dmsetup "
-                            "remove {}...) before the disk is detached",
+                fmt::format("before you detach the disk, stop the processes that use it, run "
+                            "umount {}, and remove its mappings (dmsetup remove {}...)",
                             mount_point, LastName(mount_point)));
   }
   if (::rmdir(mount_point.c_str()) != 0) return FailErrno("remove", mount_point, errno);

@@ -74,7 +74,7 @@ constexpr std::size_t kMbrTable = 446;
 constexpr std::uint8_t kGptInside = 0xee;
 
 std::unexpected<Error> BadTable(std::string_view why) {
-  return RefuseDisk("partition-table", fmt::format("read the partition table: {}", why));
+  return RefuseDisk("partition-table", fmt::format("invalid partition table: {}", why));
 }
 
 // The copy at this sector; nothing when it is damaged.
@@ -109,7 +109,7 @@ Result<std::optional<std::vector<Partition>>> ReadGpt(const ReadAt& read, std::u
     partition.table = Uuid(header->disk);
     constexpr std::uint64_t kLast = std::uint64_t{1} << 48;  // sectors
     if (entry->first > entry->last || entry->last >= kLast) {
-      partition.fault = "it ends before it begins, or nowhere";
+      partition.fault = "the partition has an invalid end sector";
       continue;
     }
     partition.start = entry->first * sector_size;
@@ -153,7 +153,7 @@ Status ReadLogical(const ReadAt& read, const MbrEntry& extended,
     if (next == table->end() || next->count == 0) return {};
     at = std::uint64_t{extended.start} + next->start;
   }
-  return BadTable("its chain of logical partitions does not end");
+  return BadTable("the chain of logical partitions does not end");
 }
 
 void FindFaults(std::vector<Partition>& partitions, std::uint64_t disk_size) {
@@ -166,10 +166,10 @@ void FindFaults(std::vector<Partition>& partitions, std::uint64_t disk_size) {
   for (Partition* partition : order) {
     const std::uint64_t end = partition->start + partition->size;
     if (end > disk_size) partition->fault = kBeyondTheEnd;
-    if (partition->start == 0) partition->fault = "it lies over its own table";
+    if (partition->start == 0) partition->fault = "the partition overlaps the partition table";
     if (before != nullptr && partition->start < before->start + before->size) {
-      partition->fault = fmt::format("it lies over partition {}", before->number);
-      before->fault = fmt::format("it lies over partition {}", partition->number);
+      partition->fault = fmt::format("the partition overlaps partition {}", before->number);
+      before->fault = fmt::format("the partition overlaps partition {}", partition->number);
     }
     if (before == nullptr || end > before->start + before->size) before = partition;
   }
@@ -216,7 +216,7 @@ Result<std::vector<Partition>> ReadPartitions(const ReadAt& read, std::uint64_t 
         for (Partition& partition : found ? *found : partitions) partition.is_spare = last || !mbr;
       }
     }
-    if (!found) return BadTable("it is a GPT, and both copies are damaged");
+    if (!found) return BadTable("both copies of the GPT are corrupt");
     partitions = *std::move(found);
   } else {
     for (std::size_t i = 0; i < mbr->size(); ++i) {

@@ -18,7 +18,8 @@ Bytes ReadSome(int fd, std::uint64_t offset, std::uint64_t size);
 std::uint32_t Crc32(ByteView bytes, std::uint32_t start = 0);
 
 inline constexpr std::string_view kBeyondTheEnd =
-    "it reaches beyond the end of the disk: that was cut off, or the table was edited";
+    "the partition extends beyond the end of the disk: the disk is truncated or the partition "
+    "table was modified";
 
 // Where a part of a volume lies, in sectors of 512 bytes, as device-mapper's tables say it. LVM
 // counts extents.

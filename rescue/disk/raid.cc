@@ -53,7 +53,7 @@ constexpr std::uint32_t kDiskState = 15;
 constexpr std::uint32_t kDiskInUse = 6;
 
 std::unexpected<Error> NoMirror(std::string_view why) {
-  return RefuseDisk("raid", fmt::format("read the RAID's record: {}", why));
+  return RefuseDisk("raid", fmt::format("cannot use this RAID member: {}", why));
 }
 
 Result<RaidMember> CheckedMember(RaidMember member, std::uint64_t size) {
@@ -61,7 +61,7 @@ Result<RaidMember> CheckedMember(RaidMember member, std::uint64_t size) {
   const bool fits =
       member.size != 0 && member.start <= sectors && member.size <= sectors - member.start;
   if (!fits) return NoMirror("the array is larger than its disk");
-  if (member.in_use.empty()) return NoMirror("no disk is part of it");
+  if (member.in_use.empty()) return NoMirror("the array has no active disks");
   return member;
 }
 
@@ -73,10 +73,11 @@ std::optional<Result<RaidMember>> ReadVersion1(ByteView block, std::uint64_t sec
     return std::nullopt;
   }
   if (head->level != kRaid1) {
-    return NoMirror(fmt::format("its level is {}", static_cast<std::int32_t>(head->level.Get())));
+    return NoMirror(fmt::format("the array is RAID level {}, and only RAID 1 is supported",
+                                static_cast<std::int32_t>(head->level.Get())));
   }
   if ((head->features & ~kHasBitmap) != 0) {
-    return NoMirror("it is being changed, was not copied in full, or has bad blocks");
+    return NoMirror("it is being reshaped, is not fully synchronised, or has bad blocks");
   }
   RaidMember member;
   member.array = ToHex(BytesOf(head->array));
@@ -85,7 +86,7 @@ std::optional<Result<RaidMember>> ReadVersion1(ByteView block, std::uint64_t sec
   member.size = head->size;
   for (std::uint32_t number = 0; number < head->most_disks; ++number) {
     const auto role = reader.Read<ul16>();
-    if (!role) return NoMirror("its record is cut off");
+    if (!role) return NoMirror("its superblock is truncated");
     if (*role >= kFirstNoRole) continue;
     member.in_use.insert(*role);
     if (number == head->number) member.role = *role;
@@ -98,7 +99,9 @@ std::optional<Result<RaidMember>> ReadVersion0(ByteView block, std::uint64_t siz
   if (block.size() != kRaidRecord) return std::nullopt;
   std::memcpy(words.data(), block.data(), kRaidRecord);
   if (words[0] != kRaidMagic || words[1] != 0 || words[2] != 90) return std::nullopt;
-  if (words[7] != kRaid1) return NoMirror(fmt::format("its level is {}", words[7].Get()));
+  if (words[7] != kRaid1)
+    return NoMirror(
+        fmt::format("the array is RAID level {}, and only RAID 1 is supported", words[7].Get()));
   RaidMember member;
   member.array = fmt::format("{:08x}{:08x}{:08x}{:08x}", words[5].Get(), words[13].Get(),
                              words[14].Get(), words[15].Get());
@@ -118,7 +121,7 @@ std::optional<Result<RaidMember>> ReadVersion0(ByteView block, std::uint64_t siz
 
 Result<RaidMember> ReadRaidMember(const ReadAt& read, std::uint64_t size) {
   const std::uint64_t sectors = size / kSector;
-  if (sectors < 256) return NoMirror("there is none");
+  if (sectors < 256) return NoMirror("no md superblock was found");
   // Version 1.2, 1.1, and 1.0, which lies in the last 12 KiB.
   for (const std::uint64_t sector : {std::uint64_t{8}, std::uint64_t{0}, (sectors - 16) / 8 * 8}) {
     ASSIGN_OR_RETURN(const Bytes block, read(sector * kSector, kRaidRecord));
@@ -126,7 +129,7 @@ Result<RaidMember> ReadRaidMember(const ReadAt& read, std::uint64_t size) {
   }
   ASSIGN_OR_RETURN(const Bytes block, read((sectors / 128 - 1) * 128 * kSector, kRaidRecord));
   if (auto member = ReadVersion0(block, size)) return *std::move(member);
-  return NoMirror("there is none");
+  return NoMirror("no md superblock was found");
 }
 
 }  // namespace rescue::disk

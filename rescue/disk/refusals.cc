@@ -10,7 +10,7 @@ Error ErrorFor(Reason reason, std::string message) {
   const Refusal& row = reason.row();
   std::string hint(row.next);
   if (!row.acceptable.empty())
-    hint += fmt::format(". To accept this: --accept header:{}", row.code);
+    hint += fmt::format(". To open the disk anyway, add --accept header:{}", row.code);
   return {ErrorKind::kVolumeRefused, row.code, std::move(message), hint};
 }
 
@@ -42,10 +42,9 @@ Status CheckAcceptable(std::string_view code) {
     if (row.acceptable.empty()) continue;
     list += fmt::format("{}header:{} ({})", list.empty() ? "" : ", ", row.code, row.acceptable);
   }
-  return Fail(
-      ErrorKind::kUsage, "unknown-accept",
-      fmt::format("accept header:{}: nothing of that name can be accepted", Printable(code, 40)),
-      "there are " + list);
+  return Fail(ErrorKind::kUsage, "unknown-accept",
+              fmt::format("unknown code in --accept header:{}", Printable(code, 40)),
+              "use one of: " + list);
 }
 
 }  // namespace rescue::disk

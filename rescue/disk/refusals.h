@@ -19,181 +19,188 @@ struct Refusal {
 };
 
 inline constexpr std::string_view kActivate =
-    "on a Linux machine with lvm2: vgchange -ay VG, then run this again";
+    "on a Linux machine with lvm2, run vgchange -ay VG, then run this command again";
 inline constexpr std::string_view kHeaderBackup =
-    "nothing was opened: the header was damaged, or somebody who can write to the disk changed it. "
-    "On a copy of the disk, put a backup of its own header back: cryptsetup luksHeaderRestore "
-    "DEVICE --header-backup-file BACKUP; where it refuses that, dd if=BACKUP of=DEVICE "
-    "conv=notrunc";
+    "the header is corrupt or was tampered with, so nothing was opened. Restore a header backup on "
+    "a copy of the disk: cryptsetup luksHeaderRestore DEVICE --header-backup-file BACKUP; if that "
+    "fails, use dd if=BACKUP of=DEVICE conv=notrunc";
 
 inline constexpr Refusal kRefusals[] = {
     // What the disk is.
-    {"lvm", "it is a physical volume of LVM",
-     "attach the other disks of its group, too: `etcd-rescue disks` lists the volumes on them",
+    {"lvm", "the disk is an LVM physical volume",
+     "attach the other disks of its volume group, then run `etcd-rescue disks` to list the logical "
+     "volumes",
      "LVM2_member"},
-    {"lvm-incomplete", "a part of the volume lies on a disk that is missing",
-     "attach the other disks of this volume group, too", "LVM2_incomplete"},
-    {"lvm-doubled", "two of the attached disks say that they are the same one",
-     "name the disk that is meant (--disk DEVICE), or detach the copy", "LVM2_doubled"},
-    {"lvm-damaged", "LVM's metadata on it is damaged, or means what cannot be",
-     "on a copy of the disk, with lvm2: pvck --dump metadata_search DEVICE lists former texts, the "
-     "newest last; pvck --dump metadata_search --settings metadata_offset=OFFSET -f vg.txt DEVICE "
-     "takes one out, and pvck --repair -f vg.txt DEVICE puts it in force",
+    {"lvm-incomplete", "part of the logical volume is on a missing disk",
+     "attach the other disks of this volume group", "LVM2_incomplete"},
+    {"lvm-doubled", "two attached disks have the same LVM physical volume UUID",
+     "specify which disk to use (--disk DEVICE), or detach the copy", "LVM2_doubled"},
+    {"lvm-damaged", "the LVM metadata on the disk is corrupt or inconsistent",
+     "repair a copy of the disk with lvm2: pvck --dump metadata_search DEVICE lists earlier "
+     "versions of the metadata, newest last; pvck --dump metadata_search --settings "
+     "metadata_offset=OFFSET -f vg.txt DEVICE extracts one; pvck --repair -f vg.txt DEVICE "
+     "restores it",
      "LVM2_damaged"},
-    {"lvm-thin", "it is a thin volume of LVM",
-     "on a Linux machine with lvm2 and thin-provisioning-tools: vgchange -ay VG, then run this "
-     "again",
+    {"lvm-thin", "the volume is an LVM thin volume",
+     "on a Linux machine with lvm2 and thin-provisioning-tools, run vgchange -ay VG, then run this "
+     "command again",
      "LVM2_thin"},
-    {"lvm-snapshot", "it has a snapshot, which a write would damage, or is one: an older state",
+    {"lvm-snapshot",
+     "the volume is an LVM snapshot (an older state), or has a snapshot that a write would corrupt",
      kActivate, "LVM2_snapshot"},
     {"lvm-merging",
-     "it waits for a merge: a start of the machine, and vgchange -ay, first take it back to its "
-     "snapshot, and what was written since is gone",
-     "to keep what is there now, install lvm2 here: lvremove VG/SNAPSHOT; then run this again. "
-     "Until then start no machine with this disk",
+     "the volume has a pending LVM merge: booting or running vgchange -ay reverts it to its "
+     "snapshot and discards all later writes",
+     "to keep the current data, install lvm2 here and run lvremove VG/SNAPSHOT; then run this "
+     "command again. Do not boot any machine with this disk until then",
      "LVM2_merging"},
-    {"lvm-moving", "LVM is moving it to another disk",
-     "on a Linux machine with lvm2: vgchange -ay VG, then pvmove, which goes on with that; then "
-     "run this again",
+    {"lvm-moving", "LVM is moving the volume to another disk",
+     "on a Linux machine with lvm2, run vgchange -ay VG, then pvmove to finish the move; then run "
+     "this command again",
      "LVM2_pvmove"},
-    {"lvm-shared", "its volume group is shared: another machine may be using it now",
-     "make sure that none does; then on a Linux machine with lvm2: vgchange --config "
-     "global/use_lvmlockd=1 --lock-type none --lock-opt force VG",
+    {"lvm-shared", "the volume group is shared, so another machine may be using it",
+     "make sure that no other machine uses it; then, on a Linux machine with lvm2, run vgchange "
+     "--config global/use_lvmlockd=1 --lock-type none --lock-opt force VG",
      "LVM2_shared"},
-    {"lvm-kind", "only LVM itself puts this kind of volume together", kActivate, "LVM2_*"},
-    {"partition-bounds", "the partition lies outside of its disk, or over another one",
-     "compare with the disk's size on its machine (sfdisk -l DEVICE): of a copy that was cut off, "
-     "make another one",
+    {"lvm-kind", "only LVM itself can activate this type of logical volume", kActivate, "LVM2_*"},
+    {"partition-bounds", "the partition extends beyond its disk or overlaps another partition",
+     "compare with the size of the original disk (sfdisk -l DEVICE); if this copy is truncated, "
+     "copy the disk again",
      "bad_partition"},
-    {"raid", "it is a member of a RAID",
-     "assemble it and name the array: mdadm --assemble --scan --readonly, then --disk /dev/mdN; "
-     "before apply: mdadm --readwrite /dev/mdN",
+    {"raid", "the disk is a member of a RAID array",
+     "assemble the array with mdadm --assemble --scan --readonly, then use --disk /dev/mdN; before "
+     "apply, run mdadm --readwrite /dev/mdN",
      "*_raid_member DM_*"},
-    {"raid-half", "a half of this RAID 1 is missing, or was used without the other",
-     "attach all of its disks; where one is all that there is, copy it to another device, and "
-     "assemble the array from that: mdadm --assemble --run /dev/md127 COPY, then --disk /dev/md127",
+    {"raid-half", "a member of this RAID 1 array is missing, or was used without the other member",
+     "attach all disks of the array; if only one is left, copy it to another device, run mdadm "
+     "--assemble --run /dev/md127 COPY, then use --disk /dev/md127",
      "raid_half"},
-    {"drbd", "it is one half of a DRBD mirror, and the other may have newer data",
-     "on a machine that has this resource: drbdadm up RESOURCE, drbdadm primary RESOURCE; then "
-     "--disk /dev/drbdN",
+    {"drbd", "the disk is one side of a DRBD mirror, and the other side may have newer data",
+     "on a machine where the resource is configured, run drbdadm up RESOURCE and drbdadm primary "
+     "RESOURCE; then use --disk /dev/drbdN",
      "drbd*"},
-    {"luks1", "it has LUKS1, which has no tokens and no integrity",
-     "on a Linux machine: cryptsetup open DEVICE etcd, then name --disk /dev/mapper/etcd "
-     "(Constellation's state disks are LUKS2: attach the state disk itself)",
+    {"luks1", "the disk uses LUKS1, and only LUKS2 is supported",
+     "on a Linux machine, run cryptsetup open DEVICE etcd, then use --disk /dev/mapper/etcd (for "
+     "Constellation, attach the state disk instead, which uses LUKS2)",
      "LUKS1 crypto_LUKS"},
-    {"bitlocker", "it has BitLocker",
-     "no etcd node writes it: `etcd-rescue disks` lists the others", "BitLocker"},
-    {"zfs", "it is a member of a ZFS pool",
-     "on a machine with ZFS: zpool import -f POOL, then --data-dir with the directory in it",
+    {"bitlocker", "the disk is encrypted with BitLocker",
+     "etcd nodes do not use BitLocker; run `etcd-rescue disks` to list the other disks",
+     "BitLocker"},
+    {"zfs", "the disk is a member of a ZFS pool",
+     "on a machine with ZFS, run zpool import -f POOL, then pass etcd's directory in the pool to "
+     "--data-dir",
      "zfs_member"},
-    {"bcache", "it is a bcache device",
-     "attach its cache, too, which may have the newest data; when both are registered, name the "
-     "cached device: --disk /dev/bcacheN",
+    {"bcache", "the disk is a bcache device",
+     "also attach its cache device, which may hold the newest data; when both are registered, use "
+     "--disk /dev/bcacheN",
      "bcache"},
-    {"swap", "it is swap space", "`etcd-rescue disks` lists the others", "swap"},
+    {"swap", "the disk is swap space", "run `etcd-rescue disks` to list the other disks", "swap"},
     {"suspended",
-     "the machine was suspended to disk: it would go on with the file systems that it remembers, "
-     "and break what was written since",
-     "start that machine once with the kernel option noresume; where it does not start, make its "
-     "swap space forget: mkswap DEVICE",
+     "the disk's machine is hibernated: when it resumes, its stale file system state will corrupt "
+     "anything written now",
+     "boot that machine once with the kernel option noresume; if it does not boot, erase the "
+     "hibernation image with mkswap DEVICE",
      "swsuspend"},
     {"older-image",
-     "the machine went on in a newer image, which lies over this one: here is only what it had "
-     "before",
-     "make a plain image of the newest one: qemu-img convert -O raw NEWEST disk.img; then --disk "
-     "disk.img",
+     "this image is outdated: its virtual machine wrote later changes to an overlay image",
+     "convert the newest image to a raw image with qemu-img convert -O raw NEWEST disk.img; then "
+     "use --disk disk.img",
      "older_image"},
-    {"virtual-disk", "it is a virtual disk in its hypervisor's format",
-     "make a plain image of it: qemu-img convert -O raw DEVICE disk.img; then --disk disk.img",
+    {"virtual-disk", "the file is a virtual disk in a hypervisor's own format",
+     "convert it to a raw image with qemu-img convert -O raw DEVICE disk.img; then use --disk "
+     "disk.img",
      "qcow2 qed vmdk vhd vhdx vdi"},
-    {"packed-disk", "it is a packed file",
-     "unpack it (tar -xf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x); then --disk with what comes "
-     "out",
+    {"packed-disk", "the file is compressed or is an archive",
+     "unpack the file (tar -xf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x), then pass the result "
+     "to --disk",
      "tar gzip xz zstd bzip2 zip 7z lz4"},
-    {"proxmox-backup", "it is a backup of Proxmox",
-     "on a machine of Proxmox: vma extract DEVICE FOLDER; then --disk with the disk in FOLDER",
+    {"proxmox-backup", "the file is a Proxmox backup",
+     "on a Proxmox host, run vma extract DEVICE DIRECTORY; then pass the disk image in DIRECTORY "
+     "to --disk",
      "vma"},
-    {"vmfs", "it has VMware's VMFS", "attach the virtual disk that lies on it", "VMFS*"},
-    {"partition-table", "its partition table is empty or damaged",
-     "sfdisk --list DEVICE shows what is left of it; on a copy of the disk, testdisk finds lost "
-     "partitions"},
-    {"file-system-unsupported", "it has a file system that etcd-rescue does not open",
-     "etcd-rescue opens LUKS2 disks, ext2 to ext4, xfs and btrfs; mount others yourself and use "
-     "--data-dir"},
-    {"not-luks", "nothing that is known is on it",
-     "`etcd-rescue disks` lists the others; if this is the right one, its beginning was lost: "
-     "testdisk, on a copy, looks for what it was"},
+    {"vmfs", "the disk contains a VMware VMFS datastore",
+     "attach the virtual disk that is stored in the datastore", "VMFS*"},
+    {"partition-table", "the partition table is empty or corrupt",
+     "run sfdisk --list DEVICE to see what is left of the table; to find lost partitions, run "
+     "testdisk on a copy of the disk"},
+    {"file-system-unsupported", "the disk has an unsupported file system",
+     "mount the file system yourself and use --data-dir; etcd-rescue opens only LUKS2, ext2 to "
+     "ext4, xfs and btrfs"},
+    {"not-luks", "no known format was found on the disk",
+     "run `etcd-rescue disks` to list the other disks; if this is the right disk, its first "
+     "sectors are lost: run testdisk on a copy to recover its partitions"},
     // The LUKS2 header as a whole.
     {"header-truncated", "the disk ends in the middle of its LUKS2 header",
-     "this is only its beginning: copy the disk once more, whole"},
-    {"header-damaged", "both copies of the LUKS2 header are damaged", kHeaderBackup},
-    {"header-json",
-     "the text of the LUKS2 header is damaged, or means different things to different programs",
-     kHeaderBackup},
-    {"header-changed", "the disk no longer says what was checked",
-     "something else writes to this disk: end that, then run this again"},
+     "copy the whole disk again, because this copy is truncated"},
+    {"header-damaged", "both copies of the LUKS2 header are corrupt", kHeaderBackup},
+    {"header-json", "the JSON in the LUKS2 header is corrupt or ambiguous", kHeaderBackup},
+    {"header-changed", "the LUKS2 header changed after it was checked",
+     "stop the other program that writes to this disk, then run this command again"},
     // What the LUKS2 header says.
-    {"null-cipher-keyslot", "a key slot is not encrypted, and would open with any secret",
+    {"null-cipher-keyslot", "a key slot is not encrypted, so any secret would open it",
      kHeaderBackup},
-    {"null-cipher-segment", "the disk's content would be read from, and written to, plain sectors",
+    {"null-cipher-segment",
+     "the data segment is not encrypted, so data would be read and written as plain text",
      kHeaderBackup},
-    {"foreign-keyslot", "a key slot is not what a node writes", kHeaderBackup},
-    {"foreign-segment", "the encrypted part is not what a node writes", kHeaderBackup},
-    {"foreign-digest", "the proof of the volume key is not what a node writes", kHeaderBackup},
-    {"foreign-flag", "it sets a flag that no node sets", kHeaderBackup},
-    {"foreign-requirement", "an unfinished re-encryption, or an attack that looks like one",
-     "whoever began it ends it, on a copy of the disk: cryptsetup reencrypt --resume-only DEVICE; "
-     "if nobody did, compare with a header backup"},
+    {"foreign-keyslot", "a LUKS2 key slot has unexpected parameters", kHeaderBackup},
+    {"foreign-segment", "the LUKS2 data segment has unexpected parameters", kHeaderBackup},
+    {"foreign-digest", "the digest of the volume key has unexpected parameters", kHeaderBackup},
+    {"foreign-flag", "the LUKS2 header sets an unexpected activation flag", kHeaderBackup},
+    {"foreign-requirement",
+     "the LUKS2 header shows an unfinished re-encryption, or an attack that imitates one",
+     "if a re-encryption was started, finish it on a copy of the disk with cryptsetup reencrypt "
+     "--resume-only DEVICE; otherwise compare the header with a backup"},
     {"foreign-field",
-     "it has fields that are not known",
+     "the LUKS2 header has unknown fields",
      kHeaderBackup,
      {},
-     "fields that this program and the node do not know"},
+     "header fields unknown to etcd-rescue and to the node"},
     {"foreign-token",
-     "it has a token that no node writes",
+     "the LUKS2 header has an unexpected token",
      kHeaderBackup,
      {},
-     "tokens that are not Constellation's"},
+     "tokens other than Constellation's"},
     {"header-padding",
-     "it holds data where LUKS2 has zeros",
+     "the header has data where LUKS2 requires zeros",
      kHeaderBackup,
      {},
-     "data where the header must be zero"},
+     "data where the header should contain zeros"},
     {"kdf-cost",
-     "a key slot takes more, or less, work than any node writes",
+     "the key derivation cost of a key slot is outside the allowed range",
      kHeaderBackup,
      {},
-     "key slots that take more, or less, work than any node writes"},
-    {"header-bounds", "something lies outside of the disk, or over something else", kHeaderBackup},
-    {"bad-uuid", "its UUID is not one", kHeaderBackup},
-    {"no-keyslots", "it has no key slots", kHeaderBackup},
-    {"several-segments", "it has more than one encrypted part, or none", kHeaderBackup},
+     "key slots with an unusually high or low key derivation cost"},
+    {"header-bounds", "an area in the LUKS2 header is out of bounds or overlaps another area",
+     kHeaderBackup},
+    {"bad-uuid", "the LUKS2 header has an invalid UUID", kHeaderBackup},
+    {"no-keyslots", "the LUKS2 header has no key slots", kHeaderBackup},
+    {"several-segments", "the LUKS2 header does not have exactly one data segment", kHeaderBackup},
     // What is inside.
-    {"activation-failed", "the kernel, or libcryptsetup, does not open it",
-     "modprobe -a dm-crypt dm-integrity xts authenc hmac, then run this again; the kernel's log "
-     "(dmesg) says more, and libcryptsetup has to be 2.4 or later"},
-    {"table-mismatch", "the kernel opened it in another way than its header says",
-     "the volume was closed again; report this with the versions of kernel and cryptsetup. A copy "
-     "of the disk can be opened without this check: cryptsetup open DEVICE etcd, then --disk "
+    {"activation-failed", "the kernel or libcryptsetup failed to open the encrypted disk",
+     "run modprobe -a dm-crypt dm-integrity xts authenc hmac, then run this command again; also "
+     "check the kernel log (dmesg), and that libcryptsetup is 2.4 or later"},
+    {"table-mismatch", "the kernel's device-mapper table does not match the LUKS2 header",
+     "report this with your kernel and cryptsetup versions (the volume has been closed). To skip "
+     "this check on a copy of the disk, run cryptsetup open DEVICE etcd, then use --disk "
      "/dev/mapper/etcd"},
-    {"no-file-system", "there is no file system on it that a node would have",
-     "do not boot the node with this disk: it would make a new file system. The header may be "
-     "another disk's: on a copy, cryptsetup luksHeaderRestore DEVICE --header-backup-file BACKUP "
-     "puts a backup of its own back"},
-    {"file-system-damaged", "the beginning of its file system is damaged",
-     "copy the disk first; then e2fsck -y DEVICE for ext4, xfs_repair DEVICE for xfs, or btrfs "
+    {"no-file-system", "no supported file system was found on the volume",
+     "do not boot the node with this disk, because it would create a new file system. The LUKS2 "
+     "header may be from another disk: on a copy, restore the right one with cryptsetup "
+     "luksHeaderRestore DEVICE --header-backup-file BACKUP"},
+    {"file-system-damaged", "the start of the file system is corrupt",
+     "copy the disk first; then run e2fsck -y DEVICE for ext4, xfs_repair DEVICE for xfs, or btrfs "
      "rescue super-recover -y DEVICE",
      "damaged_*"},
-    {"btrfs-parts", "it is one of several disks of a btrfs",
-     "on a Linux machine with all of them: btrfs device scan, mount one, then name the data "
-     "directory with --data-dir"},
-    {"file-system-bounds", "its file system claims to be larger than the disk",
-     "nothing was mounted: copy the disk once more, whole; where there is no other, make a copy as "
-     "long as it claims: truncate -s SIZE COPY (what was cut off reads as zeros, and etcd's own "
-     "checksums say whether that matters)"},
-    {"mount-failed", "the kernel does not mount its file system",
-     "the kernel's log (dmesg) says why; a copy can be mended: e2fsck -y COPY for ext4, xfs_repair "
-     "COPY for xfs"},
+    {"btrfs-parts", "the disk is part of a btrfs file system that spans several disks",
+     "attach all of the disks to a Linux machine, run btrfs device scan, mount one of them, then "
+     "pass the data directory to --data-dir"},
+    {"file-system-bounds", "the file system is larger than its disk",
+     "copy the whole disk again (nothing was mounted); if the original is gone, extend a copy to "
+     "the size of the file system with truncate -s SIZE COPY (the missing part reads as zeros, and "
+     "etcd's checksums show whether data was lost)"},
+    {"mount-failed", "the kernel failed to mount the file system",
+     "check the kernel log (dmesg) for the reason; to repair a copy of the disk, run e2fsck -y "
+     "COPY for ext4 or xfs_repair COPY for xfs"},
 };
 
 // A row by its code; a code that is not there does not compile.

@@ -15,17 +15,16 @@ constexpr std::array<std::string_view, 7> kHarmless = {
 
 std::unexpected<Error> Mismatch(std::string_view what, std::string_view actual,
                                 std::string_view expected) {
-  return RefuseDisk("table-mismatch",
-                    fmt::format("compare the kernel's mapping with the checked header: {} is "
-                                "\"{}\", expected \"{}\"",
-                                what, actual, expected));
+  return RefuseDisk("table-mismatch", fmt::format("the kernel's device-mapper table does not match "
+                                                  "the LUKS2 header: {} is \"{}\", expected \"{}\"",
+                                                  what, actual, expected));
 }
 
 // What a mapping means, as text to compare: its words, the first `fixed` in their order. Options
 // follow behind their number, in any order.
 std::string MeaningOf(const Mapping& mapping, std::ptrdiff_t fixed) {
   if (mapping.read_only) return "read-only";
-  if (mapping.lines.size() != 1 || mapping.lines[0].start != 0) return "made of parts";
+  if (mapping.lines.size() != 1 || mapping.lines[0].start != 0) return "split into several targets";
   std::vector<std::string> words = WordsOf(mapping.lines[0].words);
   if (std::ssize(words) > fixed &&
       *(words.begin() + fixed) == std::to_string(std::ssize(words) - fixed - 1)) {
@@ -62,7 +61,7 @@ Status CheckTables(const Header& header, const ExpectedMapping& expected, const 
   const Segment& segment = header.segments.at(0);
   const auto slots = UsableKeySlots(header);
   if (integrity.has_value() == segment.integrity.empty()) {
-    return Mismatch("integrity", integrity ? "there" : "missing", integrity ? "none" : "there");
+    return Mismatch("integrity", integrity ? "present" : "missing", integrity ? "none" : "present");
   }
   std::string cipher = segment.cipher;
   std::string place =

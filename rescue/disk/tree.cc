@@ -29,7 +29,7 @@ Status Copy(const ReadAt& read, std::uint64_t from, std::uint64_t size, int to) 
   if (IsZero(bytes)) return {};
   const ssize_t put = ::pwrite(to, bytes.data(), bytes.size(), static_cast<off_t>(from));
   if (put == static_cast<ssize_t>(bytes.size())) return {};
-  return FailErrno("write", "a copy in memory", errno);
+  return FailErrno("write", "an in-memory copy of the disk's metadata", errno);
 }
 
 // Nothing was ever written to where the copy is from.
@@ -42,7 +42,7 @@ Result<UniqueFd> Excerpt(const FoundDisk& disk, std::uint64_t start, std::uint64
   ASSIGN_OR_RETURN(const ReadAt read, OpenReader(disk));
   UniqueFd fd(::memfd_create("start-of-a-disk", MFD_CLOEXEC));
   if (!fd || ::ftruncate(fd.get(), static_cast<off_t>(disk.size)) != 0) {
-    return FailErrno("create", "a copy in memory", errno);
+    return FailErrno("create", "an in-memory copy of the disk's metadata", errno);
   }
   start = std::min(start, disk.size);
   end = std::min(end, disk.size - start);
@@ -126,10 +126,10 @@ std::string WayToTheEnd(const FoundDisk& disk, const std::vector<Partition>& par
   }
   const std::string file = disk.is_image_file ? ShellWord(disk.path) : "disk.img";
   return fmt::format(
-      "copy the disk once more, whole; where there is no other: {}truncate -s {} {}, then name {} "
-      "(what was cut off reads as zeros, and etcd's own checksums say whether that matters)",
-      disk.is_image_file ? "" : "copy it to disk.img, ", end, file,
-      disk.is_image_file ? "it again" : "--disk disk.img");
+      "copy the whole disk again; if the original is gone, {}run truncate -s {} {}, then use {} "
+      "(the missing part reads as zeros, and etcd's checksums show whether data was lost)",
+      disk.is_image_file ? "" : "copy this disk to disk.img, ", end, file,
+      disk.is_image_file ? "the same file again" : "--disk disk.img");
 }
 
 std::vector<FoundDisk> PartitionsOf(FoundDisk& disk) {
@@ -147,8 +147,8 @@ std::vector<FoundDisk> PartitionsOf(FoundDisk& disk) {
     NameBy(partition, one);
     if (partition.is_spare) {
       one.damage = fmt::format(
-          "the partition table at the beginning of {0} is lost, and was read from its spare copy; "
-          "`gdisk {1}`, with the answers 1, w and y, writes it anew",
+          "the primary partition table of {0} is lost, so its backup copy was used; to restore it, "
+          "run `gdisk {1}` and answer 1, w and y",
           disk.path, ShellWord(disk.path));
     }
     if (!partition.fault.empty()) {
@@ -215,11 +215,12 @@ class Volumes {
     std::vector<std::size_t> places(group.disks.size(), SIZE_MAX);  // in `below`
     std::vector<Stretch> stretches;
     std::string word = volume.kind.empty() ? "" : "LVM2_" + volume.kind;
-    std::string why =
-        !volume.older_state_of.empty() ? fmt::format("it is a snapshot: an older state of {}",
-                                                     Printable(volume.older_state_of, 80))
-        : volume.kind.empty()          ? ""
-                              : fmt::format("it is a volume of LVM of the kind {}", volume.kind);
+    std::string why = !volume.older_state_of.empty()
+                          ? fmt::format("the volume is an LVM snapshot, an older state of {}",
+                                        Printable(volume.older_state_of, 80))
+                      : volume.kind.empty()
+                          ? ""
+                          : fmt::format("the volume has the unsupported LVM type {}", volume.kind);
     for (const Stretch& segment : volume.segments) {
       Stretch stretch{segment.start * group.text.extent,
                       segment.length * group.text.extent,
@@ -231,17 +232,18 @@ class Volumes {
         if (!word.empty()) break;
         if (devices.empty()) {
           word = "LVM2_incomplete";
-          why = fmt::format("a part of it lies on a disk that is missing: {}, {}, formerly {}",
+          why = fmt::format("part of the volume is on a missing disk: {}, {}, previously {}",
                             Printable(disk.id, 40),
                             FormatSize(disk.extents * group.text.extent * kSector),
                             Printable(disk.device, 40));
         } else if (devices.size() > 1) {
           word = "LVM2_doubled";
-          why = fmt::format("it lies on {} or on {}: one is a copy of the other", devices[0]->path,
-                            devices[1]->path);
+          why = fmt::format("the volume is on both {} and {}: one disk is a copy of the other",
+                            devices[0]->path, devices[1]->path);
         } else if ((disk.start + disk.extents * group.text.extent) * kSector > devices[0]->size) {
           word = "LVM2_damaged";
-          why = fmt::format("{} is smaller than its group says: it was cut off", devices[0]->path);
+          why = fmt::format("{} is truncated: it is smaller than the LVM metadata specifies",
+                            devices[0]->path);
         } else {
           std::size_t& place = places[area.below];
           if (place == SIZE_MAX) {
@@ -317,7 +319,9 @@ class Mirrors {
     };
     std::string why;
     if (std::ranges::any_of(halves, went_on_alone)) {
-      why = "its halves were used without each other: name the disk that is meant";
+      why =
+          "the members of this RAID 1 array were used separately and have diverged: specify which "
+          "disk to use";
       if (std::ranges::any_of(halves, is_named)) {
         why.clear();
         std::erase_if(halves, [&](const Half& half) { return !is_named(half); });
@@ -341,7 +345,7 @@ class Mirrors {
         below.push_back(*found[0]->disk);
       } else if (why.empty()) {
         why = found.empty()
-                  ? fmt::format("half {} of {} of this RAID 1 is missing, or was left behind",
+                  ? fmt::format("member {} of {} of this RAID 1 array is missing or out of date",
                                 role + 1, newest.in_use.size())
                   : fmt::format("{} and {} are copies of each other", found[0]->disk->path,
                                 found[1]->disk->path);

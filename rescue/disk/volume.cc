@@ -72,7 +72,7 @@ struct Volume::Parts {
     if (opened || layers.empty()) return opened;
     std::vector<std::string> closed;
     const Status left = CloseAndProve(closed);
-    if (!left) opened.error().message += "; and then: " + left.error().message;
+    if (!left) opened.error().message += "; cleaning up also failed: " + left.error().message;
     return opened;
   }
 
@@ -91,8 +91,8 @@ struct Volume::Parts {
     ASSIGN_OR_RETURN(const std::uint64_t used, layers.Usage());
     if (used > 0) {
       notes.push_back(
-          fmt::format("the node was not shut down cleanly: {} of journals were replayed, in "
-                      "memory only",
+          fmt::format("the node was not shut down cleanly: {} of disk journal data was replayed, "
+                      "in memory only",
                       FormatSize(used)));
     }
     return {};
@@ -137,8 +137,8 @@ struct Volume::Parts {
     const std::string place = JoinPath(kMountPoints, name);
     ASSIGN_OR_RETURN(const bool mounted, IsMounted(place));
     if (mounted) {
-      return Fail(ErrorKind::kOther, "not-sealed", "still there: mount " + place,
-                  "close it by hand (umount, dmsetup remove) before detaching the disk");
+      return Fail(ErrorKind::kOther, "not-sealed", "this mount remains: " + place,
+                  "close it manually (umount, dmsetup remove) before you detach the disk");
     }
     return layers.ProveClosed();
   }
@@ -150,7 +150,7 @@ struct Volume::Parts {
     if (proven) return done;
     Error& error = proven.error();
     error.code = "not-sealed";
-    error.message = fmt::format("close {}: it may still be open: {}", disk.path, error.message);
+    error.message = fmt::format("{} may still be open: {}", disk.path, error.message);
     if (!done) error.message += "; " + done.error().message;
     return proven;
   }
@@ -190,8 +190,7 @@ Result<CloseReport> Volume::Close() && {
     if (digest != header.area_digest) {
       Error error = ErrorFor(
           "header-changed",
-          fmt::format("read the header of {} again: it is not the one that was there before",
-                      disk.path));
+          fmt::format("the LUKS2 header of {} changed while the disk was open", disk.path));
       error.kind = ErrorKind::kOther;
       return Fail(std::move(error));
     }

@@ -25,14 +25,14 @@ using OpensslPtr = std::unique_ptr<T, void (*)(T*)>;
 
 std::unexpected<Error> BadKey(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-image-key",
-              fmt::format("read the image's public key: {}", why),
-              "give the PEM file of the RSA key that signs the image's PCR states");
+              fmt::format("cannot read the rescue image's public key: {}", why),
+              "specify the PEM file of the RSA key that signs the image's PCR values");
 }
 
 std::unexpected<Error> BadSignatures(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-image-signature",
-              fmt::format("read the image's PCR signatures: {}", why),
-              "build the image with a signing key (image/build does)");
+              fmt::format("cannot read the rescue image's PCR signatures: {}", why),
+              "build the image with a signing key, as image/build does");
 }
 
 // Of an RSA key: one of its two numbers.
@@ -69,11 +69,11 @@ Result<std::string> ReadOwn(const std::string& path, const std::string& name,
     if (content) return std::string(AsText(*content));
     if (!path.empty()) break;
   }
-  return Fail(
-      ErrorKind::kCannotUnlock, "no-image-key",
-      fmt::format("read the image's {}: {} does not exist", what, path.empty() ? usual : path),
-      "this needs the appliance, booted by UEFI, built with a signing key and with a TPM "
-      "attached; elsewhere name the file");
+  return Fail(ErrorKind::kCannotUnlock, "no-image-key",
+              fmt::format("cannot read the rescue image's {}: {} does not exist", what,
+                          path.empty() ? usual : path),
+              "boot a signed rescue image with UEFI on a machine with a TPM, or specify the file "
+              "explicitly");
 }
 
 // TPML_PCR_SELECTION with one bank, as it goes over the wire (Part 2, 10.9.7).
@@ -101,13 +101,13 @@ PolicyDigest ExtendWithPcrs(const PolicyDigest& before, const PcrValues& values)
 }  // namespace
 
 Result<ImageKey> ParseImageKey(std::string_view pem) {
-  if (pem.size() > kMaxKeyFile) return BadKey("it is too long");
+  if (pem.size() > kMaxKeyFile) return BadKey("the file is too large");
   const OpensslPtr<BIO> input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())),
                               BIO_free_all);
-  if (!input) return BadKey("no memory");
+  if (!input) return BadKey("out of memory");
   const OpensslPtr<EVP_PKEY> key(PEM_read_bio_PUBKEY(input.get(), nullptr, nullptr, nullptr),
                                  EVP_PKEY_free);
-  if (!key) return BadKey("it is not a public key in PEM");
+  if (!key) return BadKey("it is not a public key in PEM format");
   if (EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) return BadKey("it is not an RSA key");
   unsigned char* der_raw = nullptr;
   const int der_size = i2d_PublicKey(key.get(), &der_raw);
@@ -116,10 +116,10 @@ Result<ImageKey> ParseImageKey(std::string_view pem) {
   OPENSSL_free(der_raw);
   auto modulus = Number(key.get(), OSSL_PKEY_PARAM_RSA_N);
   const auto exponent = Number(key.get(), OSSL_PKEY_PARAM_RSA_E);
-  if (!modulus || !exponent) return BadKey("it lacks a number");
+  if (!modulus || !exponent) return BadKey("its modulus or exponent is missing");
   if (modulus->size() < 256 || modulus->size() > TPM2_MAX_RSA_KEY_BYTES || exponent->size() > 4) {
-    return BadKey(
-        fmt::format("{} bits, or its exponent, are not what a TPM takes", modulus->size() * 8));
+    return BadKey(fmt::format("a TPM does not support its size ({} bits) or its exponent",
+                              modulus->size() * 8));
   }
   ImageKey read{Sha256Of({der}), *std::move(modulus), 0};
   for (const std::byte byte : *exponent) {
@@ -129,22 +129,22 @@ Result<ImageKey> ParseImageKey(std::string_view pem) {
 }
 
 Result<std::vector<PcrSignature>> ParsePcrSignatures(std::string_view text) {
-  if (text.size() > kMaxKeyFile) return BadSignatures("it is too long");
+  if (text.size() > kMaxKeyFile) return BadSignatures("the file is too large");
   const json document = json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!document.is_object()) return BadSignatures("it is not a JSON object");
   const auto bank = document.find("sha256");
   if (bank == document.end() || !bank->is_array())
-    return BadSignatures("it has no list \"sha256\"");
+    return BadSignatures("it has no \"sha256\" list");
   if (bank->size() > kMaxSignatures) return BadSignatures("it has too many entries");
   std::vector<PcrSignature> signatures;
   for (const json& entry : *bank) {
     if (!entry.is_object()) return BadSignatures("an entry is not an object");
     if (entry.value("pcrs", json()) != json::array({kPcrImage})) continue;
     auto signature = ReadEntry(entry);
-    if (!signature) return BadSignatures("an entry has a wrong pkfp, pol or sig");
+    if (!signature) return BadSignatures("an entry has an invalid pkfp, pol or sig field");
     signatures.push_back(*std::move(signature));
   }
-  if (signatures.empty()) return BadSignatures("none is about PCR 11");
+  if (signatures.empty()) return BadSignatures("there is no signature for PCR 11");
   return signatures;
 }
 
@@ -171,7 +171,7 @@ Result<TpmName> NameOf(const ImageKey& key) {
   std::size_t size = 0;
   const TSS2_RC code =
       Tss2_MU_TPMT_PUBLIC_Marshal(&area.publicArea, wire.data(), wire.size(), &size);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("name the image's key", code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("compute the TPM name of the image's key", code);
   const PolicyDigest digest = Sha256Of({std::as_bytes(std::span(wire).first(size))});
   TpmName name{std::byte{TPM2_ALG_SHA256 >> 8}, std::byte{TPM2_ALG_SHA256 & 0xff}};
   std::copy(digest.begin(), digest.end(), name.begin() + 2);

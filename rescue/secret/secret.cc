@@ -93,8 +93,8 @@ std::expected<std::vector<Field>, std::size_t> ScanFlatJson(std::string_view tex
 // What ScanFlatJson wants behind so many quotes.
 std::string_view Wanted(std::size_t quotes) {
   if (quotes == 0) return R"({"key": "...", "salt": "..."})";
-  constexpr std::string_view kWanted[] = {R"("," or "}")", "a quote at the end",
-                                          R"(":" and a text in quotes)", "a quote at the end"};
+  constexpr std::string_view kWanted[] = {R"("," or "}")", "a closing quote",
+                                          R"(":" and a quoted string)", "a closing quote"};
   return kWanted[quotes % 4];
 }
 
@@ -114,11 +114,11 @@ constexpr std::size_t kMinPart = 16;
 constexpr std::size_t kMaxPart = 1024;
 constexpr std::string_view kUriScheme = "kms://cluster-kms?";
 constexpr std::string_view kForms =
-    R"(give {"key": ..., "salt": ...}, a kms://cluster-kms?key=..&salt=.. URI, or the disk key of 32 )"
-    "bytes as hexadecimal or base64";
+    R"(provide {"key": ..., "salt": ...}, a kms://cluster-kms?key=..&salt=.. URI, or the 32-byte )"
+    "disk key in hexadecimal or base64";
 
 std::unexpected<Error> BadSecret(std::string_view what) {
-  return Fail(ErrorKind::kCannotUnlock, "bad-secret", fmt::format("read the secret: {}", what),
+  return Fail(ErrorKind::kCannotUnlock, "bad-secret", fmt::format("invalid secret: {}", what),
               std::string(kForms));
 }
 
@@ -140,19 +140,18 @@ Result<Secret> Master(const std::vector<Field>& fields, std::string_view text) {
     const std::string place = PlaceOf(text, quotes);
     quotes += 4;
     if ((name != "key" && name != "salt") || parts.contains(name)) {
-      return BadSecret(place +
-                       "there is a field besides \"key\" and \"salt\", or one of them twice");
+      return BadSecret(place + "only the fields \"key\" and \"salt\" are allowed, once each");
     }
     auto part = DecodeBase64(value);
-    if (!part) return BadSecret(fmt::format("{}\"{}\" is not base64", place, name));
+    if (!part) return BadSecret(fmt::format("{}\"{}\" is not valid base64", place, name));
     if (part->size() < kMinPart || part->size() > kMaxPart) {
-      return BadSecret(fmt::format("{}\"{}\" has {} bytes; a master secret's part has {} to {}",
-                                   place, name, part->size(), kMinPart, kMaxPart));
+      return BadSecret(fmt::format("{}\"{}\" has {} bytes, expected {} to {}", place, name,
+                                   part->size(), kMinPart, kMaxPart));
     }
     parts.emplace(name, *std::move(part));
   }
   for (const char* name : {"key", "salt"}) {
-    if (!parts.contains(name)) return BadSecret(fmt::format("there is no \"{}\"", name));
+    if (!parts.contains(name)) return BadSecret(fmt::format("the field \"{}\" is missing", name));
   }
   return MasterSecret{std::move(parts.at("key")), std::move(parts.at("salt"))};
 }
@@ -210,14 +209,13 @@ Result<Secret> ParseSecret(SecretBytes text) {
     const auto fields = ScanFlatJson(AsText(std::as_const(text).Reveal()));
     const std::string_view lines = AsText(whole.Reveal());
     if (fields) return Master(*fields, lines);
-    return BadSecret(fmt::format("{}there should be {}", PlaceOf(lines, fields.error()),
-                                 Wanted(fields.error())));
+    return BadSecret(
+        fmt::format("{}expected {}", PlaceOf(lines, fields.error()), Wanted(fields.error())));
   }
   const std::string_view shown = AsText(std::as_const(text).Reveal());
   if (shown.starts_with(kUriScheme)) return ParseUri(text);
   if (shown.find("://") != std::string_view::npos) {
-    return BadSecret(
-        "this URI is not of the cluster's own KMS; other key services cannot be asked");
+    return BadSecret("only kms://cluster-kms URIs are supported, not external key services");
   }
   // 64 hexadecimal digits are also valid base64 (of 48 bytes), so hexadecimal goes first.
   if (auto key = DecodeHex(shown); key && key->size() == kDiskKeySize) {
@@ -226,7 +224,7 @@ Result<Secret> ParseSecret(SecretBytes text) {
   if (auto key = DecodeBase64(shown); key && key->size() == kDiskKeySize) {
     return DiskKey{*std::move(key)};
   }
-  return BadSecret(fmt::format("{} characters in no known form", shown.size()));
+  return BadSecret(fmt::format("the input ({} characters) is not in a known format", shown.size()));
 }
 
 Result<Secret> ParseAnySecret(SecretBytes text) {
@@ -265,7 +263,7 @@ Result<DiskKey> DeriveDiskKey(const MasterSecret& master, std::string_view luks_
   auto key = HkdfSha256To32(master.key.Reveal(), master.salt.Reveal(), AsBytes("key-" + uuid));
   if (!key) {
     return Fail(ErrorKind::kOther, "key-derivation",
-                fmt::format("derive the key of disk {}: OpenSSL's HKDF failed", luks_uuid),
+                fmt::format("cannot derive the key of disk {}: OpenSSL's HKDF failed", luks_uuid),
                 "check the OpenSSL installation (openssl version)");
   }
   return DiskKey{*std::move(key), master.own_data_only};

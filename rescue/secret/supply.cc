@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::string_view kTpmFile = "tpm:";
 constexpr std::string_view kSecretQuestion =
-    "\r\nMaster secret, disk key or passphrase, then Enter (nothing is shown): ";
+    "\r\n"
+    "Enter the master secret, disk key or passphrase (input is hidden): ";
 
 // Of every word but those for a TPM.
 Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sources) {
@@ -25,8 +26,8 @@ Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sourc
   }
   if (word == "credential" && sources.credentials.empty()) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                "read the secret: there are no credentials here",
-                "name a file with --secret, or let it be typed with --secret prompt");
+                "cannot read the secret: no systemd credentials were passed to this process",
+                "pass a file with --secret, or type the secret with --secret prompt");
   }
   if (word == "credential") return ReadSecretFile(sources.credentials + "/" + kSecretCredential);
   auto text = word == "-" ? ReadSecretFd(STDIN_FILENO, "standard input") : ReadSecretFile(word);
@@ -36,7 +37,7 @@ Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sourc
 }
 
 Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
-  if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+  if (kIsOneFile) return NeedsFullProgram("use a TPM");
   ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm));
   ASSIGN_OR_RETURN(const FoundBlob blob, FindBlob(tpm, file, sources.credentials));
   UnsealOptions options;
@@ -48,12 +49,12 @@ Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
     options.pin = sources.pin;
   } else if (!sources.pin_file.empty() || !sources.terminals.empty()) {
     options.pin = [&](const LockoutState& state) {
-      return ReadPin(sources, fmt::format("\r\nPIN of the sealed secret ({} of {} tries left): ",
+      return ReadPin(sources, fmt::format("\r\nPIN of the sealed secret ({} of {} attempts left): ",
                                           state.tries_left(), state.allowed));
     };
   }
   auto secret = UnsealSecret(tpm, blob.bytes, options);
-  if (!secret) return Fail(std::move(secret.error().Within("from " + blob.place)));
+  if (!secret) return Fail(std::move(secret.error().Within("sealed secret in " + blob.place)));
   // The door closes behind it: what comes next mounts other people's file systems.
   RETURN_IF_ERROR(tpm.Extend(kPcrImage, "etcd-rescue: the secret was given"));
   return secret;
@@ -61,14 +62,14 @@ Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
 
 std::unexpected<Error> NoSecret(const std::string& name, std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "no-secret",
-              fmt::format("read the secret from {}: {}", Printable(name), why),
-              "give the master secret's file with --secret FILE, or - for standard input");
+              fmt::format("cannot read the secret from {}: {}", Printable(name), why),
+              "pass the master secret with --secret FILE, or with --secret - on standard input");
 }
 
 }  // namespace
 
 Status CheckSealedSecret(const std::string& blob_file, const SecretSources& sources) {
-  if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+  if (kIsOneFile) return NeedsFullProgram("use a TPM");
   ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm));
   ASSIGN_OR_RETURN(const FoundBlob blob, FindBlob(tpm, blob_file, sources.credentials));
   return CheckSealed(tpm, blob.bytes, sources.storage_key);
@@ -109,9 +110,9 @@ Result<SecretBytes> ReadSecretFd(int fd, const std::string& name, std::size_t li
   if (have == 0) return NoSecret(name, "it is empty");
   if (have > limit) {
     return Fail(ErrorKind::kCannotUnlock, "bad-secret",
-                fmt::format("read the secret from {}: it is longer than {}", Printable(name),
+                fmt::format("cannot read the secret from {}: it is larger than {}", Printable(name),
                             FormatSize(limit)),
-                "check that this is the secret's file and not another one");
+                "check that you specified the right file");
   }
   text.Shrink(have);
   return text;

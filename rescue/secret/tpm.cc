@@ -36,12 +36,12 @@ TPM2B_PUBLIC StorageTemplate() {
 std::unexpected<Error> Absent(const std::string& path, int error) {
   if (error == EBUSY) {
     return Fail(ErrorKind::kCannotUnlock, "tpm-busy",
-                fmt::format("open the TPM {}: another program uses it", Printable(path)),
-                "end that program, or name the resource manager's device, /dev/tpmrm0");
+                fmt::format("cannot open the TPM {}: another program is using it", Printable(path)),
+                "stop that program, or use the TPM resource manager, /dev/tpmrm0");
   }
   return Fail(ErrorKind::kCannotUnlock, "tpm-absent",
-              fmt::format("open the TPM {}: {}", Printable(path), std::strerror(error)),
-              "give the machine a TPM 2.0, or supply the secret in another way");
+              fmt::format("cannot open the TPM {}: {}", Printable(path), std::strerror(error)),
+              "add a TPM 2.0 to the machine, or supply the secret without the TPM");
 }
 
 // Every response starts with it (TPM 2.0 Library, Part 1, 18.4): tag, size of all, response code.
@@ -119,7 +119,7 @@ Result<Tpm> Tpm::Open(const std::string& path) {
   ESYS_CONTEXT* context = nullptr;
   const TSS2_RC code =
       Esys_Initialize(&context, reinterpret_cast<TSS2_TCTI_CONTEXT*>(tpm.wire_.get()), nullptr);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("start talking to the TPM " + Printable(path), code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("connect to the TPM " + Printable(path), code);
   tpm.esys_.reset(context);
   return tpm;
 }
@@ -135,8 +135,8 @@ Result<PcrValues> Tpm::ReadPcrs(const std::vector<unsigned>& numbers) const {
     const EsysPtr<TPML_DIGEST> read(raw);
     if (read->count != 1 || read->digests[0].size != sizeof(PcrValue)) {
       return Fail(ErrorKind::kCannotUnlock, "tpm-no-sha256",
-                  fmt::format("read PCR {}: the TPM keeps no SHA-256 value of it", number),
-                  "switch the TPM's SHA-256 bank on in the firmware");
+                  fmt::format("cannot read PCR {}: the TPM has no SHA-256 value for it", number),
+                  "enable the TPM's SHA-256 PCR bank in the firmware settings");
     }
     std::memcpy(values[number].data(), read->digests[0].buffer, sizeof(PcrValue));
   }
@@ -205,21 +205,22 @@ Result<TpmHandle> CreateStorageKey(const Tpm& tpm, ESYS_TR hierarchy) {
   const TSS2_RC bare = BareCode(code);
   if (bare == TPM2_RC_BAD_AUTH || bare == TPM2_RC_AUTH_FAIL) {
     return Fail(ErrorKind::kCannotUnlock, "tpm-hierarchy-password",
-                "make the TPM's storage key: somebody has set a password for its owner",
-                "remove the owner password (tpm2_changeauth -c owner), or supply the secret in "
-                "another way");
+                "cannot create the TPM's storage key: the TPM has an owner password",
+                "remove the owner password (tpm2_changeauth -c owner), or supply the secret "
+                "without the TPM");
   }
-  if (code != TSS2_RC_SUCCESS) return FailTpm("make the TPM's storage key", code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("create the TPM's storage key", code);
   return TpmHandle(tpm.esys(), key);
 }
 
 Result<TpmName> NameOf(const Tpm& tpm, ESYS_TR object) {
   TPM2B_NAME* raw = nullptr;
   const TSS2_RC code = Esys_TR_GetName(tpm.esys(), object, &raw);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("ask for an object's name", code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("get the name of a TPM object", code);
   const EsysPtr<TPM2B_NAME> name(raw);
   TpmName copy{};
-  if (name->size != copy.size()) return FailTpm("ask for an object's name", TSS2_ESYS_RC_BAD_SIZE);
+  if (name->size != copy.size())
+    return FailTpm("get the name of a TPM object", TSS2_ESYS_RC_BAD_SIZE);
   std::memcpy(copy.data(), name->name, copy.size());
   return copy;
 }
@@ -265,8 +266,8 @@ TSS2_RC BareCode(TSS2_RC code) {
 
 std::unexpected<Error> FailTpm(std::string_view operation, TSS2_RC code) {
   return Fail(ErrorKind::kCannotUnlock, "tpm-error",
-              fmt::format("{}: {} (0x{:x})", operation, Tss2_RC_Decode(code), code),
-              "supply the secret in another way, or try again after a power cycle");
+              fmt::format("cannot {}: {} (0x{:x})", operation, Tss2_RC_Decode(code), code),
+              "supply the secret without the TPM, or try again after a power cycle");
 }
 
 }  // namespace rescue::secret

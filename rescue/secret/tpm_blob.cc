@@ -24,7 +24,7 @@ static_assert(sizeof(Header) == 18);
 
 std::unexpected<Error> BadBlob(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-tpm-blob",
-              fmt::format("read the sealed secret: {}", why), kSealAgain);
+              fmt::format("cannot read the sealed secret: {}", why), kSealAgain);
 }
 
 void AppendSized(Bytes& to, ByteView field) {
@@ -75,8 +75,8 @@ Result<SealedBlob> ReadFields(const Header& header, ByteView fields) {
   blob.label = AsText(reader.Sized(kMaxLabel));
   blob.public_area = ToBytes(reader.Sized(kMaxArea));
   blob.private_area = ToBytes(reader.Sized(kMaxArea));
-  if (!reader.ok) return BadBlob("a field runs past its end");
-  if (reader.reader.left() != 0) return BadBlob("there is more in it than its fields");
+  if (!reader.ok) return BadBlob("a field extends beyond the end of the data");
+  if (reader.reader.left() != 0) return BadBlob("unexpected data follows the last field");
   if (blob.public_area.empty() || blob.private_area.empty())
     return BadBlob("the sealed object is missing");
   return blob;
@@ -103,7 +103,7 @@ Parts PartsOf(const Secret& secret) {
 
 std::unexpected<Error> BadPayload() {
   return Fail(ErrorKind::kCannotUnlock, "bad-tpm-blob",
-              "unseal the secret: the TPM gave bytes that are no secret of this program",
+              "cannot unseal the secret: the TPM returned data that is not an etcd-rescue secret",
               kSealAgain);
 }
 
@@ -145,29 +145,30 @@ Bytes EncodeBlob(const SealedBlob& blob) {
 Result<SealedBlob> DecodeBlob(ByteView bytes) {
   const auto header = ByteReader(bytes).Read<Header>();
   if (!header || std::string_view(header->magic.data(), header->magic.size()) != kBlobMagic) {
-    return BadBlob("this is not a secret that etcd-rescue sealed");
+    return BadBlob("it was not created by etcd-rescue");
   }
   if (header->version != kBlobVersion) {
-    return BadBlob(fmt::format("its format is version {}, this program knows {}",
-                               header->version.Get(), kBlobVersion));
+    return BadBlob(
+        fmt::format("it has format version {}, but this program supports only version {}",
+                    header->version.Get(), kBlobVersion));
   }
   if (bytes.size() > kMaxBlob || header->size < sizeof(Header) + sizeof(PolicyDigest) ||
       header->size > bytes.size()) {
-    return BadBlob(
-        fmt::format("{} bytes, it says {}: it was cut off", bytes.size(), header->size.Get()));
+    return BadBlob(fmt::format("it is truncated: found {} bytes, expected {}", bytes.size(),
+                               header->size.Get()));
   }
   // What follows is not part of it: an NV index may be larger than what it holds.
   const ByteView file = bytes.first(header->size);
   const ByteView covered = file.first(file.size() - sizeof(PolicyDigest));
   if (!Equal(Sha256Of({covered}), file.last(sizeof(PolicyDigest)))) {
-    return BadBlob("its checksum is wrong: it is damaged");
+    return BadBlob("it is corrupt (checksum mismatch)");
   }
   constexpr std::uint8_t kFlags = kFlagPin | kFlagImage | kFlagIdentity;
   if (!IsKnown(header->kind) || (header->flags & ~kFlags) != 0) {
-    return BadBlob("it needs a newer etcd-rescue");
+    return BadBlob("it needs a newer version of etcd-rescue");
   }
   if ((header->literal >> kPcrKernelConfig & 1) == 0 || header->literal >> kPcrCount != 0) {
-    return BadBlob("it does not bind PCR 12");
+    return BadBlob("it is not bound to PCR 12");
   }
   return ReadFields(*header, covered.subspan(sizeof(Header)));
 }
@@ -178,10 +179,11 @@ Result<SecretBytes> EncodePayload(const Secret& secret) {
   const Parts parts = PartsOf(secret);
   const std::size_t size = kHead + parts.first.size() + parts.second.size();
   if (size > kMaxPayload || parts.first.size() > 0xff) {
-    return Fail(ErrorKind::kUsage, "secret-too-long",
-                fmt::format("seal the secret: it has {} bytes, a TPM seals at most {}",
-                            size - kHead, kMaxPayload - kHead),
-                "seal the disk key instead (--disk-key LUKS-UUID)");
+    return Fail(
+        ErrorKind::kUsage, "secret-too-long",
+        fmt::format("cannot seal the secret: it has {} bytes, but a TPM can seal at most {}",
+                    size - kHead, kMaxPayload - kHead),
+        "seal the disk key instead (--disk-key LUKS-UUID)");
   }
   SecretBytes payload(size);
   const auto bytes = payload.Reveal();

@@ -31,7 +31,7 @@ struct SealedBlob {
 inline constexpr std::size_t kMaxBlob = 2048;
 inline constexpr std::size_t kMaxLabel = 64;  // bytes
 inline constexpr std::string_view kSealAgain =
-    "seal the secret again with seal-secret, or supply it in another way";
+    "seal the secret again with seal-secret, or supply it without the TPM";
 
 Bytes EncodeBlob(const SealedBlob& blob);
 // Errors: kCannotUnlock "bad-tpm-blob" (another format, or damaged).

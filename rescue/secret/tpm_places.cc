@@ -28,16 +28,17 @@ constexpr std::size_t kUuidLength = 36;
 std::unexpected<Error> FailEsp(std::string_view what, int error) {
   if (error == EROFS || error == EACCES) {
     return Fail(ErrorKind::kRefused, "read-only",
-                fmt::format("{} the ESP: the boot disk cannot be written", what),
-                "attach the boot disk writable, or seal to nv or console");
+                fmt::format("cannot {} the EFI system partition: the boot disk is read-only", what),
+                "attach the boot disk read-write, or seal the secret to nv or console");
   }
-  return Fail(ErrorKind::kOther, "esp", fmt::format("{} the ESP: {}", what, std::strerror(error)));
+  return Fail(ErrorKind::kOther, "esp",
+              fmt::format("cannot {} the EFI system partition: {}", what, std::strerror(error)));
 }
 
 // The partition, mounted for this process alone: it is unmounted when the descriptor is closed,
 // whatever ends the process. Paths in it begin with PathIn.
 Result<UniqueFd> MountEsp(const std::string& device, bool writable) {
-  if (kIsOneFile) return NeedsFullProgram("mount the ESP");
+  if (kIsOneFile) return NeedsFullProgram("mount the EFI system partition");
   auto esp = MountDetached(
       {device, "vfat",
        fmt::format("{},nosuid,nodev,noexec,nosymfollow,umask=0077", writable ? "rw" : "ro")});
@@ -65,7 +66,7 @@ Result<std::optional<ESYS_TR>> Find(const Tpm& tpm, TPM2_HANDLE index) {
   ESYS_TR handle = ESYS_TR_NONE;
   const TSS2_RC code =
       Esys_TR_FromTPMPublic(tpm.esys(), index, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE, &handle);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("look at the TPM's NV index", code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("open the TPM's NV index", code);
   return std::optional(handle);
 }
 
@@ -73,15 +74,15 @@ std::unexpected<Error> FailOwner(std::string_view operation, TSS2_RC code) {
   switch (BareCode(code)) {
     case TPM2_RC_BAD_AUTH:
     case TPM2_RC_AUTH_FAIL:
-      return Fail(
-          ErrorKind::kCannotUnlock, "tpm-hierarchy-password",
-          fmt::format("{}: somebody has set a password for the TPM's owner", operation),
-          "remove the owner password (tpm2_changeauth -c owner), or keep the blob in a file");
+      return Fail(ErrorKind::kCannotUnlock, "tpm-hierarchy-password",
+                  fmt::format("cannot {}: the TPM has an owner password", operation),
+                  "remove the owner password (tpm2_changeauth -c owner), or store the sealed "
+                  "secret in a file");
     case TPM2_RC_NV_SPACE:
       return Fail(
           ErrorKind::kRefused, "tpm-nv-full",
-          fmt::format("{}: the TPM has no room for it", operation),
-          "keep the blob in a file, or remove an index that nobody needs (tpm2_nvundefine)");
+          fmt::format("cannot {}: the TPM's NV storage is full", operation),
+          "store the sealed secret in a file, or remove an unused NV index (tpm2_nvundefine)");
     default:
       return FailTpm(operation, code);
   }
@@ -110,7 +111,7 @@ Result<ESYS_TR> Define(const Tpm& tpm, TPM2_HANDLE index, std::size_t size) {
   const TSS2_RC code =
       Esys_NV_DefineSpace(tpm.esys(), ESYS_TR_RH_OWNER, ESYS_TR_PASSWORD, ESYS_TR_NONE,
                           ESYS_TR_NONE, &no_password, &area, &handle);
-  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("make", index), code);
+  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("create", index), code);
   return handle;
 }
 
@@ -158,11 +159,11 @@ Result<FoundBlob> FindBlob(const Tpm& tpm, const std::string& file,
     ASSIGN_OR_RETURN(const auto content, ReadFromNv(tpm));
     if (content) return FoundBlob{in_nv, UnarmorBlob(*content)};
     looked += fmt::format("{}{}, {}", looked.empty() ? "" : ", ",
-                          esp ? on_esp : "(no ESP was found)", in_nv);
+                          esp ? on_esp : "the ESP (not found)", in_nv);
   }
   return Fail(ErrorKind::kCannotUnlock, "no-tpm-blob",
-              fmt::format("find a sealed secret: there is none in {}", Printable(looked, 300)),
-              "seal one first (seal-secret), or supply the secret in another way");
+              fmt::format("no sealed secret was found; searched {}", Printable(looked, 300)),
+              "seal a secret first (seal-secret), or supply the secret without the TPM");
 }
 
 std::optional<std::string> FindEsp() {
@@ -191,7 +192,8 @@ Result<std::optional<Bytes>> ReadFromEsp(const std::string& device, const char* 
   ASSIGN_OR_RETURN(const UniqueFd esp, MountEsp(device, /*writable=*/false));
   auto content = ReadSmallFile(PathIn(esp, name), limit);
   if (content) return content;
-  return Fail(ErrorKind::kOther, "esp", "read the ESP: " + content.error().message);
+  return Fail(ErrorKind::kOther, "esp",
+              "cannot read the EFI system partition: " + content.error().message);
 }
 
 Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
@@ -200,14 +202,16 @@ Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
   const std::string path = PathIn(esp, kBlobOnEsp);
   if (!replace && ::access(path.c_str(), F_OK) == 0) {
     return Fail(ErrorKind::kRefused, "exists",
-                fmt::format("write {} on the ESP: there is one already", kBlobOnEsp),
+                fmt::format("cannot write {} on the EFI system partition: the file already exists",
+                            kBlobOnEsp),
                 "replace it with --replace (in a job: \"replace\": true)");
   }
   const std::string folder = ParentPath(path);
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return FailEsp("write to", errno);
   // A boot in between finds the old file or the new one.
   if (const Status written = WriteWhole(path, content, /*replace=*/true); !written) {
-    return Fail(ErrorKind::kOther, "esp", "write to the ESP: " + written.error().message);
+    return Fail(ErrorKind::kOther, "esp",
+                "cannot write to the EFI system partition: " + written.error().message);
   }
   const UniqueFd open(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
   if (!open || ::syncfs(open.get()) != 0) return FailEsp("write to", errno);
@@ -218,8 +222,8 @@ Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace, TPM2_HANDLE index)
   ASSIGN_OR_RETURN(const auto old, Find(tpm, index));
   if (old && !replace) {
     return Fail(ErrorKind::kRefused, "tpm-nv-exists",
-                Named("make", index) + ": there is one already",
-                "replace what is in it with --replace");
+                "cannot " + Named("create", index) + ": it already exists",
+                "overwrite it with --replace");
   }
   if (old) RETURN_IF_ERROR(Undefine(tpm, *old, index));
   ASSIGN_OR_RETURN(const ESYS_TR handle, Define(tpm, index, blob.size()));
@@ -246,7 +250,7 @@ Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm, TPM2_HANDLE index) {
   TPM2B_NV_PUBLIC* area_raw = nullptr;
   TSS2_RC code = Esys_NV_ReadPublic(tpm.esys(), *handle, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE,
                                     &area_raw, nullptr);
-  if (code != TSS2_RC_SUCCESS) return FailTpm(Named("look at", index), code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm(Named("inspect", index), code);
   const EsysPtr<TPM2B_NV_PUBLIC> area(area_raw);
   const std::size_t size = std::min<std::size_t>(area->nvPublic.dataSize, kMaxBlob);
   Bytes blob;
@@ -266,7 +270,8 @@ Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm, TPM2_HANDLE index) {
 Status RemoveFromNv(const Tpm& tpm, TPM2_HANDLE index) {
   ASSIGN_OR_RETURN(const auto handle, Find(tpm, index));
   if (!handle) {
-    return Fail(ErrorKind::kUsage, "not-found", Named("remove", index) + ": there is none");
+    return Fail(ErrorKind::kUsage, "not-found",
+                "cannot " + Named("remove", index) + ": it does not exist");
   }
   return Undefine(tpm, *handle, index);
 }

@@ -96,7 +96,7 @@ std::vector<unsigned> NumbersOf(const PcrValues& values) {
 
 std::unexpected<Error> Refused(std::string_view code, const std::string& message,
                                std::string_view hint) {
-  return Fail(ErrorKind::kCannotUnlock, code, "unseal the secret: " + message, hint);
+  return Fail(ErrorKind::kCannotUnlock, code, "cannot unseal the secret: " + message, hint);
 }
 
 Status CheckTpm(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob) {
@@ -106,20 +106,22 @@ Status CheckTpm(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob) {
   if (identity && identity == blob.identity) {
     return Refused(
         "tpm-cleared", "this TPM was cleared after the secret was sealed to it",
-        "the sealed secret is lost: supply the secret in another way, and seal it again");
+        "supply the secret without the TPM and seal it again; the old sealed secret is lost");
   }
   if (identity) {
-    return Refused("tpm-other", "it is sealed to the TPM of another machine",
-                   "use it on the machine that sealed it, or seal the secret on this one");
+    return Refused(
+        "tpm-other", "it was sealed to the TPM of another machine",
+        "use it on the machine where it was sealed, or seal the secret again on this machine");
   }
-  return Refused("tpm-other", "it is sealed to another TPM, or this TPM was cleared since",
-                 "supply the secret in another way, and seal it again");
+  return Refused("tpm-other",
+                 "it was sealed to another TPM, or this TPM has been cleared since then",
+                 "supply the secret without the TPM, and seal it again");
 }
 
 std::string_view Meaning(unsigned pcr) {
   switch (pcr) {
     case kPcrSecureBoot:
-      return "Secure Boot's state and keys";
+      return "Secure Boot state and keys";
     case kPcrKernelConfig:
       return "additions from outside the image: kernel command line (SMBIOS), credentials and "
              "add-ons on the ESP";
@@ -135,20 +137,23 @@ Status CheckLiteralPcrs(const PcrValues& now, const PcrValues& sealed) {
     const PcrValue& is = now.at(number);
     if (is == value) continue;
     if (code.empty()) code = fmt::format("tpm-pcr-{}", number);
-    words += fmt::format("{}PCR {} ({}) is {}, sealed for {}", words.empty() ? "" : "; ", number,
-                         Meaning(number), ToHex(is), ToHex(value));
+    words +=
+        fmt::format("{}PCR {} ({}) is {}, but the secret was sealed for {}",
+                    words.empty() ? "" : "; ", number, Meaning(number), ToHex(is), ToHex(value));
   }
   if (code.empty()) return {};
-  return Refused(code, words,
-                 "boot the image as it was booted when the secret was sealed, without additions");
+  return Refused(
+      code, words,
+      "boot the image exactly as it was booted when the secret was sealed, with nothing added");
 }
 
 Status CheckImageKey(const ImageKey& key, const SealedBlob& blob) {
   if (key.fingerprint == blob.signer) return {};
-  return Refused("tpm-other-image",
-                 fmt::format("the running image is signed with key {}, sealed for key {}",
-                             ToHex(key.fingerprint), ToHex(blob.signer)),
-                 "boot the image whose builder's key the secret was sealed for");
+  return Refused(
+      "tpm-other-image",
+      fmt::format("the running image is signed with key {}, but the secret was sealed for key {}",
+                  ToHex(key.fingerprint), ToHex(blob.signer)),
+      "boot an image that is signed with the key that the secret was sealed for");
 }
 
 // The signature that allows PCR 11 as it is now.
@@ -163,17 +168,18 @@ Result<PcrSignature> FindSignature(const std::vector<PcrSignature>& signatures,
   }
   return Refused(
       "tpm-pcr-11",
-      fmt::format(
-          "PCR 11 (the image and its boot phase) is {}, which none of the "
-          "image's {} signatures allows{}",
-          ToHex(now), of_signer,
-          blob.image ? "; it was " + ToHex(*blob.image) + " when it was sealed" : std::string()),
-      "boot the unchanged image anew: a secret is given once in each boot, and something "
+      fmt::format("PCR 11 (the image and its boot phase) is {}, which matches none of the image's "
+                  "{} signatures{}",
+                  ToHex(now), of_signer,
+                  blob.image ? "; it was " + ToHex(*blob.image) + " when the secret was sealed"
+                             : std::string()),
+      "reboot the unmodified image: the secret can be unsealed only once per boot, and something "
       "else may have been measured into PCR 11");
 }
 
 std::string ForgetText(const LockoutState& state) {
-  return fmt::format("wait: the TPM forgets one wrong try every {} s", state.seconds_per_try);
+  return fmt::format("wait before you try again: the TPM allows one more attempt every {} s",
+                     state.seconds_per_try);
 }
 
 std::unexpected<Error> Locked(const LockoutState& state) {
@@ -185,9 +191,9 @@ Status CheckLockout(const LockoutState& state, bool spend_last_try) {
   if (state.locked || state.tries_left() == 0) return Locked(state);
   if (state.tries_left() > 1 || spend_last_try) return {};
   return Refused("tpm-last-try",
-                 fmt::format("one more wrong PIN locks the TPM ({} of {} tries are spent)",
+                 fmt::format("one more wrong PIN will lock the TPM ({} of {} attempts used)",
                              state.failed, state.allowed),
-                 ForgetText(state) + "; or use the last one with --spend-last-try");
+                 ForgetText(state) + "; or use the last attempt now with --spend-last-try");
 }
 
 // ---- the TPM's part ----
@@ -212,8 +218,8 @@ Status AuthorizeImage(const Tpm& tpm, ESYS_TR session, const ImageKey& key,
   code = Esys_VerifySignature(tpm.esys(), loaded, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE,
                               &signed_digest, &wire, &ticket_raw);
   if (code != TSS2_RC_SUCCESS) {
-    return Refused("tpm-signature", "the image's signature over PCR 11 is not valid",
-                   "boot an unchanged image");
+    return Refused("tpm-signature", "the image's signature for PCR 11 is invalid",
+                   "boot an unmodified image");
   }
   const EsysPtr<TPMT_TK_VERIFIED> ticket(ticket_raw);
   ASSIGN_OR_RETURN(const TpmName name, NameOf(key));
@@ -224,7 +230,8 @@ Status AuthorizeImage(const Tpm& tpm, ESYS_TR session, const ImageKey& key,
   const TPM2B_NONCE no_reference{};
   code = Esys_PolicyAuthorize(tpm.esys(), session, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE,
                               &approved, &no_reference, &signer, ticket.get());
-  if (code != TSS2_RC_SUCCESS) return FailTpm("use the image's signature", code);
+  if (code != TSS2_RC_SUCCESS)
+    return FailTpm("apply the image's signature to the TPM policy", code);
   return {};
 }
 
@@ -233,7 +240,7 @@ Status UsePcrs(const Tpm& tpm, ESYS_TR session, const std::vector<unsigned>& num
   const TPML_PCR_SELECTION selection = SelectPcrs(numbers);
   const TSS2_RC code = Esys_PolicyPCR(tpm.esys(), session, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE,
                                       &as_they_are, &selection);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("use the PCRs", code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm("apply the PCRs to the TPM policy", code);
   return {};
 }
 
@@ -248,7 +255,7 @@ Result<TSS2_RC> UnsealOnce(const Tpm& tpm, ESYS_TR storage_key, ESYS_TR object,
   if (blob.pin) {
     const TSS2_RC code =
         Esys_PolicyAuthValue(tpm.esys(), session.get(), ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE);
-    if (code != TSS2_RC_SUCCESS) return FailTpm("use the PIN", code);
+    if (code != TSS2_RC_SUCCESS) return FailTpm("apply the PIN to the TPM policy", code);
   }
   TPM2B_SENSITIVE_DATA* raw = nullptr;
   const TSS2_RC code =
@@ -260,7 +267,7 @@ Result<TSS2_RC> UnsealOnce(const Tpm& tpm, ESYS_TR storage_key, ESYS_TR object,
 std::unexpected<Error> WrongPin(const Tpm& tpm) {
   ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
   return Refused("tpm-wrong-pin",
-                 fmt::format("the PIN is wrong; {} of {} tries are left until the TPM locks",
+                 fmt::format("the PIN is wrong; {} of {} attempts are left before the TPM locks",
                              state.tries_left(), state.allowed),
                  ForgetText(state));
 }
@@ -277,8 +284,7 @@ std::unexpected<Error> ExplainUnseal(const Tpm& tpm, TSS2_RC code) {
     }
     case TPM2_RC_POLICY_FAIL:
     case TPM2_RC_POLICY:
-      return Refused("bad-tpm-blob",
-                     "the TPM holds it to another policy than the blob says: it was changed",
+      return Refused("bad-tpm-blob", "it has been modified and no longer matches its TPM policy",
                      kSealAgain);
     default:
       return FailTpm("unseal the secret", code);
@@ -289,7 +295,7 @@ Result<TpmHandle> LoadObject(const Tpm& tpm, ESYS_TR storage_key, const SealedBl
   TPM2B_PUBLIC public_area{};
   TPM2B_PRIVATE private_area{};
   const auto changed = [] {
-    return Refused("bad-tpm-blob", "the TPM did not make it like this: it was changed", kSealAgain);
+    return Refused("bad-tpm-blob", "it has been modified since the TPM created it", kSealAgain);
   };
   if (!Unmarshalled(Tss2_MU_TPM2B_PUBLIC_Unmarshal, blob.public_area, public_area) ||
       !Unmarshalled(Tss2_MU_TPM2B_PRIVATE_Unmarshal, blob.private_area, private_area)) {
@@ -306,8 +312,9 @@ Result<TpmHandle> LoadObject(const Tpm& tpm, ESYS_TR storage_key, const SealedBl
 
 Status SetPin(const Tpm& tpm, ESYS_TR object, const UnsealOptions& options) {
   if (!options.pin) {
-    return Refused("tpm-pin-needed", "it was sealed with a PIN, and none was given",
-                   "run this where the PIN can be typed, or give it with --pin FILE");
+    return Refused(
+        "tpm-pin-needed", "it was sealed with a PIN, and none was given",
+        "run this command in a terminal to type the PIN, or pass the PIN with --pin FILE");
   }
   ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
   RETURN_IF_ERROR(CheckLockout(state, options.spend_last_try));
@@ -355,9 +362,10 @@ Result<PcrValues> LiteralValues(const Tpm& tpm, const SealOptions& options) {
     return tpm.ReadPcrs(numbers);
   }
   if (options.secure_boot) {
-    return Fail(ErrorKind::kUsage, "no-pcr-value",
-                "seal the secret: PCR 7 of another boot is not known here",
-                "seal it in the booted image, or leave PCR 7 out");
+    return Fail(
+        ErrorKind::kUsage, "no-pcr-value",
+        "cannot seal the secret: the value of PCR 7 in the rescue image's boot is unknown here",
+        "seal the secret from within the booted rescue image, or do not bind it to PCR 7");
   }
   return PcrValues{{kPcrKernelConfig, PcrValue{}}};
 }
@@ -365,11 +373,12 @@ Result<PcrValues> LiteralValues(const Tpm& tpm, const SealOptions& options) {
 Status CheckOptions(const SealOptions& options) {
   if (options.pin.size() > kMaxPin) {
     return Fail(ErrorKind::kUsage, "bad-pin",
-                fmt::format("seal the secret: the PIN is longer than {} bytes", kMaxPin));
+                fmt::format("cannot seal the secret: the PIN is longer than {} bytes", kMaxPin));
   }
   if (options.label.size() > kMaxLabel) {
-    return Fail(ErrorKind::kUsage, "bad-label",
-                fmt::format("seal the secret: the label is longer than {} bytes", kMaxLabel));
+    return Fail(
+        ErrorKind::kUsage, "bad-label",
+        fmt::format("cannot seal the secret: the label is longer than {} bytes", kMaxLabel));
   }
   return {};
 }
@@ -408,7 +417,8 @@ Status TryNow(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob,
   // The PIN is right: no try is spent.
   unseal.spend_last_try = true;
   auto secret = UnsealBlob(tpm, storage_key, blob, options.key, unseal);
-  if (!secret) return Fail(std::move(secret.error().Within("try what was sealed")));
+  if (!secret)
+    return Fail(std::move(secret.error().Within("the test of the newly sealed secret failed")));
   return {};
 }
 
@@ -418,10 +428,10 @@ Result<TpmHandle> ExpectedStorageKey(const Tpm& tpm, const std::string& expected
   if (expected.empty()) return key;
   ASSIGN_OR_RETURN(const TpmName name, NameOf(tpm, key.get()));
   if (ToHex(name) == expected) return key;
-  return Fail(ErrorKind::kCannotUnlock, "tpm-other",
-              fmt::format("use the TPM: its storage key is {}, expected was {}", ToHex(name),
-                          Printable(expected, 80)),
-              "it is another TPM, it was cleared, or somebody answers in its place");
+  return Fail(
+      ErrorKind::kCannotUnlock, "tpm-other",
+      fmt::format("the TPM's storage key is {}, expected {}", ToHex(name), Printable(expected, 80)),
+      "check that this is the right TPM: it may have been replaced, cleared or impersonated");
 }
 
 }  // namespace

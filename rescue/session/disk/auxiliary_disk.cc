@@ -22,8 +22,8 @@ template <typename T, typename Use>
 Result<T> WithDisk(const disk::FoundDisk& disk, bool read_only, const Use& use) {
   if (!CanHoldFiles(disk)) {
     return Fail(ErrorKind::kUsage, "not-found",
-                fmt::format("use {}: it has no file system that is read here", disk.path),
-                "bring the file on vfat or ext4");
+                fmt::format("cannot use {}: it has no supported file system", disk.path),
+                "use a disk with a vfat or ext4 file system");
   }
   const SignalsWait until_closed;
   ASSIGN_OR_RETURN(const std::string mount_point,

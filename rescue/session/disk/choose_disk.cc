@@ -51,7 +51,7 @@ std::string Describe(const RealFileSystem& volume, const FileView& linked,
   const std::string name = NameOf(volume, linked, layout);
   std::string text = fmt::format(
       "etcd{}{} ({}) in {}", name.empty() ? "" : " of ", Printable(name, 40), layout.kind->name,
-      layout.data_directory.empty() ? "its root" : Printable(layout.data_directory));
+      layout.data_directory.empty() ? "the root directory" : Printable(layout.data_directory));
   const std::int64_t last = LastWritten(linked, layout.data_directory);
   return last == 0 ? text : text + ", last written " + FormatTime(last);
 }
@@ -106,7 +106,7 @@ Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, boo
   }
   constexpr std::size_t kMost = 3;
   for (const Error& error : closed | std::views::take(kMost)) {
-    chosen.error().hint += fmt::format("; or {}: {}", error.message, error.hint);
+    chosen.error().hint += fmt::format(". Also, {}; {}", error.message, error.hint);
   }
   return chosen;
 }
@@ -169,7 +169,8 @@ Status LookFor(FoundDisk& disk, const OpenView& open) {
   }
   disk.etcds = *std::move(etcds);
   disk.is_candidate = !disk.etcds.empty();
-  disk.why = disk.is_candidate ? fmt::format("{}", fmt::join(disk.etcds, "; ")) : "no etcd on it";
+  disk.why =
+      disk.is_candidate ? fmt::format("{}", fmt::join(disk.etcds, "; ")) : "no etcd data found";
   return {};
 }
 
@@ -183,7 +184,7 @@ Status FindEtcds(std::vector<FoundDisk>& disks, const OpenView& open) {
   for (FoundDisk& disk : disks) {
     if (disk.in_use || disk.inside.kind != ContentKind::kFileSystem) continue;
     if (disk.size < kSmallest) {
-      disk.why = "too small for an etcd";
+      disk.why = "too small to hold etcd data";
     } else {
       volumes.push_back(&disk);
     }

@@ -13,9 +13,9 @@ Result<secret::Secret> FromTpm(const SecretFrom& from, std::optional<PinTries>& 
     if (!from.pin.empty()) return SecretBytes::CopyOf(from.pin.Reveal());
     tries = PinTries{state.tries_left(), state.allowed};
     return Fail(ErrorKind::kCannotUnlock, "tpm-pin-needed",
-                fmt::format("unseal the secret: it was sealed with a PIN; {} of {} tries are left",
+                fmt::format("cannot unseal the secret: it needs a PIN ({} of {} attempts left)",
                             state.tries_left(), state.allowed),
-                "type the PIN");
+                "enter the PIN");
   };
   return secret::Obtain("tpm", sources);
 }
@@ -38,7 +38,7 @@ Result<secret::Secret> ReadSecret(const SecretFrom& from, std::optional<PinTries
 }
 
 Result<std::string> FindSealedSecret() {
-  if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+  if (kIsOneFile) return NeedsFullProgram("use a TPM");
   const secret::SecretSources sources = secret::DefaultSources();
   ASSIGN_OR_RETURN(const secret::Tpm tpm, secret::Tpm::Open(sources.tpm));
   ASSIGN_OR_RETURN(secret::FoundBlob blob, secret::FindBlob(tpm, "", sources.credentials));
@@ -46,8 +46,8 @@ Result<std::string> FindSealedSecret() {
 }
 
 Result<secret::Secret> NoSecretKept() {
-  return Fail(ErrorKind::kCannotUnlock, "no-secret", "unlock the disk: its key was forgotten",
-              "give the secret again");
+  return Fail(ErrorKind::kCannotUnlock, "no-secret",
+              "cannot unlock the disk: its key is no longer in memory", "enter the secret again");
 }
 
 }  // namespace rescue::session
