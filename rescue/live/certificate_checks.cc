@@ -34,17 +34,17 @@ Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOp
   for (std::size_t at = renew.find('\n'); at != std::string::npos; at = renew.find('\n')) {
     renew.replace(at, 1, "; ");
   }
-  return Fail(ErrorKind::kRefused, "certificates-ended",
-              fmt::format("plan: {}: members that are alive cannot reach each other",
-                          faults.refused.front()),
-              fmt::format("{}. If the other members are lost all the same, add "
-                          "--accept certificates-ended",
-                          renew));
+  return Fail(
+      ErrorKind::kRefused, "certificates-ended",
+      fmt::format("plan: {}, so running members cannot reach each other", faults.refused.front()),
+      fmt::format("{}. If the other members really are lost, add --accept certificates-ended",
+                  renew));
 }
 
 std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
   auto faults = FindCertificateFaults(target);
-  for (std::string& text : faults.refused) text += ": others that are alive may only seem lost";
+  for (std::string& text : faults.refused)
+    text += ", so other members may be running although they appear to be lost";
   for (const std::string& text : faults.client_faults) {
     faults.refused.push_back(text + ": clients cannot connect until it is renewed");
   }

@@ -98,20 +98,29 @@ Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
   const bool one = members.size() == 1;
   const std::string reason =
       most == Presence::kServes
-          ? fmt::format("the cluster is alive: {} {} a leader", names, one ? "has" : "have")
+          ? fmt::format("the cluster is running: {} {} a leader", names, one ? "has" : "have")
       : most == Presence::kAnswers
           ? fmt::format("{} {} running and may have newer data", names, one ? "is" : "are")
-          : fmt::format("{} {} connections but {} not answer, and may have newer data", names,
+          : fmt::format("{} {} connections but {} not respond, and may have newer data", names,
                         one ? "accepts" : "accept", one ? "does" : "do");
   // Without data, an override could only start an empty second cluster, so none is offered.
   const bool is_empty = !HasWal(findings) && (findings == nullptr || !findings->backend ||
                                               findings->backend->latest.main <= 1);
   return Fail(ErrorKind::kRefused, "members-answer", "plan: " + reason,
-              fmt::format("`etcd-rescue diagnose{}` names the cause and the cure{}",
+              fmt::format("run `etcd-rescue diagnose{}` to find the cause and the fix{}",
                           target.data ? " " + target.words : "",
                           is_empty ? ""
-                                   : ". To discard the writes that only they have: --accept "
-                                     "members-answer"));
+                                   : ". To discard the writes that only those members have, add "
+                                     "--accept members-answer"));
+}
+
+std::vector<Member> NotResponding(const std::vector<Peer>& peers) {
+  std::vector<Member> members;
+  for (const Peer& peer : peers) {
+    if (peer.presence == Presence::kNobody && peer.unchecked.empty())
+      members.push_back(peer.member);
+  }
+  return members;
 }
 
 std::string DescribeUnchecked(const std::vector<Peer>& peers) {
@@ -205,6 +214,7 @@ LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings*
   return {.refusal = Refuse(target, peers, findings),
           .is_alone = survey.is_alone,
           .unchecked = DescribeUnchecked(peers),
+          .not_responding = NotResponding(survey.others),
           .knows_members = !peers.empty(),
           .survey = std::move(survey)};
 }

@@ -41,6 +41,8 @@ struct LiveMembers {
   bool is_alone = false;
   // A sentence that names the members whose state is unknown, and why. Empty if there are none.
   std::string unchecked;
+  // Members that were probed, and at whose address no etcd of this cluster is running.
+  std::vector<raftlog::Member> not_responding;
   bool knows_members = false;  // the data or the configuration lists other members
   MemberSurvey survey;
 };

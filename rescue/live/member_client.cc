@@ -34,7 +34,7 @@ Status LoadFiles(SSL_CTX* context, const TlsFiles& files) {
     if (!status) return;
     status = Fail(ErrorKind::kUsage, "bad-certificate",
                   fmt::format("load the {} {}: {}", what, Printable(path, 200), reason),
-                  "name PEM files that etcdctl accepts for --cacert, --cert and --key");
+                  "specify PEM files that etcdctl accepts for --cacert, --cert and --key");
   };
   ::ERR_clear_error();
   if (!files.cacert.empty()) {

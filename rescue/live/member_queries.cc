@@ -52,8 +52,8 @@ PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
     set(Contact::kNoAnswer, "it does not use TLS");
   } else {
     set(Contact::kNoAnswer, error.code == failure::kMalformed
-                                ? "its answer is not HTTP"
-                                : "it closed the connection without an answer");
+                                ? "its response is not HTTP"
+                                : "it closed the connection without a response");
   }
   return answers;
 }
@@ -129,7 +129,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   const auto cluster_id = raftlog::ParseMemberId(members->Header("x-etcd-cluster-id"));
   if (!cluster_id) {
     answers.contact = Contact::kNoAnswer;
-    answers.problem = "its answer is not from etcd";
+    answers.problem = "its response is not from etcd";
     return publish(answers);
   }
   answers.contact = Contact::kAnswered;

@@ -36,7 +36,7 @@ Peer ToPeer(const MemberAnswers& answers, const PeerPortAnswers& best, const Pro
   if (best.timed_out) {
     const std::chrono::duration<double> waited =
         std::chrono::floor<std::chrono::duration<int, std::ratio<1, 2>>>(scope.elapsed);
-    peer.problem = fmt::format("no answer within {:g} s", waited.count());
+    peer.problem = fmt::format("no response within {:g} s", waited.count());
   }
   if (peer.contact == Contact::kUnknown) peer.unchecked = peer.problem;
   if (peer.contact == Contact::kNoAnswer) peer.presence = Presence::kAccepts;

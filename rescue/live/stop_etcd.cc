@@ -149,8 +149,8 @@ PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
 std::unexpected<Error> Busy(const datadir::Target& target, std::string_view reason) {
   const node::NodeKind& kind = *target.places.kind;
   return Fail(ErrorKind::kRefused, "in-use", fmt::format("lock the data directory: {}", reason),
-              fmt::format("`etcd-rescue next` says how its cluster is; when that is lost for "
-                          "certain, stop etcd here{}{}, then run this again",
+              fmt::format("run `etcd-rescue next` to see the state of the cluster. If quorum is "
+                          "lost for good, stop etcd on this node{}{}, then run this again",
                           kind.stop.empty() ? "" : ": ", kind.stop));
 }
 
@@ -160,14 +160,15 @@ Status RefuseConnected(const datadir::Target& target, const StuckEtcd& etcd,
   if (!peers.listens) {
     return Fail(
         ErrorKind::kRefused, "in-use",
-        fmt::format("lock the data directory: {} has locked it, and is no etcd of this member",
+        fmt::format("lock the data directory: {} holds the lock, and is not this member's etcd",
                     etcd.name),
-        fmt::format("wait for its end, or end it with kill {}; then run this again", etcd.number));
+        fmt::format("wait for it to exit, or stop it with kill {}; then run this again",
+                    etcd.number));
   }
   if (peers.connected.empty() || only_looks) return {};
-  return Busy(target, fmt::format("{} is connected to another member ({}): with more than half of "
-                                  "them the cluster works",
-                                  etcd.name, peers.connected));
+  return Busy(target,
+              fmt::format("{} is connected to another member ({}), so the cluster may have quorum",
+                          etcd.name, peers.connected));
 }
 
 // Sizes and times of etcd's files. Nothing when one was written to within the last tick of the
@@ -250,7 +251,7 @@ void KillWaitingEtcd(const datadir::DataPlaces& places) {
 Status RefuseStarted(const datadir::Target& target) {
   const pid_t started = FindStarted(target);
   if (started == 0) return {};
-  return Busy(target, host::ProcessName(started) + " is just starting, or ending, on it");
+  return Busy(target, host::ProcessName(started) + " is starting or shutting down");
 }
 
 Result<std::optional<StuckEtcd>> FindStuckEtcd(const datadir::Target& target, bool only_looks) {
@@ -261,7 +262,8 @@ Result<std::optional<StuckEtcd>> FindStuckEtcd(const datadir::Target& target, bo
   while (LockerOfBackend(target.places) != etcd.number) {
     if (WaitFor(etcd.process.get(), kBetweenLooks)) return std::nullopt;
     if (steady_clock::now() > deadline) {
-      return Busy(target, etcd.name + " was started on it, and has not opened it yet");
+      return Busy(target,
+                  etcd.name + " was started with this directory, but has not opened it yet");
     }
   }
   if (WaitFor(etcd.process.get(), kToConnect)) return std::nullopt;
@@ -295,8 +297,8 @@ bool LookBeside(const datadir::Target& target, const StuckEtcd& etcd,
 std::unexpected<Error> WritesTooMuch(const datadir::Target& target, const StuckEtcd& etcd) {
   const std::string_view stop = target.places.kind->stop;
   return Fail(ErrorKind::kRefused, "etcd-writes",
-              fmt::format("read the data directory: {} writes to it all the time, so what is read "
-                          "does not fit together",
+              fmt::format("read the data directory: {} writes to it continuously, so a consistent "
+                          "read is not possible",
                           etcd.name.empty() ? "etcd" : etcd.name),
               fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
@@ -305,9 +307,9 @@ Result<datadir::DataLock> TakeOver(const datadir::Target& target, const StuckEtc
   // The check fails for an etcd that is exiting, because it no longer listens.
   Status isolated = RefuseConnected(target, etcd);
   if (!isolated && !WaitFor(etcd.process.get(), kBetweenLooks)) return Fail(isolated.error());
-  if (!Kill(etcd)) return FailErrno("end", etcd.name, errno);
+  if (!Kill(etcd)) return FailErrno("kill", etcd.name, errno);
   if (!WaitFor(etcd.process.get(), kToEnd)) {
-    return Busy(target, etcd.name + " does not end when it is killed");
+    return Busy(target, etcd.name + " did not exit after SIGKILL");
   }
   return datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kExclusive);
 }

@@ -15,9 +15,9 @@ constexpr std::uint64_t kMostBytes = kMiB;
 constexpr std::pair<const char*, std::string_view> kFiles[] = {
     {"peer-cert-file", "peer certificate"},
     {"peer-client-cert-file", "peer client certificate"},
-    {"peer-trusted-ca-file", "CA of the peer certificates"},
+    {"peer-trusted-ca-file", "peer CA certificate"},
     {"cert-file", "server certificate"},
-    {"trusted-ca-file", "CA of the clients"}};
+    {"trusted-ca-file", "client CA certificate"}};
 
 struct Period {
   std::int64_t from = 0;
@@ -83,8 +83,8 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     const auto pem = ReadWhole(view, file->second, kMostBytes);
     auto periods = pem ? PeriodsOf(*pem) : std::vector<Period>();
     if (periods.empty()) {
-      const std::string why = pem                       ? "holds no certificate"
-                              : IsNotFound(pem.error()) ? "is not there"
+      const std::string why = pem                       ? "contains no certificate"
+                              : IsNotFound(pem.error()) ? "does not exist"
                                                         : "cannot be read";
       faults.warnings.push_back(fmt::format("the {} {} {}", what, shown, why));
       continue;
@@ -104,9 +104,9 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     (is_for_peers ? faults.refused : faults.client_faults)
         .push_back(
             has_ended
-                ? fmt::format("the {} {} ended on {}", what, shown, FormatTime(last.until, "%F"))
-                : fmt::format("the {} {} begins on {}, and this machine's clock says {}", what,
-                              shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
+                ? fmt::format("the {} {} expired on {}", what, shown, FormatTime(last.until, "%F"))
+                : fmt::format("the {} {} is not valid until {}, but the date on this machine is {}",
+                              what, shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
   }
   return faults;
 }
@@ -141,7 +141,7 @@ std::vector<std::string> CheckCertificateAddresses(const FileView& view, const L
         layout.kind->renew.contains("kubeadm")
             ? fmt::format("Move it and its key away, then run `kubeadm init phase certs etcd-{}`",
                           use.role)
-            : "Issue one that includes this address";
+            : "Issue a certificate that includes this address";
     warnings.push_back(
         fmt::format("the {} certificate {} is not valid for {}, so {} will reject it. {}", use.role,
                     Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", "),
@@ -159,13 +159,13 @@ std::string RestartCommand(const NodeKind& kind) {
 
 std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
   if (faults.is_clock) return "set this machine's clock: date -s 'YYYY-MM-DD HH:MM'";
-  std::string renew = kind.renew.empty() ? "renew them on every member, with what made them"
-                                         : std::string(kind.renew);
+  std::string renew = kind.renew.empty()
+                          ? "renew the certificates on every member, with the tool that issued them"
+                          : std::string(kind.renew);
   if (faults.ca.empty()) return renew;
   // A distribution keeps its CA in its own database, too.
   if (!kind.home.usual.empty()) {
-    return fmt::format("the CA comes first: its documentation says how {} gets a new one",
-                       kind.name);
+    return fmt::format("renew the CA first, as the documentation of {} describes", kind.name);
   }
   // With the same key, what it has signed goes on to count.
   const std::string path = ShellWord(faults.ca);

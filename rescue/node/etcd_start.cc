@@ -86,8 +86,8 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
                (other->data_dir != said.manifest->data_dir ||
                 other->mounts != said.manifest->mounts)) {
       said.warnings.push_back(
-          fmt::format("{} starts an etcd, too, with --data-dir {}: kubelet reads every file there; "
-                      "move it away",
+          fmt::format("{} also starts an etcd, with --data-dir {}; move it elsewhere, because "
+                      "kubelet reads every file in that directory",
                       Printable(node_path), Printable(other->data_dir)));
     }
   }
@@ -105,7 +105,7 @@ void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
         auto manifest = ReadManifest(files.view(), path, kind.form, files.Shown(path));
         if (!manifest || manifest->data_dir.empty()) continue;
         const std::string data = HostPath(*manifest, manifest->data_dir).value_or("");
-        named.try_emplace(data, fmt::format("{} names {}", files.Shown(path), data));
+        named.try_emplace(data, fmt::format("{} specifies {}", files.Shown(path), data));
         said.path = path;
         said.manifest = *std::move(manifest);
       }
@@ -116,7 +116,7 @@ void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
   said.path.clear();
   said.manifest.reset();
   said.warnings.push_back(
-      fmt::format("which data directory etcd uses is not known: {}",
+      fmt::format("cannot determine which data directory etcd uses: {}",
                   Printable(fmt::format("{}", fmt::join(std::views::values(named), ", ")))));
 }
 
@@ -167,7 +167,7 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
     }
     if (!manifest.shell_command) return;
     said.warnings.push_back(fmt::format(
-        "{}: how etcd is started could not be read: its flags are not known", unit->path));
+        "{}: cannot parse the command that starts etcd, so its flags are unknown", unit->path));
     return;
   }
   said.path = files.Find(unit->path).value_or("");
@@ -206,7 +206,7 @@ void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
     if (said.manifest) said.kind = &KindOf("service");
     if (said.warnings.empty() && !said.manifest) {
       said.warnings.push_back(fmt::format(
-          "there is no {}: nothing says which data directory etcd uses", kind.manifest));
+          "{} does not exist, so the data directory that etcd uses is unknown", kind.manifest));
     }
   }
 }

@@ -12,9 +12,9 @@ constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
 // After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
 constexpr std::string_view kPodIsStopped =
     "crictl ps --name etcd lists no container, or after 30 seconds";
-constexpr std::string_view kBringEtcdctl = "bring it, from etcd's release of the same version";
+constexpr std::string_view kBringEtcdctl = "install it from the etcd release of the same version";
 constexpr std::string_view kRecoverPlaybook =
-    "Kubespray's playbook recover-control-plane.yml: it deletes this data directory; do not run it";
+    "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
 
 // Where a volume's files are on the running node.
 // Constellation, image/base/mkosi.skeleton/etc/fstab: the state disk is /run/state.
@@ -67,27 +67,28 @@ constexpr NodeKind kUnit = {.data_directory = "/var/lib/etcd",
                             .form = ManifestForm::kVariables,
                             .unit = "etcd",
                             .stop = "systemctl stop etcd",
-                            .is_stopped = "systemctl is-active etcd says inactive",
+                            .is_stopped = "systemctl is-active etcd prints inactive",
                             .start = "systemctl start etcd"};
 
 constexpr NodeKind kClusterApi = {
     .others =
         // A paused cluster deletes nothing yet.
-    "where Cluster API runs: kubectl -n NAMESPACE delete machine --wait=false, with the Machines "
-    "of all lost nodes at once\n"
+    "in the management cluster: kubectl -n NAMESPACE delete machine --wait=false, with the "
+    "Machines of all lost nodes at once\n"
     "then: kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
     "'{\"spec\":{\"paused\":false}}'\n"
-    "it makes new ones, one after the other",
-    .undone_by = "Cluster API may replace this machine, too, while its cluster is unhealthy",
+    "Cluster API then creates new machines, one at a time",
+    .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
     .hold_back =
         "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
         "'{\"spec\":{\"paused\":true}}'"};
 
 constexpr NodeKind kRancher = {
     .others =
-        "where Rancher runs: the same command as before, with false\n"
-        "in Rancher: delete the machines of all lost nodes: it makes new ones",
-    .undone_by = "Rancher may replace this machine, too, while its cluster is unhealthy",
+        "in the Rancher management cluster: repeat the kubectl patch that paused the cluster, with "
+        "false\n"
+        "in Rancher: delete the machines of all lost nodes; Rancher creates new ones",
+    .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
     .hold_back =
         "kubectl -n fleet-default patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
         "'{\"spec\":{\"paused\":true}}'"};
@@ -101,21 +102,21 @@ constexpr NodeKind kK3s = {
              "/etc/rancher/k3s/config.yaml"},
     .program = "k3s-server",
     .stop = "systemctl stop k3s",
-    .is_stopped = "systemctl is-active k3s says inactive",
+    .is_stopped = "systemctl is-active k3s prints inactive",
     .start = "systemctl start k3s",
     .first_start =
-        "start K3s with the old cluster's token, which opens the certificates that are in the "
+        "start K3s with the old cluster's token, which decrypts the certificates stored in the "
         "data:\n"
-        "in /etc/rancher/k3s/config.yaml: the old server's /var/lib/rancher/k3s/server/token as "
-        "`token`\n"
+        "in /etc/rancher/k3s/config.yaml: set `token` to the content of "
+        "/var/lib/rancher/k3s/server/token on the old server\n"
         "here:  systemctl start k3s",
     .renew = "on each server: systemctl restart k3s",
     .others =
         "here:  k3s kubectl delete node NODE\n"
         "here:  cat /var/lib/rancher/k3s/server/token\n"
         "there: systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/\n"
-        "there: in /etc/rancher/k3s/config.yaml: what this printed as `token`, and "
-        "https://HERE:6443 as `server`; take --server and --cluster-init out of the unit\n"
+        "there: in /etc/rancher/k3s/config.yaml, set `token` to that token and `server` to "
+        "https://HERE:6443 (and take --server and --cluster-init out of the unit)\n"
         "there: systemctl start k3s",
     .etcdctl =
         "etcdctl --cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
@@ -139,20 +140,20 @@ constexpr NodeKind kRke2 = {
     .is_stopped = "pgrep -x etcd prints nothing",
     .start = "systemctl start rke2-server",
     .first_start =
-        "start RKE2 with the old cluster's token, which opens the certificates that are in the "
+        "start RKE2 with the old cluster's token, which decrypts the certificates stored in the "
         "data:\n"
-        "in /etc/rancher/rke2/config.yaml: the old server's /var/lib/rancher/rke2/server/token as "
-        "`token`\n"
+        "in /etc/rancher/rke2/config.yaml: set `token` to the content of "
+        "/var/lib/rancher/rke2/server/token on the old server\n"
         "here:  systemctl start rke2-server",
     .renew = "on each server: systemctl restart rke2-server",
     .others =
-        "here:  /var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
-        "delete node NODE\n"
+        "here:  /var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml delete "
+        "node NODE\n"
         "here:  cat /var/lib/rancher/rke2/server/token\n"
         "there: systemctl stop rke2-server; rke2-killall.sh; mv /var/lib/rancher/rke2/server/db "
         "/root/\n"
-        "there: in /etc/rancher/rke2/config.yaml: what this printed as `token`, and "
-        "https://HERE:9345 as `server`; take --server and --cluster-init out of the unit\n"
+        "there: in /etc/rancher/rke2/config.yaml, set `token` to that token and `server` to "
+        "https://HERE:9345 (and take --server and --cluster-init out of the unit)\n"
         "there: systemctl start rke2-server",
     .etcdctl =
         "/var/lib/rancher/rke2/bin/crictl -c /var/lib/rancher/rke2/agent/etc/crictl.yaml exec "
@@ -170,14 +171,14 @@ constexpr NodeKind kRke2 = {
 constexpr NodeKind kSet = {.stop = "kubectl scale statefulset etcd --replicas=0",
                            .is_stopped = "kubectl get pods lists no etcd-N",
                            .start =
-                               "the survivor alone, with N from its name:\n"
+                               "run only the survivor's pod (ordinal N):\n"
                                "kubectl patch statefulset etcd --type=merge -p "
                                "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
                            .others =
                                "kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL\n"
                                "kubectl delete pvc data-NAME\n"
-                               "then let it run, too, by `replicas` and `start` as above, with "
-                               "--initial-cluster-state=existing",
+                               "then adjust `replicas` and `start` as above to run that pod too, "
+                               "with --initial-cluster-state=existing",
                            .places = kRoot};
 
 // Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.
@@ -188,10 +189,10 @@ constexpr NodeKind kKops = {
     .stop = "mv /etc/kubernetes/manifests/etcd-*.manifest /root/",
     .is_stopped = "pgrep -x etcd prints nothing",
     .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
-    .others = "there: start the machine with new, empty etcd volumes: it joins by itself",
+    .others = "there: start the machine with new, empty etcd volumes; it joins automatically",
     .undone_by =
-        "an old master whose volumes are attached again: delete the etcd volumes of all "
-        "lost ones first, in the cloud",
+        "an old control plane node can undo the rescue if its volumes are attached again: first "
+        "delete the etcd volumes of all lost nodes in the cloud",
     .etcdctl =
         "etcdctl --endpoints=ENDPOINT --cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
         "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
@@ -223,18 +224,18 @@ constexpr NodeKind kKinds[] = {
           .others = "only after kubectl works again:\n"
                     "in the cloud: delete the VM of NAME with its state disk\n"
                     "kubectl delete node NAME\n"
-                    "in the cloud: add one control-plane VM; it joins by itself",
+                    "in the cloud: add one control-plane VM; it joins automatically",
           .places = kStateDisk,
           .checks_disk = true}),
     {.name = "talos",
      .data_directory = "/var/lib/etcd",
      .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},
-     .stop = "talosctl reboot, and work on the disk; or let apply end etcd",
+     .stop = "talosctl reboot, then work on the disk; or let apply kill etcd",
      .is_stopped = "the node is down",
-     .start = "nothing to do: Talos starts it by itself",
+     .start = "nothing to do, Talos starts it automatically",
      .others =
          "talosctl -n NAME reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\n"
-         "where etcd has a volume of its own (from 1.14): the same with ETCD instead of EPHEMERAL",
+         "if etcd has its own volume (Talos 1.14 and later), use ETCD instead of EPHEMERAL",
      .etcdctl = "talosctl etcd",
      .told = Told::kByRow,
      .compacts = false},
@@ -245,10 +246,10 @@ constexpr NodeKind kKinds[] = {
      .stop = "pcs resource disable etcd",
      .is_stopped = "pcs status lists it as stopped",
      .start = "pcs resource enable etcd",
-     .others = "there: pcs cluster start: it joins by itself",
+     .others = "there: pcs cluster start (the node joins automatically)",
      .refused =
-         "Pacemaker runs this etcd, and forces a new cluster by itself once the other node is "
-         "fenced: pcs status says what it waits for, pcs resource cleanup etcd lets it try again"},
+         "Pacemaker manages this etcd, and forces a new cluster once the other node is fenced; pcs "
+         "status shows what it is waiting for, and pcs resource cleanup etcd makes it retry"},
     {.name = "openshift",
      .data_directory = "/var/lib/etcd",
      .signs = {"/etc/kubernetes/static-pod-resources", "/etc/kubernetes/manifests/etcd-pod.yaml",
@@ -257,11 +258,11 @@ constexpr NodeKind kKinds[] = {
      .stop = "mv /etc/kubernetes/manifests/etcd-pod.yaml /root/",
      .is_stopped = kPodIsStopped,
      .start = "mv /root/etcd-pod.yaml /etc/kubernetes/manifests/",
-     .others = "there: boot the machine: it joins by itself\n"
-               "here:  for one that is lost: oc delete machine -n openshift-machine-api MACHINE\n"
-               "here:  without the Machine API: oc delete node NAME, then install it anew",
-     .undone_by =
-         "an old master that still runs: etcd here asks it first, and may move its own member away",
+     .others = "there: boot the machine; it joins automatically\n"
+               "here:  if the machine is lost: oc delete machine -n openshift-machine-api MACHINE\n"
+               "here:  without the Machine API: oc delete node NAME, then reinstall the node",
+     .undone_by = "if an old control plane node is still running, the etcd pod on this node "
+                  "queries it at startup and may move the rescued data aside",
      .hold_back = "ssh core@NAME sudo systemctl poweroff",
      .etcdctl = "crictl exec $(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl "
                 "--endpoints=https://localhost:2379",
@@ -276,10 +277,10 @@ constexpr NodeKind kKinds[] = {
      .data_directory = "/var/lib/etcd",
      .signs = {"/opt/rke"},
      .stop = "docker stop etcd",
-     .is_stopped = "docker ps lists no etcd",
+     .is_stopped = "docker ps does not list etcd",
      .start = "docker start etcd",
-     .others = "take NAME out of cluster.yml: rke up\n"
-               "put it back in with an empty /var/lib/etcd: rke up",
+     .others = "take NAME out of cluster.yml, then run rke up\n"
+               "add it again with an empty /var/lib/etcd, then run rke up",
      .etcdctl = "docker exec etcd etcdctl",
      .told = Told::kByRow},
     // On Ubuntu and RHEL. It lets etcdadm install to /usr/bin, others to /opt/bin.
@@ -299,8 +300,9 @@ constexpr NodeKind kKinds[] = {
               "here:  v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')\n"
               "here:  echo \"etcdadm download --version $v && etcdadm join https://HERE:2379 "
               "--version $v\"\n"
-              "there: what this printed",
-          .undone_by = "etcdadm init and etcdadm reset here: both delete this data directory",
+              "there: run the command that this prints",
+          .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
+                       "data directory",
           .etcdctl = "/opt/bin/etcdctl.sh",
           .told = Told::kByRow}),
     // Gentoo's package has a unit of systemd, too.
@@ -310,7 +312,7 @@ constexpr NodeKind kKinds[] = {
           .others_signs = {kAdmin, kPod.manifest, "/lib/systemd/systemd", "/etc/default/etcd"},
           .unit = "/etc/init.d/etcd",
           .stop = "rc-service etcd stop",
-          .is_stopped = "rc-service etcd status says stopped",
+          .is_stopped = "rc-service etcd status prints stopped",
           .start = "rc-service etcd start",
           .is_restarted = false}),
     With(kUnit,
@@ -323,21 +325,21 @@ constexpr NodeKind kKinds[] = {
                  .others_signs = {kAdmin, kPod.manifest, "/var/lib/kubelet"},
                  .unit = "etcd-member",
                  .stop = "systemctl stop etcd-member",
-                 .is_stopped = "systemctl is-active etcd-member says inactive",
+                 .is_stopped = "systemctl is-active etcd-member prints inactive",
                  .start = "systemctl start etcd-member"}),
     With(kPod, With(kClusterApi, {.name = "cluster-api", .signs = {"/run/cluster-api"}})),
     With(kPod, {.name = "minikube",
                 .data_directory = "/var/lib/minikube/etcd",
                 .signs = {"/var/lib/minikube/certs"},
-                .others = "where minikube is used: minikube node delete NAME\n"
-                          "there, too: minikube node add --control-plane"}),
+                .others = "on the minikube host: minikube node delete NAME\n"
+                          "then: minikube node add --control-plane"}),
     With(
         kPod,
         {.name = "kubeadm",
          .needs = {"/etc/kubernetes", "kubelet"},
          .first_start =
-             "make this machine a node, with the old cluster's /etc/kubernetes/pki and its "
-             "configuration (kubeadm-config; with encryption at rest that file, too):\n"
+             "make this machine a node, using the old cluster's /etc/kubernetes/pki, its "
+             "kubeadm-config and, if Secrets are encrypted at rest, its encryption configuration:\n"
              "kubeadm init --config FILE --ignore-preflight-errors=DirAvailable--var-lib-etcd",
          // For a minute after the loss its Node is still Ready, and whoever joins under that name is
          // refused.
@@ -346,7 +348,7 @@ constexpr NodeKind kKinds[] = {
                    "--ignore-not-found\n"
                    "here:  k=$(kubeadm init phase upload-certs --upload-certs | tail -1)\n"
                    "here:  kubeadm token create --print-join-command --certificate-key $k\n"
-                   "there: what this printed",
+                   "there: run the command that this prints",
          .annotation = "kubeadm.alpha.kubernetes.io/cri-socket"}),
     // Nothing of Kubernetes is there, and nothing says how etcd is started.
     {.name = "plain", .data_directory = "/var/lib/etcd"},
@@ -365,7 +367,7 @@ constexpr NodeKind kKinds[] = {
      .form = ManifestForm::kVariables,
      .unit = "etcd-events",
      .stop = "systemctl stop etcd-events",
-     .is_stopped = "systemctl is-active etcd-events says inactive",
+     .is_stopped = "systemctl is-active etcd-events prints inactive",
      .start = "systemctl start etcd-events",
      .undone_by = kRecoverPlaybook,
      .etcdctl = "etcdctl.sh --endpoints=https://127.0.0.1:2383",
@@ -388,20 +390,21 @@ constexpr NodeKind kKinds[] = {
     With(kK3s, With(kRancher, {.name = "rancher-k3s",
                                .signs = {"/etc/rancher/k3s/config.yaml.d/50-rancher.yaml"}})),
     // Alpine.
-    With(kK3s, {.name = "k3s-openrc",
-                .signs = {"/etc/init.d/k3s"},
-                .unit = "/etc/init.d/k3s",
-                .stop = "rc-service k3s stop",
-                .is_stopped = "rc-service k3s status says stopped",
-                .start = "rc-service k3s start",
-                .renew = "on each server: rc-service k3s restart",
-                .others = "here:  k3s kubectl delete node NODE\n"
-                          "here:  cat /var/lib/rancher/k3s/server/token\n"
-                          "there: rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/\n"
-                          "there: in /etc/rancher/k3s/config.yaml: what this printed as `token`, "
-                          "and https://HERE:6443 as `server`; take --server and --cluster-init out "
-                          "of /etc/init.d/k3s\n"
-                          "there: rc-service k3s start"}),
+    With(kK3s,
+         {.name = "k3s-openrc",
+          .signs = {"/etc/init.d/k3s"},
+          .unit = "/etc/init.d/k3s",
+          .stop = "rc-service k3s stop",
+          .is_stopped = "rc-service k3s status prints stopped",
+          .start = "rc-service k3s start",
+          .renew = "on each server: rc-service k3s restart",
+          .others =
+              "here:  k3s kubectl delete node NODE\n"
+              "here:  cat /var/lib/rancher/k3s/server/token\n"
+              "there: rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/\n"
+              "there: in /etc/rancher/k3s/config.yaml, set `token` to that token and `server` to "
+              "https://HERE:6443 (and take --server and --cluster-init out of /etc/init.d/k3s)\n"
+              "there: rc-service k3s start"}),
     With(kK3s, {.name = "k3s"}),
     With(kRke2, With(kRancher, {.name = "rancher-rke2",
                                 .signs = {"/etc/rancher/rke2/config.yaml.d/50-rancher.yaml"}})),
@@ -413,16 +416,16 @@ constexpr NodeKind kKinds[] = {
      .unit = "k0scontroller",
      .home = {"/var/lib/k0s", "--data-dir", "", "", ""},
      .stop = "systemctl stop k0scontroller",
-     .is_stopped = "systemctl is-active k0scontroller says inactive",
+     .is_stopped = "systemctl is-active k0scontroller prints inactive",
      .start = "systemctl start k0scontroller",
      .renew = "on each controller: systemctl restart k0scontroller",
-     .others =
-         "there: k0s stop; k0s reset\n"
-         "here:  k0s token create --role=controller\n"
-         "there: put it into the file token; see that port 2380 of HERE can be reached: before "
-         "1.35.5 it votes at once, and nothing can be written until it runs\n"
-         "there: k0s install controller --token-file token, with its former flags "
-         "(--enable-worker); k0s start",
+     .others = "there: k0s stop; k0s reset\n"
+               "here:  k0s token create --role=controller\n"
+               "there: save the output in a file named token, and check that port 2380 of HERE is "
+               "reachable (before k0s 1.35.5 a new member votes at once, so writes fail until it "
+               "is running)\n"
+               "there: k0s install controller --token-file token, with its previous flags (such as "
+               "--enable-worker); k0s start",
      .etcdctl = "etcdctl --cacert=/var/lib/k0s/pki/etcd/ca.crt "
                 "--cert=/var/lib/k0s/pki/etcd/server.crt --key=/var/lib/k0s/pki/etcd/server.key",
      .told = Told::kByRow,
@@ -434,7 +437,7 @@ constexpr NodeKind kKinds[] = {
      .manifest = "/var/snap/k8s/common/args/etcd",
      .form = ManifestForm::kArguments,
      .stop = "snap stop k8s.etcd",
-     .is_stopped = "snap services k8s.etcd says inactive",
+     .is_stopped = "snap services k8s.etcd shows inactive",
      .start = "snap start k8s.etcd",
      .renew = "on each control plane node: k8s refresh-certs --expires-in 1y",
      .others = "here:  snap stop k8s\n"
@@ -443,10 +446,10 @@ constexpr NodeKind kKinds[] = {
                "here:  snap start k8s\n"
                "here:  k8s remove-node --force NAME\n"
                "here:  snap list k8s\n"
-               "there: snap remove --purge k8s; snap install k8s --classic --channel=TRACKING, as "
-               "this printed it\n"
+               "there: snap remove --purge k8s; snap install k8s --classic --channel=TRACKING, "
+               "with the channel that snap list shows\n"
                "here:  k8s get-join-token NAME\n"
-               "there: k8s join-cluster with what this printed",
+               "there: k8s join-cluster with the token that this prints",
      .etcdctl = "etcdctl --endpoints=https://127.0.0.1:2379 "
                 "--cacert=/var/snap/k8s/common/var/lib/etcd/ca.crt "
                 "--cert=/var/snap/k8s/common/var/lib/etcd/server.crt "
@@ -458,13 +461,13 @@ constexpr NodeKind kKinds[] = {
      .manifest = "/var/snap/etcd/common/etcd.conf.yml",
      .form = ManifestForm::kYaml,
      .stop = "snap stop etcd",
-     .is_stopped = "snap services etcd says inactive",
+     .is_stopped = "snap services etcd shows inactive",
      .start = "snap start etcd",
      .others = "here:  systemctl start $(basename -a /etc/systemd/system/jujud-*.service)\n"
-               "where Juju is used: juju remove-unit --force etcd/N, with N of each lost one\n"
+               "on the Juju client: juju remove-unit --force etcd/N, for each lost unit N\n"
                "then: juju add-unit etcd -n 2",
      .undone_by =
-         "the charm's agent writes etcd's configuration anew, and starts it while you work",
+         "the charm's agent may rewrite etcd's configuration and start etcd during the rescue",
      .hold_back = "systemctl stop $(basename -a /etc/systemd/system/jujud-*.service)",
      .etcdctl = "etcd.etcdctl --cacert=/var/snap/etcd/common/ca.crt "
                 "--cert=/var/snap/etcd/common/client.crt --key=/var/snap/etcd/common/client.key",
@@ -479,17 +482,17 @@ constexpr NodeKind kKinds[] = {
      .data_directory = "/new.etcd",
      .stop = "kubectl scale statefulset etcd-main --replicas=0",
      .is_stopped = "kubectl get pods lists no etcd-main-N",
-     .start = "the survivor alone, with N from its name; for a minute it looks for the others:\n"
+     .start = "run only the survivor's pod (ordinal N), which first waits a minute for the other "
+              "members:\n"
               "kubectl patch statefulset etcd-main --type=merge -p "
               "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-     .others = "kubectl delete pvc main-etcd-etcd-main-N, for each of them\n"
+     .others = "kubectl delete pvc main-etcd-etcd-main-N, for each lost member\n"
                "kubectl patch statefulset etcd-main --type=merge -p "
                "'{\"spec\":{\"replicas\":3,\"ordinals\":null}}'\n"
-               "they join by themselves, in some minutes; then:\n"
+               "the members join automatically within a few minutes; then:\n"
                "kubectl annotate etcd etcd-main druid.gardener.cloud/suspend-etcd-spec-reconcile- "
                "druid.gardener.cloud/disable-etcd-component-protection-",
-     .undone_by =
-         "etcd-druid: it sets the StatefulSet back, and its webhook refuses to have it scaled",
+     .undone_by = "etcd-druid reverts changes to the StatefulSet, and its webhook rejects scaling",
      .hold_back =
          "kubectl annotate etcd etcd-main druid.gardener.cloud/suspend-etcd-spec-reconcile= "
          "druid.gardener.cloud/disable-etcd-component-protection=",
@@ -497,7 +500,7 @@ constexpr NodeKind kKinds[] = {
      // gardener/etcd-wrapper, docs/deployment/ops.md
      .no_etcdctl =
          "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, with the operations image of "
-         "etcd-wrapper; print-etcd-cheatsheet there has its arguments",
+         "etcd-wrapper; in it, print-etcd-cheatsheet shows the arguments for etcdctl",
      .places = kRoot},
     With(kSet,
          {.name = "bitnami",
@@ -505,51 +508,52 @@ constexpr NodeKind kKinds[] = {
           .signs = {"/data/member_id", "/data/new_member_envs"},
           // Its start script asks as many members as there are, by number from 0 on: another one
           // alone is never found, and who is to join founds a new cluster.
-          .start = "number 0 has to be the first. When the survivor is another: copy this data "
-                   "directory to the volume of number 0, and there: etcd-rescue apply DIR "
-                   "--peer-url=URL, with the URL of number 0\n"
+          .start = "pod 0 must start first. If the survivor is another pod, copy this data "
+                   "directory to the volume of pod 0, and run etcd-rescue apply DIR --peer-url=URL "
+                   "there, with the peer URL of pod 0\n"
                    "kubectl scale statefulset etcd --replicas=1",
-          .others =
-              "kubectl delete pvc data-NAME, then scale to 2, wait, then to 3: it joins by itself",
-          .undone_by = "the chart's start script: with disaster recovery on, it deletes the data "
-                       "directory when no other member answers",
+          .others = "kubectl delete pvc data-NAME, then scale to 2, wait, and scale to 3; each pod "
+                    "joins automatically",
+          .undone_by = "if disaster recovery is enabled, the chart's start script deletes the data "
+                       "directory when no other member responds",
           .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no"}),
-    With(kSet,
-         {.name = "statefulset",
-          .data_directory = "/data",
-          .others = "HyperShift: steps 2 to 9 of its etcd-recovery.md\n"
-                    "Bitnami's chart: only number 0 can be the first; the others join it when you "
-                    "scale up by one, with empty volumes",
-          .undone_by = "the HyperShift operator: it sets the number of replicas back",
-          .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
-                       "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}),
+    With(kSet, {.name = "statefulset",
+                .data_directory = "/data",
+                .others = "HyperShift: steps 2 to 9 of its etcd-recovery.md\n"
+                          "Bitnami's chart: pod 0 must start first; the others join with empty "
+                          "volumes as you scale up by one pod at a time",
+                .undone_by = "the HyperShift operator reverts changes to the number of replicas",
+                .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
+                             "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}),
     // Its etcd-launcher asks as many as there are replicas, from etcd-0 on: one alone does not
     // start.
-    With(kSet, {.name = "kubermatic",
-                .data_directory = "/pod_*",
-                .start = "kubectl scale statefulset etcd --replicas=3, after kubectl delete pvc "
-                         "data-etcd-N for each lost one",
-                .others = "nothing to do: etcd-launcher adds them, one after the other\n"
-                          "then: kubectl patch cluster CLUSTER --type=merge -p "
-                          "'{\"spec\":{\"pause\":false}}'",
-                .undone_by = "Kubermatic's controller: it sets the StatefulSet back",
-                .hold_back =
-                    "kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":true}}'"}),
     With(kSet,
-         {.name = "k3k",
-          .data_directory = "/server/db/etcd",
-          .stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
-          .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
-          .start = "the survivor alone, with N from its name:\n"
-                   "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
-                   "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-          .others = "empty the volumes of the lost ones, and make the folder server/db/etcd "
-                    "in that of number 0: without it, it founds another cluster\n"
-                    "kubectl -n k3k-system scale deployment k3k --replicas=1: it starts them, "
-                    "and they join",
-          .undone_by = "k3k's controller: it sets the StatefulSet back",
-          .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
-          .tombstone = "tombstone"}),
+         {.name = "kubermatic",
+          .data_directory = "/pod_*",
+          .start = "kubectl scale statefulset etcd --replicas=3, after kubectl delete pvc "
+                   "data-etcd-N for each lost member",
+          .others =
+              "nothing to do: etcd-launcher adds the members one at a time\n"
+              "then: kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":false}}'",
+          .undone_by = "Kubermatic's controller reverts changes to the StatefulSet",
+          .hold_back =
+              "kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":true}}'"}),
+    With(
+        kSet,
+        {.name = "k3k",
+         .data_directory = "/server/db/etcd",
+         .stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
+         .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
+         .start = "run only the survivor's pod (ordinal N):\n"
+                  "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
+                  "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
+         .others = "empty the volumes of the lost members, and create the directory server/db/etcd "
+                   "in the volume of pod 0, which would otherwise start a new cluster\n"
+                   "kubectl -n k3k-system scale deployment k3k --replicas=1 (the controller starts "
+                   "the pods, and they join)",
+         .undone_by = "k3k's controller reverts changes to the StatefulSet",
+         .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
+         .tombstone = "tombstone"}),
     With(
         kSet,
         {.name = "statefulset-volume", .data_directory = "/volumes/*/*/mount", .places = kNowhere}),

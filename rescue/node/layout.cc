@@ -13,12 +13,14 @@ namespace {
 constexpr std::string_view kHost = "host";                  // a container's sight of its node
 constexpr std::string_view kPodVolumes = "/kubelet/pods/";  // where kubelet mounts a pod's volumes
 
-std::string Shown(std::string_view path) { return path.empty() ? "the root" : Printable(path); }
+std::string Shown(std::string_view path) {
+  return path.empty() ? "the root directory" : Printable(path);
+}
 
 Error NoDataDirectory(std::string_view where, std::string_view why = {}) {
   return {ErrorKind::kDataDamaged, "no-data-directory",
           fmt::format("find the data directory: no member/ in {}{}", where, why),
-          "if it is elsewhere on the disk, name it with --data-dir"};
+          "if it is elsewhere on the disk, specify it with --data-dir"};
 }
 
 // What kubeadm saves before an upgrade, and K3s and RKE2 before they restore a snapshot; then where
@@ -93,29 +95,30 @@ void AddWarnings(const Manifest& manifest, const NodeFiles& files, Layout& layou
     // Whoever does not know it loses the first member that joins.
     const auto said = manifest.where.find("force-new-cluster");
     const bool names_file = said != manifest.where.end() && said->second.contains(" in /");
-    layout.unread.push_back(fmt::format(
-        "{} is set: at every start etcd drops its other members, and the end of its log; remove "
-        "the flag",
-        names_file ? Printable(said->second) : where + ": --force-new-cluster"));
+    layout.unread.push_back(
+        fmt::format("{} is set: at every start, etcd removes all other members and discards "
+                    "uncommitted WAL entries; remove the flag",
+                    names_file ? Printable(said->second) : where + ": --force-new-cluster"));
   }
   if (!manifest.config_file.empty()) {
     warn(
-        fmt::format("etcd reads {} and ignores its other flags: what is shown from them may not "
-                    "be in force",
+        fmt::format("etcd reads {} and ignores its other flags, so values shown from those flags "
+                    "may not be in effect",
                     Printable(manifest.config_file)));
   }
   if (manifest.shell_command)
-    warn("how etcd is started could not be read: its flags are not known");
+    warn("cannot parse the command that starts etcd, so its flags are unknown");
   if (!layout.log_named.empty()) {
-    warn(fmt::format("the log is not in the data directory but in {} (--wal-dir)",
+    warn(fmt::format("the WAL is not in the data directory but in {} (--wal-dir)",
                      Printable(layout.log_named)));
   }
   if (!manifest.data_dir.empty() && !manifest.image.empty() &&
       !HostPath(manifest, manifest.data_dir)) {
     // What lies there on the node is not etcd's.
-    layout.unread.push_back(fmt::format(
-        "{}: --data-dir {} is in no hostPath volume: etcd's data would be lost with its container",
-        where, Printable(manifest.data_dir)));
+    layout.unread.push_back(
+        fmt::format("{}: --data-dir {} is not on a hostPath volume, so etcd's data would be lost "
+                    "with its container",
+                    where, Printable(manifest.data_dir)));
   }
 }
 
@@ -165,10 +168,10 @@ class Search {
     if (const NodeMount* const mount = files.MountOf(row.data_directory);
         !elsewhere && row.places.empty() && places.empty() && mount != nullptr) {
       elsewhere = Error(ErrorKind::kDataDamaged, "no-data-directory",
-                        fmt::format("find the data directory: the node has {} at {}",
+                        fmt::format("find the data directory: the node mounts {} at {}",
                                     Printable(mount->what), mount->at),
                         above_ ? fmt::format("mount it first: mount {}", mount->at)
-                               : "name that disk with --disk");
+                               : "specify that disk with --disk");
     }
     const bool is_known = std::ranges::all_of(
         places, [&](const std::string& path) { return std::ranges::contains(looked, path); });
@@ -248,8 +251,7 @@ class Search {
           continue;
         }
         used.warnings.push_back(fmt::format(
-            "there is another data directory in {}: the node's etcd uses {}, that one is left "
-            "alone",
+            "there is another data directory in {}, which is not touched; the node's etcd uses {}",
             shown(other.data_directory), shown(used.data_directory)));
       }
     }
@@ -350,12 +352,14 @@ class Search {
       elsewhere = NoDataDirectory(
           Printable(found.data_directory),
           fmt::format(
-              " (named by {}{})", found.path.empty() ? "the node's unit" : files.Shown(found.path),
+              " (configured in {}{})",
+              found.path.empty() ? "the node's unit" : files.Shown(found.path),
               found.is_started_first
-                  ? fmt::format("; a container's own files can be seen while it runs: {}",
-                                kind.start)
+                  ? fmt::format(
+                        "; files inside a container are visible only while it is running: {}",
+                        kind.start)
               : mount != nullptr
-                  ? fmt::format("; the node has {} at {}", Printable(mount->what), mount->at)
+                  ? fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at)
               : path ? ""
                      : "; it is not on this volume"));
     } else if (!std::ranges::contains(said, *path, &Layout::data_directory)) {
@@ -444,11 +448,12 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
     constexpr std::size_t kShown = 3;
     const auto& looked = search.looked;
     Error error = NoDataDirectory(fmt::format(
-        "{} and {} other usual places", fmt::join(looked.begin(), looked.begin() + kShown, ", "),
+        "{} or {} other usual locations", fmt::join(looked.begin(), looked.begin() + kShown, ", "),
         looked.size() - kShown));
     if (const auto copies = FindCopies(volume); !copies.empty()) {
-      error.hint = fmt::format("other data, perhaps older, is there: --data-dir {}",
-                               fmt::join(copies, ", or "));
+      error.hint =
+          fmt::format("other etcd data was found, which may be older; to use it, add --data-dir {}",
+                      fmt::join(copies, ", or "));
     }
     return Fail(std::move(error));
   }
@@ -459,8 +464,8 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
     std::ranges::transform(paths, paths.begin(), Shown);
     return Fail(
         ErrorKind::kRefused, "ambiguous-data-directory",
-        fmt::format("find the data directory: there is more than one: {}", fmt::join(paths, ", ")),
-        "name the right one with --data-dir");
+        fmt::format("find the data directory: more than one was found: {}", fmt::join(paths, ", ")),
+        "select the right one with --data-dir");
   }
   found.front().others.assign(paths.begin() + 1, paths.end());
   return std::move(found.front());
@@ -607,7 +612,7 @@ std::vector<Fact> FactsOf(const Layout& layout) {
   };
   const auto list = [](const auto& texts) { return fmt::format("{}", fmt::join(texts, ",")); };
   add("data directory", etcd.data_dir, "data-dir");
-  add("log directory", etcd.wal_dir, "wal-dir");
+  add("WAL directory", etcd.wal_dir, "wal-dir");
   add("name", etcd.name, "name");
   add("peer URLs", list(etcd.initial_advertise_peer_urls), "initial-advertise-peer-urls");
   add("client URLs", list(etcd.advertise_client_urls), "advertise-client-urls");

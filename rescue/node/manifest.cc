@@ -39,7 +39,8 @@ class Guard final : public YAML::EventHandler {
   }
   // It counts as often as it is used: a few lines can ask for more than there is memory.
   void OnAlias(const YAML::Mark&, YAML::anchor_t anchor) override {
-    if (std::ranges::contains(open_, anchor, &Opened::anchor)) throw Refused{"it contains itself"};
+    if (std::ranges::contains(open_, anchor, &Opened::anchor))
+      throw Refused{"a YAML alias refers to itself"};
     Count(sizes_[anchor]);
     Turn();
   }
@@ -47,7 +48,7 @@ class Guard final : public YAML::EventHandler {
                 const std::string&) override {
     const std::string_view rest = RestFrom(mark);
     if ((rest.starts_with('"') || rest.starts_with('\'')) && !rest.substr(1).contains(rest[0])) {
-      throw YAML::ParserException(mark, "the quote at its end is missing");
+      throw YAML::ParserException(mark, "a closing quote is missing");
     }
     Node(anchor);
     name_ = mark;
@@ -97,7 +98,7 @@ class Guard final : public YAML::EventHandler {
     Turn();
     open_.push_back({anchor, nodes_});
     Count(1);
-    if (open_.size() > kMaxDepth) throw Refused{"it nests too deeply"};
+    if (open_.size() > kMaxDepth) throw Refused{"it is nested too deeply"};
   }
   void Close() {
     sizes_[open_.back().anchor] = nodes_ - open_.back().before;
@@ -116,8 +117,8 @@ std::unexpected<Error> Damaged(std::string_view path, std::string_view reason, i
   return Fail(ErrorKind::kDataDamaged, "manifest-damaged",
               line < 0 ? fmt::format("read {}: {}", Printable(path), reason)
                        : fmt::format("line {} of {}: {}", line + 1, Printable(path), reason),
-              "the data can be repaired without it; put a sound manifest back before the node "
-              "starts");
+              "the data can be repaired without this file, but restore a valid manifest before the "
+              "node starts");
 }
 
 // Text of a scalar; empty for anything else.
@@ -240,8 +241,8 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
     if (it == settings.end()) return std::string();
     const auto& [text, where] = it->second;
     if (text.find("$(") != std::string::npos || text.find("${") != std::string::npos) {
-      manifest.notes.push_back(
-          fmt::format("--{} is {}, which only the running cluster knows", flag, Printable(text)));
+      manifest.notes.push_back(fmt::format(
+          "--{} is {}, which can be resolved only in the running cluster", flag, Printable(text)));
       return std::string();
     }
     manifest.where[flag] = where;
@@ -273,7 +274,7 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
 
 Result<Manifest> FromPod(const YAML::Node& pod, std::string_view path, ManifestForm form) {
   const YAML::Node kind = Field(pod, "kind");
-  if (!kind.IsDefined()) return Damaged(path, "it has no line kind: Pod");
+  if (!kind.IsDefined()) return Damaged(path, "it has no \"kind: Pod\" line");
   if (Text(kind) != "Pod") {
     return Damaged(path, fmt::format("the kind is {}, not Pod", Printable(Text(kind), 40)),
                    kind.Mark().line);
@@ -465,8 +466,8 @@ Result<Manifest> ParseText(const std::string& text, std::string_view path, Manif
     auto again = line == 0 ? read : FromText(mended, path, form);
     if (!again) continue;
     again->notes.push_back(
-        fmt::format("line {} has a tab, or a blank of a word processor, where YAML wants plain "
-                    "blanks: nothing starts from this file",
+        fmt::format("line {} has a tab or a non-breaking space where YAML requires plain spaces, "
+                    "so etcd cannot be started from this file",
                     line));
     return again;
   }
@@ -532,7 +533,8 @@ Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, Ma
   }
   auto manifest = ParseText(text, path, form);
   if (const std::size_t line = manifest ? LineNotInUtf8(text) : 0; line != 0) {
-    manifest->notes.push_back(fmt::format("line {} is not in UTF-8: save the file as that", line));
+    manifest->notes.push_back(
+        fmt::format("line {} is not valid UTF-8: save the file as UTF-8", line));
   }
   return manifest;
 }

@@ -10,7 +10,7 @@ using nlohmann::json;
 constexpr std::uint64_t kMaxStateBytes = std::uint64_t{64} * 1024;  // a real one has about 100
 constexpr std::string_view kPath = "constellation/node_state.json";
 constexpr std::string_view kConsequence =
-    "the node stops while it boots and will not rejoin; put the file back from a backup";
+    "the node will stop during boot and will not rejoin; restore the file from a backup";
 
 // Go's encoding/json finds fields without regard to case. Null: there is none.
 json FindField(const json& object, std::string_view lower_name) {
@@ -24,9 +24,9 @@ std::string SaltProblem(const json& state) {
   const json salt = FindField(state, "measurementsalt");
   if (salt.is_null()) return "has no measurement salt";
   const auto bytes = salt.is_string() ? ParseBase64(salt.get<std::string>()) : std::nullopt;
-  if (!bytes) return "has a measurement salt that is not base64";
+  if (!bytes) return "has a measurement salt that is not valid base64";
   if (bytes->size() == kMeasurementSaltBytes) return {};
-  return fmt::format("has a measurement salt of {} bytes, {} are needed", bytes->size(),
+  return fmt::format("has a measurement salt of {} bytes instead of {}", bytes->size(),
                      kMeasurementSaltBytes);
 }
 
@@ -61,7 +61,7 @@ Result<NodeState> ReadNodeState(const FileView& volume, const Layout& layout) {
   state.role = Printable(TextAt(FindField(value, "role"), ""), 40);
   if (!IsControlPlane(state.role)) {
     state.problems.push_back(fmt::format(
-        "{} says that this node is \"{}\", not a control plane node: is this the right disk?",
+        "{} has the role \"{}\", so this is not a control plane node: is this the right disk?",
         kPath, state.role));
   }
   return state;

@@ -47,7 +47,7 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
   const NodeKind& kind = *layout->kind;
   // These write etcd's configuration themselves at each start.
   if (!kind.home.settings.empty()) {
-    return fmt::format("add \"{}={}\" to the list etcd-arg in {}", kQuotaFlag, bytes,
+    return fmt::format("add \"{}={}\" to the etcd-arg list in {}", kQuotaFlag, bytes,
                        Printable(kind.home.settings, 200));
   }
   if (kind.form == ManifestForm::kK0s) {

@@ -8,6 +8,7 @@
 #include "rescue/report/compaction_text.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/next_steps.h"
+#include "rescue/report/plan_summary.h"
 #include "rescue/report/report.h"
 #include "rescue/report/steps.h"
 
@@ -56,13 +57,14 @@ void SayRefusal(const Outcome& outcome, Lines& lines) {
     lines.push_back({"database", DescribeCompaction(*compaction)});
     // After an apply, this is one of the numbered steps.
     const std::string step = outcome.applied ? "" : QuotaStep(outcome);
-    if (!step.empty()) SayStep("BUT", step, lines);
+    if (!step.empty()) SayStep("WARNING", step, lines);
   }
   if (!IsFull(outcome)) return;
   lines.push_back(
-      {"BUT", outcome.plan->refuses_writes
-                  ? "etcd will refuse every write until space was freed (alarm NOSPACE)"
-                  : "the database is full: etcd will refuse writes again until space was freed"});
+      {"WARNING",
+       outcome.plan->refuses_writes
+           ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
+           : "the database is full: etcd will refuse writes again until space is freed"});
 }
 
 void SayBackup(const Outcome& outcome, Lines& lines) {
@@ -74,7 +76,7 @@ void SayBackup(const Outcome& outcome, Lines& lines) {
 void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   const node::NodeKind& kind = *outcome.kind;
   if (kind.undone_by.empty()) return;
-  lines.push_back({"beware", fmt::format("of {}", kind.undone_by)});
+  lines.push_back({"caution", std::string(kind.undone_by)});
   if (kind.hold_back.empty()) return;
   lines.push_back({"first", HoldBack(kind, outcome.plan->removed), true});
 }
@@ -105,20 +107,21 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
   if (layout != nullptr && !layout->moved_manifest.empty()) {
     return say(fmt::format(
-        "its manifest is already moved to {}, but kubelet has not stopped it; apply kills it",
+        "its manifest was moved to {}, but kubelet has not stopped it; apply kills it with SIGKILL",
         Printable(layout->moved_manifest, 200)));
   }
   const std::string stop(outcome.kind->stop);
   if (!CanTakeOver(*outcome.plan)) {
-    say("stop it first, for it would not notice the new log");
+    say("stop it first, because it would not notice the new WAL");
     if (!stop.empty()) lines.push_back({"", stop, true});
   } else if (layout != nullptr && layout->stays_stopped) {
-    say("apply kills it, and nothing restarts it: start it afterwards");
+    say("apply kills it with SIGKILL; nothing restarts it, so start it afterwards");
   } else {
-    say("apply ends it; what started it starts it again");
-    lines.push_back(
-        {"", stop.empty() ? "to be able to undo, stop it first" : "to undo later, first: " + stop,
-         true});
+    say("apply kills it with SIGKILL, and its supervisor restarts it");
+    lines.push_back({"",
+                     stop.empty() ? "to keep undo possible, stop it first"
+                                  : "to keep undo possible, stop it first: " + stop,
+                     true});
   }
 }
 
@@ -144,59 +147,40 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   if (HasAnotherCure(outcome)) {
     lines = CauseLines(*outcome.diagnosis);
     lines.push_back(
-        {"plan", plan.nothing_to_do()
-                     ? survivor + " already leads alone, so a rescue has nothing to do"
-                     : "a rescue would start a second cluster beside the one that has a leader"});
+        {"plan",
+         plan.nothing_to_do()
+             ? survivor + " is already a single-member cluster, so a rescue has nothing to do"
+             : "a rescue would create a second cluster, although the existing one has a leader"});
     Say(lines, "warning", plan.warnings);
     return SayCure(outcome.diagnosis->first(), lines);
   }
   if (plan.nothing_to_do()) {
-    lines.push_back({"", survivor + " already leads alone: there is nothing to do."});
+    lines.push_back(
+        {"", survivor + " is already a single-member cluster: there is nothing to do."});
     Say(lines, "lost", plan.lost);
     Say(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
     SayRefusal(outcome, lines);
     return SayFormer(outcome, next, lines);
   }
-  lines.push_back({"", fmt::format("{} can {}lead alone{}.", survivor,
-                                   plan.compaction ? "be compacted and " : "",
-                                   plan.loss.none() ? "" : ", but something is lost")});
+  lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
+                                   plan.compaction ? "compacted and run" : "recovered",
+                                   plan.loss.none() ? "" : ", but some data is lost")});
   std::vector<std::string> warnings = plan.warnings;
   if (std::erase(warnings, outcome.members_warning) > 0) {
     lines.push_back({"warning", outcome.members_warning});
   }
   SayCause(outcome, lines);
   SayRefusal(outcome, lines);
-  if (!outcome.full_disk.empty()) SayStep("BUT", outcome.full_disk, lines);
+  if (!outcome.full_disk.empty()) SayStep("WARNING", outcome.full_disk, lines);
   SayBackup(outcome, lines);
-  const std::size_t first = lines.size();
-  Say(lines, "lost", plan.lost);
-  for (AnswerLine& line : std::span(lines).subspan(first)) {
-    line.weight = plan.loss.none() ? AnswerLine::Weight::kStrong : AnswerLine::Weight::kBad;
-  }
-  if (!plan.removed.empty()) lines.push_back({"removes", NamesOf(plan.removed, ", ")});
-  std::uint64_t bytes = 0;
-  for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
-  lines.push_back(
-      {"writes", FormatSize(bytes) + (outcome.running.empty() ? "; undo takes it back" : "")});
-  if (outcome.verdict && outcome.findings) {
-    lines.push_back({"rehearsed", fmt::format("{} starts, and {} leads",
-                                              outcome.findings->StartingRelease(), survivor)});
-  }
-  if (plan.lists_again && plan.revision_after > plan.revision_before) {
-    const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
-    lines.push_back(
-        {"revisions", fmt::format("bumped to {}{} and marked compacted, so that watchers relist "
-                                  "(disable with --bump-revision 0)",
-                                  plan.revision_after,
-                                  replays_writes ? ", plus the writes that etcd replays," : "")});
-  }
+  std::ranges::move(PlanSummary(outcome, survivor), std::back_inserter(lines));
   Say(lines, "warning", warnings);
   SayBoot(outcome, lines);
   SayWhoUndoesIt(outcome, lines);
   SayRunning(outcome, lines);
   if (outcome.disk && outcome.disk->found.unwritable) {
-    lines.push_back({"BUT", outcome.disk->found.unwritable->message});
+    lines.push_back({"WARNING", outcome.disk->found.unwritable->message});
     lines.push_back({"first", outcome.disk->found.unwritable->hint});
   }
   if (command == Command::kPlan && !next.apply.empty()) {
@@ -212,15 +196,15 @@ void SayOthers(const Outcome& outcome, Lines& lines) {
       outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
                                           FormatTime(outcome.started_at, "%T UTC"))
                             : FormatTime(outcome.ended_at, "since %T UTC");
-  lines.push_back(
-      {"note", fmt::format("no etcd ran here {}: if {} ran then, what they acknowledged "
-                           "is on their disks only",
-                           when, NamesOf(outcome.plan->removed, " and "))});
+  lines.push_back({"note", fmt::format("etcd was down on this node {}: if {} were running then, "
+                                       "the writes that they acknowledged are only on their disks",
+                                       when, NamesOf(outcome.plan->removed, " and "))});
 }
 
 void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines) {
-  lines.push_back({"", fmt::format("{} leads alone: written and verified{}.", SurvivorOf(outcome),
-                                   outcome.leads == true ? ", and etcd runs again" : "")});
+  lines.push_back({"", SurvivorOf(outcome) + " is now a single-member cluster."});
+  lines.push_back({"checked", fmt::format("the changes were written and verified{}",
+                                          outcome.leads == true ? "; etcd is running again" : "")});
   SayRefusal(outcome, lines);
   SayBackup(outcome, lines);
   // Before the steps: without the old keys an API server would start, and read no Secret.
@@ -234,15 +218,16 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   // Of a disk, the node that gets it back may not have this program.
   if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
   if (outcome.closed && !outcome.closed->used_by.empty()) {
-    lines.push_back({"note",
-                     "all is written, but do not detach the disk before another program is "
-                     "done with it: " +
-                         outcome.closed->used_by});
+    lines.push_back(
+        {"note",
+         "everything is written, but do not detach the disk while another program is using it: " +
+             outcome.closed->used_by});
   }
   // A rescue machine's screen is gone when the node starts.
   if (outcome.closed) {
-    lines.push_back({"kept in", fmt::format("{}: {}.txt", outcome.journal_path,
-                                            ReportStem(outcome.applied->journal_name))});
+    lines.push_back(
+        {"report", fmt::format("{}.txt in {}", ReportStem(outcome.applied->journal_name),
+                               outcome.journal_path)});
   }
 }
 
@@ -254,19 +239,19 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   }
   std::string what = SurvivorOf(outcome);
   if (findings.backend) {
-    what += fmt::format(" of {} members, revision {}", findings.backend->members.size(),
-                        findings.backend->latest.main);
+    const std::size_t members = findings.backend->members.size();
+    what += members == 1 ? ", the only member" : fmt::format(", one of {} members", members);
+    what += fmt::format(", revision {}", findings.backend->latest.main);
   }
   what += ", " + findings.Release();
   if (outcome.diagnosis) lines = CauseLines(*outcome.diagnosis);
-  lines.push_back({lines.empty() ? "" : "data",
-                   fmt::format("{}; {}.", what, damage.empty() ? "no damage" : "DAMAGED")});
-  Say(lines, "damage", damage);
+  lines.push_back(
+      {lines.empty() ? "" : "data",
+       fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
+  Say(lines, "corrupt", damage);
   if (findings.last_written != 0) {
-    lines.push_back(
-        {"changed", fmt::format("last on {}, by the files' times (when they were copied, "
-                                "perhaps that of the copy)",
-                                FormatTime(findings.last_written))});
+    lines.push_back({"modified", fmt::format("{} (file time; copying can reset it)",
+                                             FormatTime(findings.last_written))});
   }
   SayBoot(outcome, lines);
   if (NewestToUndo(outcome.journals) != nullptr && !next.undo.empty()) {
@@ -304,18 +289,18 @@ const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& jour
 std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const NextCommands& next) {
   Lines lines;
   if (outcome.undone) {
-    lines.push_back({"", "Taken back: every touched file is as it was before the rescue."});
+    lines.push_back({"", "Undone: every changed file is exactly as it was before the rescue."});
   } else if (command == Command::kUndo) {
     if (const auto* journal = NewestToUndo(outcome.journals)) {
       lines.push_back(
-          {"", fmt::format("Undo takes back the last rescue ({}), to the byte.", journal->note)});
+          {"", fmt::format("Undo rolls back the last rescue ({}), byte for byte.", journal->note)});
     }
   } else if (outcome.applied) {
     AnswerApply(outcome, next, lines);
   } else if (outcome.plan) {
     AnswerPlan(command, outcome, next, lines);
   } else if (command == Command::kVerify && outcome.verdict) {
-    lines.push_back({"", SurvivorOf(outcome) + " would start and lead alone."});
+    lines.push_back({"", SurvivorOf(outcome) + " would start as a single-member cluster."});
   } else if (outcome.findings) {
     AnswerInspect(outcome, next, lines);
   }
@@ -367,7 +352,7 @@ bool CanTakeOver(const etcd::Plan& plan) {
 
 Status CheckUndo(const Outcome& outcome) {
   if (outcome.journals.empty()) {
-    return Fail(ErrorKind::kRefused, "nothing-to-undo", "undo: there is no journal");
+    return Fail(ErrorKind::kRefused, "nothing-to-undo", "undo: no undo journal was found");
   }
   // Of an interrupted change, undo finds out itself.
   const bool perhaps = std::ranges::any_of(outcome.journals, [](const auto& journal) {
@@ -375,8 +360,8 @@ Status CheckUndo(const Outcome& outcome) {
   });
   if (perhaps) return {};
   return Fail(ErrorKind::kRefused, "changed-since",
-              "undo: etcd has used the data since, and what it wrote would be lost",
-              "the rescue stands: `etcd-rescue next` says what is left to do");
+              "undo: etcd has used the data since the rescue, and its new writes would be lost",
+              "keep the rescue, and run `etcd-rescue next` to see the remaining steps");
 }
 
 std::string AddedFlags(const Outcome& outcome) {

@@ -12,21 +12,21 @@ using nlohmann::json;
 
 std::string Facts(const backup::SurveyedObject& found) {
   if (found.problem) {
-    return fmt::format("{}: {}", IsReadError(*found.problem) ? "NOT READABLE" : "DAMAGED",
+    return fmt::format("{}: {}", IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT",
                        found.problem->code);
   }
   if (!found.read) return "not read";
   if (found.snapshot) {
     return found.snapshot->revision > found.object.name.last
-               ? fmt::format("whole, holds {}", found.snapshot->revision)
-               : "whole";
+               ? fmt::format("intact, contains revision {}", found.snapshot->revision)
+               : "intact";
   }
-  return fmt::format("whole, {} events", found.events);
+  return fmt::format("intact, {} events", found.events);
 }
 
 void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
-  lines.emplace_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}", "KIND", "REVISIONS", "MADE",
-                                 "AS", "SIZE", "CONTENT"));
+  lines.emplace_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}", "KIND", "REVISIONS",
+                                 "CREATED", "COMP", "SIZE", "CONTENT"));
   for (const auto& found : survey.objects) {
     const auto& name = found.object.name;
     lines.push_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}{}", Name(name.kind),
@@ -41,13 +41,15 @@ void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
 void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
   if (!survey.chain) return;
   const auto& chain = *survey.chain;
-  Row(lines, "newest set", "{} and {} deltas", LastName(chain.full.path), chain.deltas.size());
+  Row(lines, "latest chain", "{} and {} delta snapshots", LastName(chain.full.path),
+      chain.deltas.size());
   for (const auto& delta : chain.contained) {
-    Row(lines, "not needed", "{}: the set has its revisions without it", LastName(delta.path));
+    Row(lines, "not needed", "{}: other snapshots in the chain cover its revisions",
+        LastName(delta.path));
   }
   if (chain.gap) {
-    Row(lines, "hole", "revisions {} to {} are missing before {}", chain.gap->first,
-        chain.gap->last, LastName(chain.gap->before));
+    Row(lines, "gap", "revisions {} to {} are missing before {}", chain.gap->first, chain.gap->last,
+        LastName(chain.gap->before));
   }
   for (const auto& warning : chain.warnings) Row(lines, "warning", "{}", warning);
 }
@@ -60,7 +62,7 @@ void SnapshotLines(const BackupListing& listing, TextLines& lines) {
   Row(lines, "verdict", "{}{}{}", Name(snapshot.verdict), snapshot.reason.empty() ? "" : ": ",
       snapshot.reason);
   if (snapshot.revision > 0) {
-    Row(lines, "holds", "revision {}, compacted up to {}; backend of {}", snapshot.revision,
+    Row(lines, "contains", "revision {}, compacted up to {}; database size {}", snapshot.revision,
         snapshot.compacted, FormatSize(snapshot.backend_size));
   }
 }
@@ -68,31 +70,31 @@ void SnapshotLines(const BackupListing& listing, TextLines& lines) {
 void SurvivorLines(const BackupListing& listing, TextLines& lines) {
   const auto& survivor = *listing.survivor;
   if (!survivor.has_backend) {
-    Row(lines, "survivor", "its backend cannot be read");
+    Row(lines, "survivor", "its database cannot be read");
   } else if (!survivor.log_known) {
-    Row(lines, "survivor", "revision {} in its backend; its log cannot be read", survivor.backend);
+    Row(lines, "survivor", "revision {} in its database; its WAL cannot be read", survivor.backend);
   } else {
-    Row(lines, "survivor", "revision {} in its backend, up to {} more in its log", survivor.backend,
-        survivor.log_only);
+    Row(lines, "survivor", "revision {} in its database, and up to {} more in its WAL",
+        survivor.backend, survivor.log_only);
   }
   const std::uint64_t most = survivor.backend + survivor.log_only;
   switch (Compare(listing.newest.revision, survivor)) {
     case WhoHasMore::kBackup:
-      Row(lines, "more has", "the backup, by at least {} revisions",
+      Row(lines, "newer data", "the backup, by at least {} revisions",
           listing.newest.revision - most);
       break;
     case WhoHasMore::kSurvivor:
-      Row(lines, "more has", "the survivor, by {} to {} revisions: restoring loses them",
+      Row(lines, "newer data", "the survivor, by {} to {} revisions, which a restore would lose",
           survivor.backend - listing.newest.revision, most - listing.newest.revision);
       break;
     case WhoHasMore::kSame:
-      Row(lines, "more has", "neither: both end at revision {}", listing.newest.revision);
+      Row(lines, "newer data", "neither: both end at revision {}", listing.newest.revision);
       break;
     case WhoHasMore::kUnclear:
-      Row(lines, "more has", "unclear: not every entry of the log takes a revision");
+      Row(lines, "newer data", "unknown, because not every WAL entry creates a revision");
       break;
   }
-  Row(lines, "", "(counts only if both are of the same cluster's history)");
+  Row(lines, "", "(this comparison is valid only if both have the same cluster history)");
 }
 
 }  // namespace
@@ -160,7 +162,7 @@ std::vector<std::string> ToText(const BackupListing& listing) {
     }
     ObjectLines(*listing.survey, lines);
     for (const auto& foreign : listing.foreign) {
-      Row(lines, "foreign", "{}: {}", Printable(foreign.path, 200), foreign.reason);
+      Row(lines, "ignored", "{}: {}", Printable(foreign.path, 200), foreign.reason);
     }
     if (listing.foreign_count > listing.foreign.size()) {
       Row(lines, "", "and {} more", listing.foreign_count - listing.foreign.size());
@@ -169,7 +171,7 @@ std::vector<std::string> ToText(const BackupListing& listing) {
   } else {
     SnapshotLines(listing, lines);
   }
-  Row(lines, "reachable", "{}",
+  Row(lines, "restorable", "{}",
       listing.newest.revision == 0 ? "nothing" : Describe(listing.newest, std::time(nullptr)));
   if (listing.survivor) SurvivorLines(listing, lines);
   return lines;
@@ -193,11 +195,12 @@ std::vector<std::string> ToText(const backup::SavedSnapshot& saved) {
   TextLines lines;
   Row(lines, "saved", "{}: {}, revision {}", saved.out, FormatSize(saved.size), saved.revision);
   if (!saved.log_known) {
-    Row(lines, "not in it", "unknown: the log cannot be read; writes may be missing");
+    Row(lines, "not included", "unknown: the WAL cannot be read, so writes may be missing");
   } else if (saved.entries == 0) {
-    Row(lines, "not in it", "nothing: the backend has it all");
+    Row(lines, "not included", "nothing: the database contains every write");
   } else {
-    Row(lines, "not in it", "log entries {} to {} ({} of {} known committed; {} may write keys)",
+    Row(lines, "not included",
+        "WAL entries {} to {} ({} of {} are known to be committed; {} may write keys)",
         saved.first_index, saved.last_index, saved.committed, saved.entries, saved.may_write);
   }
   return lines;

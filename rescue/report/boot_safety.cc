@@ -10,21 +10,24 @@ bool LooksLikeConstellation(const BootQuestion& question) {
 
 void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>& because) {
   if (question.file_system != "ext4") {
-    because.push_back(fmt::format(
-        "there is {} on the volume, not a sound ext4: the node would make a new, empty file system",
-        question.file_system.empty() ? "no file system" : question.file_system));
+    because.push_back(
+        fmt::format("the volume has {} instead of an intact ext4, so the node would create a new, "
+                    "empty file system",
+                    question.file_system.empty() ? "no file system" : question.file_system));
   }
   if (question.layout != nullptr && !question.layout->kind->checks_disk) {
-    because.push_back(fmt::format(
-        "the volume has the layout {}, not Constellation's: the node would not find its state",
-        question.layout->kind->name));
+    because.push_back(
+        fmt::format("the volume has the {} layout instead of Constellation's, so the node would "
+                    "not find its state",
+                    question.layout->kind->name));
   }
   if (question.node_state != nullptr && question.node_state->stops_boot) {
     because.push_back(question.node_state->problems.front());
   }
   if (!question.unfinished_journal.empty()) {
     because.push_back(
-        fmt::format("an apply was interrupted (journal {}): undo it, or apply again, first",
+        fmt::format("an apply was interrupted (journal {}): undo it or run apply again before you "
+                    "boot the node",
                     question.unfinished_journal));
   }
 }
@@ -48,7 +51,8 @@ BootSafety JudgeBoot(const BootQuestion& question) {
     return safety;
   }
   if (question.header == nullptr) {
-    safety.because.emplace_back("the disk is not encrypted: no header that its node would check");
+    safety.because.emplace_back(
+        "the disk is not encrypted, so it has no LUKS header for the node to check");
     return safety;
   }
   const bool opened = question.basis == BootSafety::Basis::kVolume ||
@@ -57,7 +61,8 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   const bool other = question.profile == disk::Profile::kLuks2 || opened;
   if (other && !LooksLikeConstellation(question)) {
     safety.because.emplace_back(
-        "neither its token nor its layout is of a node whose rules are known");
+        "neither the LUKS token nor the layout belongs to a kind of node whose boot checks are "
+        "known");
     return safety;
   }
   safety.because = disk::NodeObjections(*question.header);

@@ -19,8 +19,9 @@ std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
 std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
   std::string text = fmt::format(
-      "\nor, only if you do not need the {} keys ({}) of the largest prefix, delete them once etcd "
-      "runs, and compact again:\n",
+      "\n"
+      "or, if you do not need the {} keys ({}) under the largest prefix, delete them once etcd is "
+      "running, and compact again:\n",
       largest.keys, FormatSize(largest.live_bytes));
   // Such a prefix cannot be typed as it is shown.
   if (prefix != largest.prefix) return text + "the prefix is " + prefix;
@@ -42,8 +43,9 @@ std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest
 
 std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
   if (compaction.size_after == 0) {
-    return fmt::format("{} before compaction; its new size is known once it is unpacked; {}",
-                       FormatSize(compaction.size_before), DescribeQuota(compaction));
+    return fmt::format(
+        "{} before compaction; the new size is known only after the backup is unpacked; {}",
+        FormatSize(compaction.size_before), DescribeQuota(compaction));
   }
   return fmt::format("{} before, {} after compaction; {}", FormatSize(compaction.size_before),
                      FormatSize(compaction.size_after), DescribeQuota(compaction));
@@ -56,11 +58,11 @@ std::string QuotaStep(const Outcome& outcome) {
   if (compaction.quota == 0 || size < compaction.quota / 100 * kNearlyFullPercent) return {};
   const bool exceeds = compaction.exceeds_quota();
   const std::string step = fmt::format(
-      "the live data alone ({}) {} {} quota ({}), so etcd will {}set NOSPACE again. Raise the "
-      "quota before etcd starts{}:\n{}",
-      FormatSize(size), exceeds ? "exceed" : "nearly fill",
+      "the live data alone ({}) {} {} quota ({}), so etcd will {}raise the NOSPACE alarm again. "
+      "Increase the quota before etcd starts{}:\n{}",
+      FormatSize(size), exceeds ? "exceeds" : "nearly fills",
       compaction.is_quota_known ? "the" : "etcd's default", FormatSize(compaction.quota),
-      exceeds ? "" : "soon ", compaction.is_quota_known ? "" : ", unless it is higher already",
+      exceeds ? "" : "soon ", compaction.is_quota_known ? "" : ", unless it is already higher",
       node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
                           node::SuggestQuota(size)));
   return compaction.largest ? step + HowToDelete(outcome, *compaction.largest) : step;

@@ -55,7 +55,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
       lines.push_back({"also", cause.summary});
       SayEvidence(cause, lines);
-      SayStep("cure", cause.next, lines);
+      SayStep("fix", cause.next, lines);
     }
   }
   if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);

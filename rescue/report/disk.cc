@@ -87,11 +87,11 @@ void AddFormerNames(const DiskFacts& facts, json& document) {
 }
 
 std::string_view BasisText(BootSafety::Basis basis) {
-  return WordFor(
-      basis, {"as far as the LUKS header goes", "as far as the LUKS header goes",
-              "header, token, file system and node state are what the node demands",
-              "looked at again after closing: header, token, file system and node state are what "
-              "the node demands"});
+  return WordFor(basis,
+                 {"based on the LUKS header only", "based on the LUKS header only",
+                  "the header, token, file system and node state meet the node's requirements",
+                  "checked again after closing the disk: the header, token, file system and node "
+                  "state meet the node's requirements"});
 }
 
 }  // namespace
@@ -143,7 +143,7 @@ json ToJson(const DiskFacts& facts) {
 
 std::vector<std::string> ToText(const DiskFacts& facts) {
   TextLines lines;
-  Row(lines, "state disk", "{}", disk::Describe(facts.found));
+  Row(lines, "disk", "{}", disk::Describe(facts.found));
   const BootSafety& boot = facts.boot;
   if (boot.answer == BootSafety::Answer::kYes) {
     Row(lines, "boot", "safe to boot: yes, {}", BasisText(boot.basis));
@@ -153,7 +153,7 @@ std::vector<std::string> ToText(const DiskFacts& facts) {
       Row(lines, std::exchange(label, ""), "NOT SAFE TO BOOT: {}", reason);
     }
   } else if (!boot.because.empty()) {
-    Row(lines, "boot", "safe to boot: not judged, {}", fmt::join(boot.because, "; "));
+    Row(lines, "boot", "safe to boot: not assessed, {}", fmt::join(boot.because, "; "));
   }
   std::string_view label = "header";
   for (const auto& finding : facts.findings) {
@@ -173,7 +173,7 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
     if (!disk.inside.word.empty()) line += "  " + disk.inside.word;
     lines.push_back(std::move(line));
     std::vector<std::string> notes = disk.etcds.empty() ? std::vector{disk.why} : disk.etcds;
-    if (disk.unwritable) notes.push_back("BUT " + disk.unwritable->message);
+    if (disk.unwritable) notes.push_back("warning: " + disk.unwritable->message);
     if (disk.is_candidate && !disk.inside.uuid.empty()) notes.push_back("UUID " + disk.inside.uuid);
     if (disk.inside.header) {
       for (const auto& finding : disk.inside.header->findings) {
@@ -186,7 +186,7 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
       }
     }
   }
-  if (lines.empty()) lines.emplace_back("no disks");
+  if (lines.empty()) lines.emplace_back("no disks found");
   return lines;
 }
 

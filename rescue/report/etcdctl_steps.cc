@@ -37,7 +37,7 @@ const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& us
 
 std::string CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
                            const std::vector<raftlog::Member>& others, std::uint64_t revision) {
-  std::string step = "free space, or nothing can be written:";
+  std::string step = "free space in the database, so that etcd accepts writes again:";
   if (!kind.shell.empty()) step += fmt::format("\n{}", kind.shell);
   if (!kind.no_etcdctl.empty()) {
     const std::string name = Printable(self.name, 100);
@@ -56,7 +56,10 @@ std::string CompactionStep(const node::NodeKind& kind, const raftlog::Member& se
   }
   const bool reaches_all = !others.empty() && kind.compacts && HaveDistinctClientUrls(self, others);
   step += fmt::format("\nhere:  etcdctl defrag{}{}", reaches_all ? " --cluster" : "", timeout);
-  if (!others.empty() && !reaches_all) step += "\nthen the same defrag on every other member";
+  if (!others.empty() && !reaches_all)
+    step +=
+        "\n"
+        "then run the same defrag on every other member";
   return step + "\nhere:  etcdctl alarm disarm";
 }
 

@@ -38,9 +38,9 @@ std::string Letter(std::size_t position) {
 std::string SurvivorState(const etcd::SurvivorSummary& survivor) {
   if (!survivor.usable()) return "unusable";
   if (survivor.removed) return "removed";
-  if (!survivor.damage.empty()) return "DAMAGED";
+  if (!survivor.damage.empty()) return "CORRUPT";
   if (survivor.learner) return "learner";
-  return survivor.alone ? "alone already" : "healthy";
+  return survivor.alone ? "single member" : "healthy";
 }
 
 using CellOf = std::function<std::string(const etcd::SurvivorSummary&)>;
@@ -105,7 +105,7 @@ std::string SurvivorName(const etcd::SurvivorSummary& survivor) {
 TextLines ToText(const etcd::LogTail& tail) {
   if (tail.entries == 0) return {};
   TextLines lines;
-  Row(lines, "not counted", "{} entries that are in the log only; {} of them may write",
+  Row(lines, "not counted", "{} entries that exist only in the WAL; {} of them may write keys",
       tail.entries, tail.may_write);
   return lines;
 }
@@ -117,7 +117,7 @@ TextLines ToText(const etcd::KeySpaceHash& hash) {
       hash.revision == hash.latest_revision ? ", the latest"
                                             : fmt::format(" of {}", hash.latest_revision));
   Row(lines, "compacted", "{}{}", hash.compact_revision,
-      hash.compaction_pending ? ", not finished: etcd goes on when it starts" : "");
+      hash.compaction_pending ? ", unfinished: etcd resumes the compaction when it starts" : "");
   Row(lines, "records", "{}", hash.records);
   return lines;
 }
@@ -126,20 +126,21 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   TextLines lines;
   Row(lines, "hash", "{} ({:x})", status.hash, status.hash);
   Row(lines, "revision", "{}", status.revision);
-  Row(lines, "keys", "{} alive (etcdutl 3.6 and later); {} records in all buckets (3.5)",
+  Row(lines, "keys",
+      "{} live keys (as etcdutl 3.6 and later count); {} records in all buckets (as 3.5 counts)",
       status.live_keys, status.total_keys);
-  Row(lines, "size", "{} bytes in use ({}), file {} bytes", status.total_size,
+  Row(lines, "size", "{} bytes in use ({}), file size {} bytes", status.total_size,
       FormatSize(status.total_size), status.file_size);
   Row(lines, "storage", "{}",
       status.storage_version.empty() ? "no version (before 3.6)" : status.storage_version);
   Row(lines, "SHA-256", "{}",
-      WordFor(status.trailer, {"none in the file: a backend, or a snapshot that was cut",
-                               "matches: the file is what was saved",
-                               "DIFFERS: the file, or the SHA-256 at its end, was changed"}));
+      WordFor(status.trailer, {"not in the file: this is a database file or a truncated snapshot",
+                               "matches: the file is unchanged since it was saved",
+                               "MISMATCH: the file or the SHA-256 at its end was changed"}));
   if (!status.check) {
     Row(lines, "pages", "not checked");
   } else if (status.check->clean()) {
-    Row(lines, "pages", "{}, all in order", status.check->pages);
+    Row(lines, "pages", "{}, all intact", status.check->pages);
   } else {
     Row(lines, "pages", "{}, {} problem(s)", status.check->pages, status.check->problem_count);
     for (const auto& problem : status.check->problems) {
@@ -167,7 +168,7 @@ TextLines ToText(const etcd::KeyListing& range) {
       range.keys.size() == range.matching
           ? fmt::format("{} keys", range.matching)
           : fmt::format("the first {} of {} keys", range.keys.size(), range.matching);
-  lines.push_back(fmt::format("{} at revision {}; the backend holds revisions {} to {}", count,
+  lines.push_back(fmt::format("{} at revision {}; the database contains revisions {} to {}", count,
                               range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
                               range.latest_revision));
   return lines;
@@ -187,7 +188,7 @@ TextLines ToText(const etcd::Usage& usage) {
   }
   Gap(lines);
   Row(lines, "database", "{}", etcd::DescribeSplit(usage));
-  Row(lines, "compacted", "it would take {}", FormatSize(usage.compacted_size));
+  Row(lines, "compacted", "{} (estimated size after compaction)", FormatSize(usage.compacted_size));
   return lines;
 }
 
@@ -211,9 +212,9 @@ TextLines ToText(const etcd::MembershipAudit& audit) {
   for (const auto& place : audit.places) {
     cells.push_back(place.present ? fmt::format("{}", place.index) : "-");
   }
-  lines.push_back(MemberLine("up to log entry", "", cells));
+  lines.push_back(MemberLine("as of Raft index", "", cells));
   lines.emplace_back();
-  lines.emplace_back("* the survivor; ! the places differ");
+  lines.emplace_back("* the survivor; ! the membership records differ");
   for (const auto& row : audit.rows) {
     if (row.peer_urls.empty()) continue;
     lines.push_back(fmt::format("{} {}", Hex16(row.id), fmt::join(row.peer_urls, ", ")));
@@ -240,7 +241,8 @@ TextLines Brief(const etcd::MembershipAudit& audit) {
                     fmt::join(row.peer_urls, ", "), row.survivor ? ", this survivor" : ""));
   }
   if (!audit.differences.empty()) {
-    lines.emplace_back("Older places still say something else; -v shows all of them.");
+    lines.emplace_back(
+        "The membership records in the .snap file, WAL and database differ. Use -v to list them.");
   }
   return lines;
 }
@@ -266,7 +268,7 @@ TextLines ToText(const etcd::Comparison& comparison) {
   }
   for (std::size_t i = 0; i < comparison.survivors.size(); ++i) {
     for (const auto& damage : comparison.survivors[i].damage) {
-      Row(lines, "damage", "{}: {}", Letter(i), damage);
+      Row(lines, "corrupt", "{}: {}", Letter(i), damage);
     }
   }
   std::ranges::move(Brief(comparison), std::back_inserter(lines));

@@ -41,12 +41,12 @@ nlohmann::json ToJson(const Initialized& done) {
 std::vector<std::string> ToText(const Initialized& done) {
   const DirectoryVerdict& verdict = done.found;
   TextLines lines;
-  Row(lines, "directory", "{} ({} of etcdbrctl)", Name(verdict.state),
+  Row(lines, "directory", "{} (etcdbrctl calls this {})", Name(verdict.state),
       EtcdbrctlName(verdict.state));
   if (!verdict.reason.empty()) Row(lines, "because", "{}", verdict.reason);
   if (verdict.survivor) {
-    Row(lines, "revision", "{} in the backend, up to {} more in the log", verdict.survivor->backend,
-        verdict.survivor->log_only);
+    Row(lines, "revision", "{} in the database, and up to {} more in the WAL",
+        verdict.survivor->backend, verdict.survivor->log_only);
   }
   if (verdict.backup.revision > 0) {
     Row(lines, "compared", "with the {}", Describe(verdict.backup, std::time(nullptr)));

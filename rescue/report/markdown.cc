@@ -41,7 +41,7 @@ std::vector<std::string> TextsAt(const json& document, const char* place) {
 
 std::string Survivor(const json& document) {
   const std::string name = TextAt(document, "/plan/survivor/name");
-  return name.empty() ? "the last member" : name;
+  return name.empty() ? "the surviving member" : name;
 }
 
 // "cp-2 and cp-0 are lost for good. "; who never started has only a URL.
@@ -50,11 +50,11 @@ std::string Lost(const json& document) {
   for (const json& member : At(document, "/plan/removed_members")) {
     std::string name = TextAt(member, "/name");
     if (name.empty()) name = TextAt(member, "/peer_urls/0");
-    names.push_back(name.empty() ? "one without a name" : name);
+    names.push_back(name.empty() ? "an unnamed member" : name);
   }
   if (names.empty()) return {};
-  return fmt::format("{} {} lost for good. ", fmt::join(names, " and "),
-                     names.size() == 1 ? "is" : "are");
+  return fmt::format("{} {} removed from the cluster. ", fmt::join(names, " and "),
+                     names.size() == 1 ? "was" : "were");
 }
 
 // The journal lies beside the data directory, unless somebody wanted it elsewhere.
@@ -94,19 +94,21 @@ std::string WhatChanged(const KeptReport& report, bool runs) {
   const std::uint64_t revision = NumberAt(document, "/restored/revision");
   const backup::Moment moment = {static_cast<std::int64_t>(NumberAt(document, "/backup/made")),
                                  At(document, "/backup/made_by_file_time") == true, revision};
-  std::string text =
-      revision != 0
-          ? fmt::format("The data in {} was replaced by that of a {} ({}).", place,
-                        backup::Describe(moment, report.written_at), written)
-          : fmt::format("{} in {}: the list of members, so that {} needs no other to decide.",
-                        written, place, Survivor(document));
+  std::string text = revision != 0
+                         ? fmt::format("The data in {} was replaced with the {} ({}).", place,
+                                       backup::Describe(moment, report.written_at), written)
+                         : fmt::format(
+                               "The rescue wrote {} to {}, so that {} is the only member and has "
+                               "quorum by itself.",
+                               written, place, Survivor(document));
   const std::uint64_t before = NumberAt(document, "/plan/revision_before");
   const std::uint64_t after = NumberAt(document, "/plan/revision_after");
   if (revision == 0 && after != before) {
-    text += fmt::format(" The revision was raised from {} to {}.", before, after);
+    text += fmt::format(" The revision was bumped from {} to {}.", before, after);
   }
-  return text +
-         (runs ? "" : " Until etcd has written again, `etcd-rescue undo` takes all of it back.");
+  return text + (runs ? ""
+                      : " Until etcd writes to the data again, `etcd-rescue undo` can roll back "
+                        "all of these changes.");
 }
 
 }  // namespace
@@ -151,9 +153,10 @@ std::string Page(const KeptReport& report, bool runs) {
   const json& document = report.document;
   if (document.is_null()) {
     return fmt::format(
-        "# The last rescue has no report\n\nIt was begun on {}, and ended before that was "
-        "written.\n"
-        "Whether all else was, `etcd-rescue verify` says, while etcd does not run.\n",
+        "# The last rescue has no report\n"
+        "\n"
+        "It started on {} and stopped before it wrote its report.\n"
+        "To check whether it completed, run `etcd-rescue verify` while etcd is stopped.\n",
         FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"));
   }
   if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};
@@ -162,9 +165,9 @@ std::string Page(const KeptReport& report, bool runs) {
   AddParagraph(page, fmt::format("# etcd was rescued on {}", survivor));
   AddParagraph(
       page,
-      fmt::format("{}: {}{} leads alone again, with {}.",
+      fmt::format("{}: {}{} is now a single-member cluster with {}.",
                   FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"), Lost(document), survivor,
-                  At(document, "/restored").is_object() ? "a backup's data" : "its data"));
+                  At(document, "/restored").is_object() ? "the data of a backup" : "its own data"));
   AddParagraph(page, "## What was lost");
   for (std::string text : TextsAt(document, "/plan/lost")) {
     if (!text.empty())
@@ -172,10 +175,11 @@ std::string Page(const KeptReport& report, bool runs) {
     if (!text.ends_with('.')) text += '.';
     AddParagraph(page, text);
   }
-  AddParagraph(page, fmt::format("How that is known: everything that {} had on its disk was read "
-                                 "and checked, the change and etcd's next start were rehearsed "
-                                 "before the first byte was written, and the result was verified.",
-                                 survivor));
+  AddParagraph(page,
+               fmt::format("How this was determined: all of the data on the disk of {} was read "
+                           "and checked. The change and etcd's next start were simulated before "
+                           "anything was written, and the result was verified afterwards.",
+                           survivor));
   AddParagraph(page, "## What was changed");
   AddParagraph(page, WhatChanged(report, runs));
   AddParagraph(page, "## What is left to do");

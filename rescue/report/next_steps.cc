@@ -13,7 +13,8 @@ using raftlog::Member;
 // `rejoin` needs learners, which etcd has had since 3.4.
 constexpr std::string_view kWithoutLearners =
     "here:  etcdctl member add NAME --peer-urls=URL\n"
-    "there: start etcd (same version) with an empty data directory and what this printed";
+    "there: start etcd (same version) with an empty data directory and the settings that this "
+    "prints";
 
 // Returns the commands that bring the lost members back.
 std::string JoinCommands(const Outcome& outcome, const Member& survivor,
@@ -32,8 +33,10 @@ std::string JoinCommands(const Outcome& outcome, const Member& survivor,
   std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
   if (rejoin.empty()) return BringBack(survivor, lost, kind);
   if (kind.others.empty()) return rejoin;
-  return fmt::format("{}\nfor a new machine, etcd-rescue next has {}'s commands", rejoin,
-                     kind.name);
+  return fmt::format(
+      "{}\n"
+      "for a new machine, etcd-rescue next shows the commands for {}",
+      rejoin, kind.name);
 }
 
 // A new member copies the whole database, so this step comes before any joins. `revision` is the
@@ -42,7 +45,8 @@ std::string FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
                           const etcd::Backend& backend, std::uint64_t revision) {
   constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
   return fmt::format(
-      "{}\nthen start etcd with --quota-backend-bytes={}, if it is still full",
+      "{}\n"
+      "then, if the database is still full, start etcd with --quota-backend-bytes={}",
       CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0),
       std::max(kLargestAdvised, 2 * backend.file_size));
 }
@@ -57,7 +61,7 @@ std::string ChangeVersion(const Outcome& outcome) {
   const bool downgrade =
       findings.backend && starts == etcd::MinorOf(findings.backend->downgrade) && starts != 0;
   if (starts == 0 || starts >= findings.MinorVersion() || downgrade) return {};
-  return fmt::format("let the node start {}: it is set to start {}, which refuses this data",
+  return fmt::format("configure the node to run {}: it is set to run {}, which rejects this data",
                      findings.Release(), outcome.server_version);
 }
 
@@ -66,8 +70,8 @@ std::string FirstStart(const Outcome& outcome) {
   const node::NodeKind& kind = *outcome.kind;
   if (const std::string other = OtherOrigin(outcome); !other.empty()) return other;
   if (outcome.origin != nullptr || !kind.home.usual.empty()) return std::string(kind.first_start);
-  return fmt::format("the backup does not say which kind of node it comes from; for {}: {}",
-                     kind.name, kind.first_start);
+  return fmt::format("the distribution that created the backup is unknown; for {}: {}", kind.name,
+                     kind.first_start);
 }
 
 }  // namespace
@@ -89,7 +93,8 @@ std::string OtherOrigin(const Outcome& outcome) {
     return {};
   }
   return fmt::format(
-      "the backup comes from {}, which has its data in {}: install that, and restore there",
+      "the backup comes from {}, which keeps its data in {}: install that distribution, and "
+      "restore to that directory",
       origin->name, origin->data_directory);
 }
 
@@ -101,15 +106,16 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   const node::NodeKind& kind = *outcome.kind;
   std::vector<std::string> steps;
   if (!outcome.other_directories.empty() && outcome.others.empty()) {
-    steps.push_back(fmt::format("if the other etcd here waits, too, rescue it in the same way: {}",
-                                fmt::join(outcome.other_directories, ", ")));
+    steps.push_back(fmt::format(
+        "if the other etcd on this node has also lost quorum, rescue it in the same way: {}",
+        fmt::join(outcome.other_directories, ", ")));
   }
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
   const Member survivor = AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
     steps.push_back(fmt::format(
-        "remove {}: with it, etcd drops whoever has joined each time that it starts",
+        "remove {}: otherwise etcd removes all other members each time it starts",
         where == manifest->where.end() ? "--force-new-cluster" : Printable(where->second, 200)));
   }
   if (auto change = ChangeVersion(outcome); !change.empty()) steps.push_back(std::move(change));
@@ -120,11 +126,11 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
   const bool has_old_data = !started.empty() || plan.former_cluster_id != plan.cluster_id;
   const std::string keep_off =
-      fmt::format("never start {} with old data again", NamesOf(started, " or "));
+      fmt::format("never start {} again with the old data", NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
   const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
   if (has_old_data && unlocks_all) {
-    steps.push_back(keep_off + ": stop those VMs now, or the next step unlocks them too");
+    steps.push_back(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
@@ -147,7 +153,7 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
     const bool runs_target =
         etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
     steps.push_back(fmt::format(
-        "{}wait 10 seconds, in which etcd ends the downgrade to {}: a member added earlier cannot "
+        "{}wait 10 seconds for etcd to finish the downgrade to {}: a member added earlier cannot "
         "join",
         runs_target ? "" : "once this member runs the older version, ", found->DowngradeTarget()));
   }
@@ -160,13 +166,13 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
   if (!lost.empty() || outcome.backup) {
     steps.push_back(fmt::format("bring {} back{}:\n{}", NamesOf(lost, " and "),
-                                lost.size() == 1 ? "" : ", one after the other",
+                                lost.size() == 1 ? "" : ", one at a time",
                                 JoinCommands(outcome, survivor, lost)));
   }
   if (plan.misleads_clients) {
     steps.push_back(
-        fmt::format("restart the API servers, controllers and kubelets: they may remember objects "
-                    "as they were{}{}",
+        fmt::format("restart the API servers, controllers and kubelets, because their caches may "
+                    "be out of date{}{}",
                     kind.restart.empty() ? "" : "\n", kind.restart));
   }
   if (auto remove = RemoveOldDatabaseStep(outcome); !remove.empty()) {

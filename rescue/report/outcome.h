@@ -105,6 +105,8 @@ struct Outcome {
   // which is shown first, and those that still need attention after an apply.
   std::string members_warning;
   std::vector<std::string> lasting_warnings;
+  // Members that were probed, and at whose address no etcd of this cluster is running.
+  std::vector<raftlog::Member> not_responding;
   etcd::PlanOptions options;         // those of the plan: said again, they lead to it
   std::optional<KeptReport> former;  // of the rescue before, when there is nothing to do any more
   // Whom rescues before this one have removed, and who were to come back.

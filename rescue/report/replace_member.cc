@@ -29,14 +29,15 @@ constexpr ManagedKind kManagedKinds[] = {
      "documentation"},
     {{"openshift-two-nodes"}, "Pacemaker", "there: pcs resource cleanup etcd"},
     {{"kops"},
-     "etcd-manager of kOps",
-     "in the cloud: replace this machine and its etcd volumes with empty ones; it joins by itself"},
+     "the etcd-manager of kOps",
+     "in the cloud: replace this machine and its etcd volumes with empty ones; the new machine "
+     "joins automatically"},
     {{"cluster-api", "cluster-api-azure", "eks-anywhere", "eks-anywhere-etcdadm"},
      "Cluster API",
-     "where Cluster API runs: kubectl -n NAMESPACE delete machine MACHINE"},
+     "in the management cluster: kubectl -n NAMESPACE delete machine MACHINE"},
     {{"rancher-k3s", "rancher-rke2"},
      "Rancher",
-     "in Rancher: delete the machine of NODE; it creates a new one"},
+     "in Rancher: delete the machine of NODE; Rancher creates a new one"},
     {{"gardener"},
      "Gardener's etcd-druid",
      "kubectl delete pvc main-etcd-NAME --wait=false\n"
@@ -48,7 +49,7 @@ constexpr ManagedKind kManagedKinds[] = {
     {{"k3k"},
      "K3s",
      "in the virtual cluster: kubectl delete node NODE\n"
-     "then: delete this pod and its volume; it joins by itself"},
+     "then: delete this pod and its volume; the new pod joins automatically"},
     // They promote and evict learners, and check the member's name at each start (pkg/etcd/etcd.go).
     {{"k3s", "k3s-openrc"}, "K3s", "", true},
     {{"rke2"}, "RKE2", "", true},
@@ -61,16 +62,16 @@ constexpr ManagedKind kManagedKinds[] = {
      "Constellation",
      "in the cloud: delete the VM of NAME with its state disk\n"
      "kubectl delete node NAME\n"
-     "in the cloud: add one control-plane VM; it joins by itself"},
+     "in the cloud: add one control-plane VM; it joins automatically"},
     {{"canonical-kubernetes"},
      "k8sd",
      "here:  k8s remove-node --force NAME\n"
      "there: snap remove --purge k8s, then install it again from the same channel\n"
      "here:  k8s get-join-token NAME\n"
-     "there: k8s join-cluster with what this printed"},
+     "there: k8s join-cluster with the token that this prints"},
     {{"charmed-kubernetes"},
      "Juju",
-     "where Juju is used: juju remove-unit --force etcd/N, with this unit's number\n"
+     "on the Juju client: juju remove-unit --force etcd/N, with this unit's number\n"
      "then: juju add-unit etcd"},
 };
 

@@ -73,19 +73,19 @@ std::string BackendText(const etcd::Findings& findings) {
   std::string text =
       fmt::format("{}, revision {}", FormatSize(backend.file_size), backend.latest.main);
   if (backend.compacted > 0) text += fmt::format(" (compacted up to {})", backend.compacted);
-  text += fmt::format(", has applied log entry {}", backend.consistent_index);
+  text += fmt::format(", applied up to Raft index {}", backend.consistent_index);
   if (const auto& check = findings.CheckAsFound()) {
-    text += check->clean() ? fmt::format("; all {} pages checked, no damage", check->pages)
-                           : fmt::format("; {} DAMAGED PLACES in {} pages", check->problem_count,
+    text += check->clean() ? fmt::format("; all {} pages checked, no corruption", check->pages)
+                           : fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count,
                                          check->pages);
   }
   return text;
 }
 
 void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
-  if (findings.backend_error) Row(lines, "backend", "{}", findings.backend_error->message);
+  if (findings.backend_error) Row(lines, "database", "{}", findings.backend_error->message);
   if (!findings.backend) return;
-  Row(lines, "backend", "{}", BackendText(findings));
+  Row(lines, "database", "{}", BackendText(findings));
   if (const auto& check = findings.CheckAsFound()) {
     for (const auto& problem : check->problems) {
       Row(lines, "", "page {} {}: {}", problem.page, problem.bucket, problem.reason);
@@ -101,10 +101,10 @@ void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
 }
 
 void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
-  if (findings.log_error) Row(lines, "log", "{}", findings.log_error->message);
+  if (findings.log_error) Row(lines, "WAL", "{}", findings.log_error->message);
   if (!findings.log) return;
   const raftlog::Log& log = *findings.log;
-  Row(lines, "log", "segments: {}, entries {} to {}, committed up to {}, term {}; tail {}",
+  Row(lines, "WAL", "segments: {}, entries {} to {}, committed up to {}, term {}; tail {}",
       log.segments.size(), log.entries.empty() ? 0 : log.entries.front().index, log.last_index(),
       findings.CommitIndex(), log.last_term(), etcd::Name(log.end.kind));
   if (log.end.kind != raftlog::LogEndKind::kClean) {
@@ -114,7 +114,7 @@ void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
   for (const auto& [kind, count] : findings.tail.requests) {
     requests += fmt::format("{}{} {}", requests.empty() ? "" : ", ", count, etcd::Name(kind));
   }
-  Row(lines, "only in log", "{} entries{}{}", findings.tail.entries,
+  Row(lines, "only in WAL", "{} entries{}{}", findings.tail.entries,
       requests.empty() ? "" : fmt::format(" ({})", requests),
       findings.tail.above_commit == 0
           ? ""
@@ -134,7 +134,7 @@ void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {
   std::string_view label = "members";
   for (const auto& [id, member] : state->store.members) {
     Row(lines, std::exchange(label, ""), "{} {:<12} {:<8} {}{}", Hex16(id),
-        member.name.empty() ? "(never seen)" : Printable(member.name, 40),
+        member.name.empty() ? "(not started)" : Printable(member.name, 40),
         state->voters.contains(id)     ? "voter"
         : state->learners.contains(id) ? "learner"
                                        : "not in raft",
@@ -149,7 +149,7 @@ void DescribeAdvice(const Outcome& outcome, TextLines& lines) {
   Gap(lines);
   for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
     const auto& way = advice.alternatives[i];
-    Row(lines, advice.recommended == i ? "RECOMMENDED" : "possible way", "{}", way.flags);
+    Row(lines, advice.recommended == i ? "RECOMMENDED" : "alternative", "{}", way.flags);
     if (way.error) {
       Row(lines, "", "  not possible: {}", way.error->message);
     } else {
@@ -164,7 +164,7 @@ void DescribePlan(const Outcome& outcome, TextLines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   Gap(lines);
   if (plan.nothing_to_do()) {
-    Row(lines, "plan", "nothing to do: the survivor already is the only member");
+    Row(lines, "plan", "nothing to do: the survivor is already the only member");
     return;
   }
   Row(lines, "plan", "{} {}", etcd::Name(plan.strategy), plan.fingerprint.substr(0, 12));
@@ -176,7 +176,8 @@ void DescribePlan(const Outcome& outcome, TextLines& lines) {
   for (const auto& member : plan.removed) {
     Row(lines, "remove", "member {} {}", Hex16(member.id), Printable(member.name, 40));
   }
-  if (plan.promotes_survivor) Row(lines, "promote", "the survivor was a learner, becomes a voter");
+  if (plan.promotes_survivor)
+    Row(lines, "promote", "the survivor was a learner and becomes a voting member");
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
   List(lines, "kept", plan.kept);
   List(lines, "lost", plan.lost);
@@ -189,25 +190,28 @@ void DescribeResult(const Outcome& outcome, TextLines& lines) {
   if (outcome.verdict && outcome.verdict->leads_alone) {
     // Without an apply after it, a verdict is about a plan; without a plan, about what is there.
     const bool about_plan = outcome.plan && !outcome.applied;
-    Row(lines, about_plan ? "outlook" : "verified", "{} would start and lead alone as {}{}",
+    Row(lines, about_plan ? "rehearsal" : "verified",
+        "{} would start as a single-member cluster with member ID {}{}",
         outcome.findings ? outcome.findings->Release() : etcd::Name(outcome.verdict->state.rule),
         Hex16(outcome.verdict->self),
         about_plan && !outcome.plan->nothing_to_do() ? " after this plan" : "");
   }
   if (outcome.plan && outcome.plan->refuses_writes) {
-    Row(lines, "BUT", "etcd will refuse every write until space was freed: alarm NOSPACE is set");
+    Row(lines, "WARNING",
+        "etcd will refuse every write until space is freed: alarm NOSPACE is set");
   }
   if (outcome.applied) {
-    Row(lines, "written", "{} into the data directory, {} of journal",
+    Row(lines, "written", "{} to the data directory, {} to the undo journal",
         FormatSize(outcome.applied->data_bytes), FormatSize(outcome.applied->journal_bytes));
     Row(lines, "undo", "journal {} in {}", outcome.applied->journal_name, outcome.journal_path);
   }
   if (outcome.built && outcome.applied) {
-    Row(lines, "restored", "revision {}: the base held {}, deltas brought {} changes",
+    Row(lines, "restored",
+        "revision {}: the full snapshot had revision {}, and delta snapshots added {} changes",
         outcome.built->revision, outcome.built->base_revision, outcome.built->applied);
   }
   if (outcome.undone) {
-    Row(lines, "undone", "journal {}, edits taken back: {}", outcome.undone->journal_name,
+    Row(lines, "undone", "journal {}, edits rolled back: {}", outcome.undone->journal_name,
         outcome.undone->edits_undone);
   }
 }
@@ -222,7 +226,7 @@ void DescribeFindings(const Outcome& outcome, TextLines& lines) {
     }
     List(lines, "note", outcome.findings->notes);
   }
-  if (!outcome.log_path.empty()) Row(lines, "log", "in {}", outcome.log_path);
+  if (!outcome.log_path.empty()) Row(lines, "WAL", "in {}", outcome.log_path);
   for (const auto& journal : outcome.journals) {
     Row(lines, "journal", "{} ({}) in {}", journal.name, Name(journal.state), outcome.journal_path);
   }
@@ -387,8 +391,8 @@ Status SaveReport(const std::string& path, const std::string& text, const std::s
   const std::string folder(parent.empty() ? here : std::string_view(parent));
   const std::string name = LastName(path);
   if (name.empty()) {
-    return Fail(ErrorKind::kUsage, "bad-path", "save the report: the path names no file",
-                "write a path without ending; .txt and .json are added");
+    return Fail(ErrorKind::kUsage, "bad-path", "save the report: the path has no file name",
+                "specify a file name without an extension; .txt and .json are added");
   }
   ASSIGN_OR_RETURN(const auto files, RealFileSystem::OpenRoot(folder));
   return SaveReportIn(*files, name, text, json);

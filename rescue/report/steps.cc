@@ -99,7 +99,10 @@ std::string BringBack(const Member& survivor, const std::vector<Member>& others,
       urls = UrlsOf(member);
       words.insert(words.end(), {{"NAME", name}, {"NODE", node_name}, {"URL", urls}});
     } else {
-      rest += fmt::format("\nthen the same with {}", ShellWord(NewNameOf(member)));
+      rest += fmt::format(
+          "\n"
+          "then do the same with {}",
+          ShellWord(NewNameOf(member)));
       if (kind.others.contains("URL")) rest += " and " + ShellWord(UrlsOf(member));
     }
   }
@@ -114,9 +117,9 @@ std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& remo
 
 std::string StartStep(const node::NodeKind& kind, bool starts_itself) {
   if (starts_itself) {
-    return "wait for etcd, which is started again by itself (by kubelet within 5 minutes)";
+    return "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)";
   }
-  return kind.start.empty() ? "start etcd with its old flags; do not use --force-new-cluster"
+  return kind.start.empty() ? "start etcd with its usual flags; do not use --force-new-cluster"
                             : "start etcd: " + std::string(kind.start);
 }
 
@@ -137,8 +140,8 @@ std::string WithNumber(std::string step, std::string_view member) {
 std::string StartNodeStep(const node::NodeKind& kind) {
   if (!kind.unlock.empty()) return fmt::format("start the node with this disk: {}", kind.unlock);
   return kind.is_restarted
-             ? "start the node with this disk or copy: etcd starts by itself"
-             : fmt::format("start the node with this disk, and there etcd: {}", kind.start);
+             ? "start the node with this disk or copy: etcd starts automatically"
+             : fmt::format("start the node with this disk, then start etcd on it: {}", kind.start);
 }
 
 Member AsItListens(Member member, const node::Manifest* etcd) {

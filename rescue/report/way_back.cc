@@ -39,8 +39,8 @@ std::string FinishJoin(const WayBack& way, const Member& survivor, const MemberN
   const std::string name = NameOf(added.member);
   // Without quorum, etcd can neither remove that member nor let it join again.
   if (!way.diagnosis.serves) {
-    return fmt::format("start {}, which was added as a voter; if that is impossible:\n{}", name,
-                       way.plan);
+    return fmt::format("start {}, which was added as a voting member; if that is impossible:\n{}",
+                       name, way.plan);
   }
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
@@ -78,31 +78,32 @@ std::string NextStep(const WayBack& way) {
   const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
   if (!learners.empty()) {
     const std::string name = NameOf(learners.front());
-    if (!Rejoins(*way.kind)) return fmt::format("wait: {} votes as soon as it has all data", name);
-    return fmt::format("let {} vote:\n{}{} member promote {}", name, kHere, way.etcdctl,
-                       raftlog::FormatMemberId(learners.front().id));
+    if (!Rejoins(*way.kind))
+      return fmt::format("wait: {} is promoted to a voting member as soon as it has caught up",
+                         name);
+    return fmt::format(
+        "promote {} to a voting member:\n"
+        "{}{} member promote {}",
+        name, kHere, way.etcdctl, raftlog::FormatMemberId(learners.front().id));
   }
   if (way.missing.empty()) return {};
   const Member& first = way.missing.front();
   // Whose a backup was, nobody may know.
   const bool perhaps = first.peer_urls.empty() && way.members.size() == 1;
-  return fmt::format("bring {} back{}:\n{}", NameOf(first), perhaps ? ", if there were others" : "",
+  return fmt::format("bring {} back{}:\n{}", NameOf(first),
+                     perhaps ? ", if the cluster had other members" : "",
                      JoinCommands(way, survivor, first));
 }
 
 std::vector<AnswerLine> Answer(const WayBack& way) {
-  constexpr std::string_view kNumbers[] = {"No", "One", "Two", "Three", "Four", "Five"};
-  const auto in_words = [&](std::size_t number) {
-    return number < std::size(kNumbers) ? std::string(kNumbers[number]) : std::to_string(number);
-  };
   std::map<bool, std::vector<std::string>> names;  // by whether it is a learner
   for (const MemberNow& each : way.members) {
     names[each.member.is_learner].push_back(NameOf(each.member) +
                                             (each.here                    ? " (here)"
                                              : each.other_cluster         ? " (another cluster)"
                                              : Hangs(each)                ? " (hangs)"
-                                             : way.runs && IsSilent(each) ? " (does not answer)"
-                                             : !way.runs && Serves(each)  ? " (serves)"
+                                             : way.runs && IsSilent(each) ? " (not responding)"
+                                             : !way.runs && Serves(each)  ? " (serving)"
                                                                           : ""));
   }
   const std::size_t voters = names[false].size();
@@ -116,21 +117,21 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   } else {
     lines.push_back(
         {"", step.empty()
-                 ? fmt::format("{} member{}: nothing is left to do.", in_words(voters),
-                               voters == 1 ? " votes" : "s vote")
-                 : fmt::format("{} of {} members vote{}.", voters, all, voters == 1 ? "s" : "")});
+                 ? fmt::format("The cluster has {} voting member{}: nothing is left to do.", voters,
+                               voters == 1 ? "" : "s")
+                 : fmt::format("The cluster has {} of {} voting members.", voters, all)});
     if (!way.diagnosis.is_healthy()) lines.push_back({"warning", cause.summary});
   }
   const auto say = [&](std::string label, const std::vector<std::string>& texts) {
     if (!texts.empty())
       lines.push_back({std::move(label), fmt::format("{}", fmt::join(texts, ", "))});
   };
-  say(voters == 1 ? "votes" : "vote", names[false]);
-  say("learns", names[true]);
+  say("voters", names[false]);
+  say("learners", names[true]);
   std::vector<std::string> missing;
   missing.reserve(way.missing.size());
   for (const Member& member : way.missing) {
-    missing.push_back(member.peer_urls.empty() ? "one more" : NameOf(member));
+    missing.push_back(member.peer_urls.empty() ? "an unknown member" : NameOf(member));
   }
   say("missing", missing);
   if (follows_diagnosis) {
