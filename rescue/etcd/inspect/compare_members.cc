@@ -120,7 +120,7 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   const SurvivorSummary& worse = comparison.survivors[after];
   const SurvivorSummary& best = comparison.survivors[first];
   const TermRun& end = comparison.ends[after];
-  if (!worse.usable()) return "has neither a readable log nor a readable backend";
+  if (!worse.usable()) return "has neither a readable WAL nor a readable database";
   if (worse.removed && !best.removed) {
     return "was removed from the cluster; only a restore with a new member ID could use it";
   }
@@ -131,28 +131,29 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
     return fmt::format("its data differs from that of the majority{}",
                        HasCorruptAlarm(worse, all) ? ", and it has a CORRUPT alarm" : "");
   }
-  if (!worse.damage.empty() && best.damage.empty()) return "is damaged: " + worse.damage.front();
+  if (!worse.damage.empty() && best.damage.empty()) return "is corrupt: " + worse.damage.front();
   if (end.last < worse.last_index && end != comparison.ends[first]) {
-    return fmt::format("was made to lead alone at entry {}, and lacks what the others had by then",
-                       end.last + 1);
+    return fmt::format(
+        "was forced to become a single-member cluster at entry {}, and is missing writes that the "
+        "other members had by then",
+        end.last + 1);
   }
   if (worse.last_term < best.last_term) {
-    return fmt::format("its log ends in an older term ({})", LogEnd(worse));
+    return fmt::format("its Raft log ends in an older term ({})", LogEnd(worse));
   }
   if (worse.last_index < best.last_index) {
-    return fmt::format("its log ends {} entries earlier ({})", best.last_index - worse.last_index,
-                       LogEnd(worse));
+    return fmt::format("its Raft log ends {} entries earlier ({})",
+                       best.last_index - worse.last_index, LogEnd(worse));
   }
-  if (worse.learner && !best.learner) return "has the same log, but is a learner";
+  if (worse.learner && !best.learner) return "has the same Raft log, but is a learner";
   if (worse.commit < best.commit) {
-    return fmt::format("has the same log, but knows fewer entries to be committed (up to {})",
-                       worse.commit);
+    return fmt::format("has the same Raft log, but a lower commit index ({})", worse.commit);
   }
   if (worse.consistent_index < best.consistent_index) {
-    return fmt::format("has the same log, but has applied fewer entries (up to {})",
+    return fmt::format("has the same Raft log, but has applied fewer entries (up to {})",
                        worse.consistent_index);
   }
-  return HasSameData(worse, best) == false ? "has different data" : "is as good";
+  return HasSameData(worse, best) == false ? "has different data" : "is equally good";
 }
 
 std::set<std::uint64_t> ClusterIds(const Survivors& survivors) {
@@ -167,15 +168,16 @@ void Recommend(Comparison& comparison) {
   const auto& survivors = comparison.survivors;
   const auto clusters = ClusterIds(survivors);
   if (clusters.size() > 1) {
-    comparison.reasons.push_back(fmt::format(
-        "they belong to different clusters ({}): choose by hand which cluster is wanted",
-        fmt::join(std::views::transform(clusters, Hex16), ", ")));
+    comparison.reasons.push_back(
+        fmt::format("the survivors belong to different clusters ({}), so you must choose the "
+                    "cluster to recover",
+                    fmt::join(std::views::transform(clusters, Hex16), ", ")));
     return;
   }
   const std::size_t first = comparison.ranking.front();
   const SurvivorSummary& best = survivors[first];
   if (!best.usable()) {
-    comparison.reasons.emplace_back("none has a readable log or backend");
+    comparison.reasons.emplace_back("no survivor has a readable WAL or database");
     return;
   }
   // The order of the arguments must not decide between different data.
@@ -187,10 +189,10 @@ void Recommend(Comparison& comparison) {
     return;
   }
   comparison.recommended = first;
-  comparison.reasons.push_back(best.has_log
-                                   ? fmt::format("{}: its log ends at {}", best.label, LogEnd(best))
-                                   : fmt::format("{}: it has no log; its backend ends at index {}",
-                                                 best.label, best.consistent_index));
+  comparison.reasons.push_back(
+      best.has_log ? fmt::format("{}: its Raft log ends at {}", best.label, LogEnd(best))
+                   : fmt::format("{}: it has no WAL, and its database ends at index {}", best.label,
+                                 best.consistent_index));
   for (const std::size_t other : comparison.ranking) {
     if (other == first) continue;
     comparison.reasons.push_back(
@@ -203,29 +205,31 @@ void WarnAboutRecommended(Comparison& comparison) {
   const SurvivorSummary& best = comparison.survivors[*comparison.recommended];
   for (const auto& other : comparison.survivors) {
     if (&other == &best || !LogAhead(other, best)) continue;
-    comparison.warnings.push_back(fmt::format(
-        "{} is not recommended, but its log ends later ({}): what is only there would be lost",
-        other.label, LogEnd(other)));
+    comparison.warnings.push_back(
+        fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
+                    "only there would be lost",
+                    other.label, LogEnd(other)));
   }
   if (best.removed) {
     comparison.warnings.push_back(fmt::format(
-        "{} was removed from the cluster: only strategy restore can use it", best.label));
+        "{} was removed from the cluster, so only the restore strategy can use it", best.label));
   } else if (!best.damage.empty()) {
-    comparison.warnings.push_back(
-        fmt::format("{} is damaged, and no other is better: {}", best.label, best.damage.front()));
+    comparison.warnings.push_back(fmt::format("{} is corrupt, but no other survivor is better: {}",
+                                              best.label, best.damage.front()));
   }
   if (HasCorruptAlarm(best, comparison.survivors)) {
     comparison.warnings.push_back(fmt::format(
         "etcd has raised a CORRUPT alarm for {}, and no other survivor is better", best.label));
   } else if (std::ranges::contains(best.corrupt_members, std::uint64_t{0})) {
     comparison.warnings.emplace_back(
-        "etcd has raised a CORRUPT alarm that names no member: only the hashes of all members "
-        "show which one differs");
+        "etcd has raised a CORRUPT alarm without a member ID: compare the hashes of all members to "
+        "find the corrupt one");
   }
   if (best.learner) {
-    comparison.warnings.push_back(fmt::format(
-        "{} is a learner; a rescue promotes it, and it may lack what voters had acknowledged",
-        best.label));
+    comparison.warnings.push_back(
+        fmt::format("{} is a learner: a rescue promotes it, but it may be missing writes that the "
+                    "voting members acknowledged",
+                    best.label));
   }
 }
 
@@ -240,7 +244,7 @@ void WarnAboutPairs(Comparison& comparison) {
     const auto& a = survivors[i];
     if (MayHaveDiverged(a.server_version)) {
       comparison.warnings.push_back(
-          fmt::format("{} was written by etcd {}, whose members could diverge when they crashed: "
+          fmt::format("{} was written by etcd {}, in which a crash can make members inconsistent: "
                       "compare the hashes",
                       a.label, a.server_version));
     }
@@ -251,10 +255,10 @@ void WarnAboutPairs(Comparison& comparison) {
         comparison.warnings.push_back(fmt::format(
             "{} and {} are the same member: one is a copy of the other", a.label, b.label));
       } else if (a.alone && b.alone) {
-        comparison.warnings.push_back(fmt::format(
-            "{} and {} were both repaired and still share a cluster ID: they are two clusters "
-            "now, never start both",
-            a.label, b.label));
+        comparison.warnings.push_back(
+            fmt::format("{} and {} were recovered separately and are now two clusters with the "
+                        "same cluster ID: never start both",
+                        a.label, b.label));
       }
     }
   }
@@ -436,7 +440,7 @@ Comparison Compare(std::vector<SurvivorSummary> survivors) {
     if (ClusterIds(all).size() <= 1) CompareHashes(comparison);
   } else if (all.size() > 1) {
     comparison.warnings.emplace_back(
-        "the data cannot be compared: there is no revision that all of them can show");
+        "the data cannot be compared, because the survivors have no revision in common");
   }
   return comparison;
 }
@@ -444,19 +448,20 @@ Comparison Compare(std::vector<SurvivorSummary> survivors) {
 Status Judge(const Comparison& comparison) {
   if (!comparison.divergence.empty()) {
     return Fail(ErrorKind::kDataDamaged, "survivors-diverge",
-                "compare the survivors: " + comparison.divergence.front(),
-                "look at both with keys; keep the disks of those that are not rescued");
+                "the survivors have diverged: " + comparison.divergence.front(),
+                "compare their contents with `etcd-rescue keys`, and keep the disks of the members "
+                "that you do not recover");
   }
   if (comparison.recommended) return {};
   const std::string reason =
       comparison.reasons.empty() ? std::string("nothing to compare") : comparison.reasons.front();
   const bool damaged = std::none_of(comparison.survivors.begin(), comparison.survivors.end(),
                                     [](const auto& survivor) { return survivor.usable(); });
-  return damaged
-             ? Fail(ErrorKind::kDataDamaged, "no-survivor", "compare the survivors: " + reason,
-                    "restore from a backup")
-             : Fail(ErrorKind::kRefused, "different-clusters", "compare the survivors: " + reason,
-                    "compare the survivors of one cluster at a time");
+  return damaged ? Fail(ErrorKind::kDataDamaged, "no-survivor",
+                        "cannot recommend a survivor: " + reason, "restore from a backup")
+                 : Fail(ErrorKind::kRefused, "different-clusters",
+                        "cannot recommend a survivor: " + reason,
+                        "compare the survivors of one cluster at a time");
 }
 
 SurvivorSummary Summarize(const Findings& findings, std::string label) {

@@ -64,21 +64,21 @@ std::string MemberList::WhyRefused(const MemberChange& change,
     case ConfChangeType::kAddNode:
     case ConfChangeType::kAddLearnerNode:
       if (change.promotes) {
-        if (!is_present) return "no such member to promote";
+        if (!is_present) return "the member to promote was not found";
         return present->second.is_learner ? "" : "the member is not a learner";
       }
-      if (is_present) return "the member exists";
+      if (is_present) return "the member already exists";
       if (SharesPeerUrl(change.member)) return "the peer URL is in use";
       return change.member.is_learner && learners_ > 0 && !known.contains(change.id)
-                 ? "there was a learner already"
+                 ? "the cluster already had a learner"
                  : "";
     case ConfChangeType::kRemoveNode:
-      return is_present ? "" : "no such member";
+      return is_present ? "" : "the member was not found";
     case ConfChangeType::kUpdateNode:
-      if (!is_present) return "no such member";
+      if (!is_present) return "the member was not found";
       return SharesPeerUrl(change.member) ? "the peer URL is in use" : "";
   }
-  return "unknown kind of change";
+  return "unknown type of configuration change";
 }
 
 void MemberList::Apply(const MemberChange& change) {
@@ -162,7 +162,7 @@ void MarkRefusedChanges(Findings& findings) {
       at.refused = members.WhyRefused(*at.change, known);
       if (at.refused.empty()) members.Apply(*at.change);
     } else if (at.change->type != ConfChangeType::kRemoveNode && !known.contains(at.change->id)) {
-      at.refused = "the member never came in";
+      at.refused = "the member never joined";
     }
   }
 }

@@ -122,10 +122,10 @@ Result<std::uint64_t> GuessSelf(const Crowd& crowd, const std::string& name) {
   }
   return Fail(
       ErrorKind::kUsage, "no-name",
-      fmt::format("tell which member this is: the log that would say so is missing, and the "
-                  "backend knows {} members{}",
-                  crowd.members.size(), names.empty() ? "" : ": " + names),
-      "give its name with --name (etcd's --name on this node)");
+      fmt::format(
+          "cannot identify this member: it has no usable WAL, and the database lists {} members{}",
+          crowd.members.size(), names.empty() ? "" : ": " + names),
+      "add --name with the value of etcd's --name on this node");
 }
 
 // What was ever said about a member, also if it is gone.
@@ -185,26 +185,26 @@ std::string_view HostOf(std::string_view authority) {
 Status CheckPeerUrl(std::string_view url) {
   const auto refuse = [&](std::string_view reason) {
     return Fail(ErrorKind::kUsage, "bad-peer-url",
-                fmt::format("take peer URL {}: {}", Printable(url, 200), reason),
-                "write it as in --initial-advertise-peer-urls: https://10.0.0.5:2380");
+                fmt::format("invalid peer URL {}: {}", Printable(url, 200), reason),
+                "use the format of --initial-advertise-peer-urls, such as https://10.0.0.5:2380");
   };
   const auto parts = Split(url);
   if (!parts) return refuse("it has no scheme");
   const bool is_unix = parts->scheme == "unix" || parts->scheme == "unixs";
   if (!is_unix && parts->scheme != "http" && parts->scheme != "https") {
-    return refuse("its scheme is neither http nor https");
+    return refuse("the scheme must be http or https");
   }
   const auto plain = [](char c) { return c > ' ' && c < 127 && c != '"' && c != '\\' && c != ','; };
-  if (!std::all_of(url.begin(), url.end(), plain)) return refuse("it holds odd characters");
+  if (!std::all_of(url.begin(), url.end(), plain)) return refuse("it contains invalid characters");
   if (parts->authority.find_first_of("/?#@") != std::string_view::npos) {
-    return refuse("it holds more than host and port");
+    return refuse("only a scheme, host and port are allowed");
   }
   const std::string_view host = HostOf(parts->authority);
-  if (host.empty()) return refuse("it is not host:port");
+  if (host.empty()) return refuse("the address must have the form host:port");
   // Pasted from a message of ours, or from a manual.
   constexpr std::string_view kStandIns[] = {"ADDRESS", "HERE", "HOST", "IP", "NODE"};
   if (std::ranges::contains(kStandIns, host)) {
-    return refuse(fmt::format("{} stands for the node's own address", host));
+    return refuse(fmt::format("{} is a placeholder for the node's own address", host));
   }
   return {};
 }

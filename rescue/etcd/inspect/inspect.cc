@@ -84,12 +84,13 @@ void CheckAppliedIndex(Findings& findings) {
   if (!findings.backend || findings.backend_error || !findings.log) return;
   const Backend& backend = *findings.backend;
   if (backend.consistent_index != 0 || backend.latest.main <= 1) return;
-  findings.backend_error = Error{
-      ErrorKind::kDataDamaged, "applied-index-missing",
-      fmt::format("read {}: it holds revision {}, but not which log entries led there",
-                  findings.backend_path, backend.latest.main),
-      "use another survivor or a backup; or copy this file and restore the copy (apply --from "
-      "COPY), which loses what only the log holds"};
+  findings.backend_error =
+      Error{ErrorKind::kDataDamaged, "applied-index-missing",
+            fmt::format("cannot use {}: it is at revision {}, but its consistent index (the last "
+                        "applied WAL entry) is missing",
+                        findings.backend_path, backend.latest.main),
+            "use another survivor or a backup; or copy this file and restore from the copy (apply "
+            "--from COPY), which loses the writes that exist only in the WAL"};
 }
 
 // Returns the indexes of received backends.
@@ -114,11 +115,11 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
   }
   for (const std::uint64_t index : listing->database_indexes) {
     note(raftlog::FormatSnapDatabaseName(index),
-         "a backend received from a leader, not yet taken over");
+         "a snapshot from the leader that etcd has not installed yet");
   }
-  for (const auto& name : listing->broken) note(name, "set aside by etcd as unreadable");
-  for (const auto& name : listing->leftovers) note(name, "unfinished, etcd deletes it");
-  for (const auto& name : listing->foreign) note(name, "not etcd's");
+  for (const auto& name : listing->broken) note(name, "renamed by etcd because it was unreadable");
+  for (const auto& name : listing->leftovers) note(name, "an incomplete file that etcd deletes");
+  for (const auto& name : listing->foreign) note(name, "not an etcd file");
   return std::move(listing->database_indexes);
 }
 
@@ -188,8 +189,8 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
       term < findings.snaps.front().metadata.term + kTermUnit) {
     findings.newer_writes = findings.snaps.front().metadata.index - last;
     findings.newer_past = fmt::format(
-        "perhaps the newest writes: {} was made at entry {}, but log and database end at {}, as "
-        "after an older backup was put in their place",
+        "recent writes may be missing: {} was created at entry {}, but the WAL and database end at "
+        "entry {}, so an older backup may have replaced them",
         raftlog::FormatSnapName(findings.snaps.front().name), findings.snaps.front().metadata.index,
         last);
   }
@@ -202,8 +203,8 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
     const auto aside = ReadBackend(data, JoinPath(entry.name, "snap/db"));
     if (!aside || aside->latest.main <= newest) continue;
     findings.newer_past = fmt::format(
-        "what {} holds: it is at revision {}, and this member at {}. If it is what you look for, "
-        "let it and member change names, and plan again",
+        "{} has newer data (revision {}) than this member (revision {}). To use the newer data, "
+        "swap that directory with member/ and plan again",
         Printable(entry.name, 60), aside->latest.main, newest);
     findings.newer_writes = WritesBetween(own, aside->latest.main);
     newest = aside->latest.main;
@@ -251,9 +252,8 @@ void LookForSkippedWrites(Findings& findings) {
   findings.has_skipped = true;
   findings.newer_writes = history.missing + history.unseen;
   findings.newer_past = fmt::format(
-      "the newest values of some keys: {} requests in the log do not fit this database, as after "
-      "etcd skipped writes (3.5.0 to 3.5.2 may when they are killed). Another member or a backup "
-      "is better",
+      "recent writes are missing: {} requests in the WAL do not match the database, so etcd may "
+      "have skipped them (a bug in 3.5.0 to 3.5.2). Prefer another member or a backup",
       history.missing + history.unseen);
 }
 
@@ -297,8 +297,8 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   if (!member || member->type != FileType::kDirectory) {
     if (!member && !IsNotFound(member.error())) return Fail(member.error());
     return Fail(ErrorKind::kDataDamaged, "no-data-directory",
-                "inspect the data directory: it holds no member/ directory",
-                "name etcd's --data-dir, the directory that holds member/");
+                "cannot inspect the data directory: it has no member/ subdirectory",
+                "specify etcd's --data-dir, the directory that contains member/");
   }
   Findings findings;
   findings.node = options.node;
@@ -456,8 +456,8 @@ std::uint64_t Findings::LedAloneFrom() const {
 
 std::string Findings::LastSign() const {
   return last_renewed > 0
-             ? "Kubernetes last renewed a lease in it on " + FormatTime(last_renewed)
-             : "Its files were last written, or copied, on " + FormatTime(last_written);
+             ? "Kubernetes last renewed a lease in this data on " + FormatTime(last_renewed)
+             : "The files were last written or copied on " + FormatTime(last_written);
 }
 
 bool Findings::HasV2Keys() const {

@@ -53,7 +53,7 @@ void ApplyChange(const MemberChange& change, PlaceView& view) {
 }
 
 PlaceView LogView(const Findings& findings) {
-  if (!findings.log) return Absent(MembershipPlace::kLog, "the log cannot be read");
+  if (!findings.log) return Absent(MembershipPlace::kLog, "the WAL cannot be read");
   PlaceView view{MembershipPlace::kLog, true, {}, findings.LastIndex(), {}};
   // Where the replay starts: the snapshot, or what 3.5 and later wrote beside its index.
   std::uint64_t start = 0;
@@ -68,7 +68,7 @@ PlaceView LogView(const Findings& findings) {
       TakeConfState(*mark->conf_state, view);
     } else if (start > 0) {
       return Absent(MembershipPlace::kLog,
-                    fmt::format("no snapshot of index {} to start from", start));
+                    fmt::format("the snapshot at index {} is missing", start));
     }
   }
   for (const auto& at : findings.conf_changes) {
@@ -79,10 +79,10 @@ PlaceView LogView(const Findings& findings) {
 
 PlaceView BackendConfStateView(const Findings& findings) {
   if (!findings.backend) {
-    return Absent(MembershipPlace::kBackendConfState, "the backend cannot be read");
+    return Absent(MembershipPlace::kBackendConfState, "the database cannot be read");
   }
   if (!findings.backend->conf_state) {
-    return Absent(MembershipPlace::kBackendConfState, "not there (3.4 does not write it)");
+    return Absent(MembershipPlace::kBackendConfState, "not present (etcd 3.4 does not write it)");
   }
   return Configuration(MembershipPlace::kBackendConfState, *findings.backend->conf_state,
                        findings.ConsistentIndex());
@@ -90,7 +90,7 @@ PlaceView BackendConfStateView(const Findings& findings) {
 
 PlaceView BackendMembersView(const Findings& findings) {
   if (!findings.backend) {
-    return Absent(MembershipPlace::kBackendMembers, "the backend cannot be read");
+    return Absent(MembershipPlace::kBackendMembers, "the database cannot be read");
   }
   return Listed(MembershipPlace::kBackendMembers, BackendStore(findings),
                 findings.ConsistentIndex());

@@ -280,22 +280,25 @@ class Reconstructor {
     std::erase_if(keys_.ambiguous, [&](const Revision& it) { return it.main > last_revision_; });
     if (!keys_.ambiguous.empty()) {
       result_.doubts.push_back(
-          fmt::format("{} values may be corrupt: their copies differ", keys_.ambiguous.size()));
+          fmt::format("{} values may be corrupt: the database has conflicting copies of them",
+                      keys_.ambiguous.size()));
     }
     if (keys_.mixes_compactions) {
-      result_.doubts.emplace_back("Deleted keys may be back: a compaction was torn");
+      result_.doubts.emplace_back(
+          "Deleted keys may reappear, because a compaction was only partly written");
     }
     if (keys_.maybe_deleted.empty()) return;
     result_.doubts.push_back(fmt::format(
-        "Deleted keys may be back: up to {} keys come from pages that predate a compaction",
+        "Deleted keys may reappear: up to {} keys come from pages that predate a compaction",
         keys_.maybe_deleted.size()));
   }
 
   Result<LeafContent> ReadRun(const RecordRun& run) const {
     ASSIGN_OR_RETURN(LeafContent leaf, ReadKeyLeaf(file_, meta_, run.page));
     if (leaf.records.size() < std::size_t{run.begin} + run.count) {
-      return Fail(ErrorKind::kDataDamaged, "bolt-page",
-                  fmt::format("scan the database: page {} changed while it was read", run.page));
+      return Fail(
+          ErrorKind::kDataDamaged, "bolt-page",
+          fmt::format("cannot scan the database: page {} changed while it was read", run.page));
     }
     leaf.records.resize(std::size_t{run.begin} + run.count);
     leaf.records.erase(leaf.records.begin(), leaf.records.begin() + run.begin);
@@ -330,7 +333,7 @@ class Reconstructor {
       }
       if (copied > kMaxCopiedBytes) {
         return Fail(ErrorKind::kDataDamaged, "too-many-records",
-                    "scan the database: too many records would have to be copied");
+                    "cannot reassemble the database: too many records would have to be copied");
       }
     }
     return tree.Finish();

@@ -35,9 +35,9 @@ std::string FindCorruptStructure(const Findings& findings) {
 // Returns what the inspection has found against the content, or an empty string.
 std::string FindWrongContent(const Findings& findings) {
   if (LogIsForeign(findings)) return findings.history->reason;
-  if (findings.has_skipped) return "it lacks writes that the WAL has";
+  if (findings.has_skipped) return "it is missing writes that are in the WAL";
   if (findings.mended.corrected + findings.mended.changed > 0) {
-    return "some records differ from what the WAL wrote";
+    return "some records differ from the writes in the WAL";
   }
   return {};
 }
@@ -120,7 +120,7 @@ class Recoverer {
     ASSIGN_OR_RETURN(stale_leaves_, FindStaleOverflows(data_, found_));
     cause_ = FindCorruptStructure(found_);
     if (cause_.empty() && !stale_leaves_.empty()) {
-      cause_ = fmt::format("a value in page {} is partly old content", *stale_leaves_.begin());
+      cause_ = fmt::format("a value in page {} was only partly written", *stale_leaves_.begin());
     }
     if (!cause_.empty()) return {};
     ASSIGN_OR_RETURN(mismatches_, CheckWith(data_, *found_.backend));
@@ -155,7 +155,7 @@ class Recoverer {
     const bool can_start = (snapshot == nullptr || snapshot->index <= newest.consistent_index) &&
                            found_.log->CanReplayAfter(newest.consistent_index);
     if (can_start && change(previous, newest).empty()) return {};
-    return "its last commit is older than the one before";
+    return "its last commit is older than the previous one";
   }
 
   Recovery RecoveryBy(Recovery::Method method) const {
@@ -192,7 +192,7 @@ class Recoverer {
     if (was_bumped && LastEntryBeforeRescue(*found_.log) >= previous.ConsistentIndex()) {
       return std::nullopt;
     }
-    previous.backend->meta_problem = "the last commit is torn: " + cause_;
+    previous.backend->meta_problem = "the last commit was only partly written: " + cause_;
     return previous;
   }
 
@@ -300,7 +300,7 @@ class Recoverer {
     const bool is_new = found_.check->buckets.size() == 1 && found_.check->pages <= 4;
     if ((has_keys || is_new) && !HasNestedBuckets(*found_.check)) return;
     found_.backend_error = Error{ErrorKind::kDataDamaged, "backend-damaged",
-                                 fmt::format("read {}: {}", found_.backend_path, cause_),
+                                 fmt::format("cannot read {}: {}", found_.backend_path, cause_),
                                  "use another survivor, or restore from a backup (--from)"};
   }
 

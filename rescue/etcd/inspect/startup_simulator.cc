@@ -5,7 +5,7 @@ namespace {
 
 using raftlog::ConfChangeType;
 
-constexpr std::string_view kTryRestore = "strategy restore does not need the log";
+constexpr std::string_view kTryRestore = "use the restore strategy, which does not need the WAL";
 
 std::unexpected<Error> Damaged(std::string_view code, std::string message,
                                std::string_view hint = kTryRestore) {
@@ -58,33 +58,35 @@ Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_t
   const auto& log = *findings.log;
   if (log.end.kind == raftlog::LogEndKind::kDamaged) {
     return Damaged("log-damaged",
-                   fmt::format("replay the log: {}: {}", log.end.path, log.end.reason));
+                   fmt::format("cannot replay the WAL: {}: {}", log.end.path, log.end.reason));
   }
   const std::uint64_t last = std::max(findings.LastIndex(), start.index);
   if (up_to > last) {
-    return Damaged("log-ends-before-commit",
-                   fmt::format("replay the log: it ends at entry {}, but entry {} was committed",
-                               last, up_to));
+    return Damaged(
+        "log-ends-before-commit",
+        fmt::format("cannot replay the WAL: it ends at entry {}, but entry {} was committed", last,
+                    up_to));
   }
   if (findings.ConsistentIndex() > last) {
     return Damaged(
         "log-ends-before-backend",
-        fmt::format("replay the log: it ends at entry {}, but the backend has applied entry {}; "
-                    "etcd would silently drop new writes",
+        fmt::format("the WAL ends at entry {}, but the database has applied entry {}, so etcd "
+                    "would silently drop new writes",
                     last, findings.ConsistentIndex()),
-        "strategy restore with --keep-ids starts a new log that continues the backend");
+        "use the restore strategy with --keep-ids, which creates a new WAL for the database");
   }
   if (start.index > findings.ConsistentIndex()) {
     return Damaged("snapshot-ahead-of-backend",
-                   fmt::format("replay the log: it starts at snapshot {}, but the backend has "
-                               "applied only entry {}",
+                   fmt::format("cannot replay the WAL: it starts from a snapshot at entry {}, but "
+                               "the database has applied entries only up to {}",
                                start.index, findings.ConsistentIndex()));
   }
   if (last > start.index && (log.entries.empty() || log.entries.front().index > start.index + 1)) {
     const std::uint64_t first = log.entries.empty() ? 0 : log.entries.front().index;
-    return Damaged(start.index == 0 ? "snapshot-missing" : "log-hole",
-                   fmt::format("replay the log: entries {} to {} are missing, the log starts at {}",
-                               start.index + 1, first - 1, first));
+    return Damaged(
+        start.index == 0 ? "snapshot-missing" : "log-hole",
+        fmt::format("cannot replay the WAL: entries {} to {} are missing (it starts at entry {})",
+                    start.index + 1, first - 1, first));
   }
   return {};
 }
@@ -121,7 +123,7 @@ std::vector<BootRule> RulesToCheck(const Findings& findings) {
 Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t up_to) {
   if (!findings.log) {
     return Fail(findings.log_error.value_or(
-        Error{ErrorKind::kDataDamaged, "log-missing", "replay the log: there is none", {}}));
+        Error{ErrorKind::kDataDamaged, "log-missing", "cannot replay the WAL: it is missing", {}}));
   }
   const std::uint64_t ci = findings.ConsistentIndex();
   // Snapshots are chosen by the commit index on disk, also when the replay is to go further.
@@ -143,8 +145,8 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
     v2_store = MemberList({start.snap->store.members, start.snap->store.removed});
     if (!start.snap->metadata.conf_state.voters_outgoing.empty()) {
       return Damaged("joint-configuration",
-                     fmt::format("replay from snapshot {}: it lies inside a joint configuration, "
-                                 "which no etcd writes",
+                     fmt::format("cannot replay from the snapshot at entry {}: it has a joint Raft "
+                                 "configuration, which etcd never writes",
                                  start.index));
     }
   }
@@ -167,11 +169,10 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
         is_member = true;
       }
       if (is_member) continue;
-      return Damaged(
-          "publish-unknown-member",
-          fmt::format("replay entry {}: member {} published its attributes, but is in no "
-                      "member list: etcd would panic",
-                      published->index, Hex16(published->attributes.member_id)));
+      return Damaged("publish-unknown-member",
+                     fmt::format("cannot replay WAL entry {}: it publishes the attributes of "
+                                 "unknown member {}, so etcd would panic",
+                                 published->index, Hex16(published->attributes.member_id)));
     }
     return {};
   };
@@ -183,7 +184,8 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
     if (!at.change) {
       return Damaged(
           "bad-configuration-change",
-          fmt::format("replay entry {}: not a configuration change that etcd applies", at.index));
+          fmt::format("cannot replay WAL entry {}: it is not a valid configuration change",
+                      at.index));
     }
     const bool judged_by_backend =
         rule == BootRule::kBackend37 || (rule == BootRule::kBackend36 && new_to_backend);
@@ -196,8 +198,9 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
     v2_store.Apply(*at.change);
     if (new_to_backend) backend_store.Apply(*at.change);
     if (state.voters.empty()) {
-      return Damaged("removed-all-voters",
-                     fmt::format("replay entry {}: it removes the last voter", at.index));
+      return Damaged(
+          "removed-all-voters",
+          fmt::format("cannot replay WAL entry {}: it removes the last voting member", at.index));
     }
   }
   RETURN_IF_ERROR(publish_until(up_to + 1));
@@ -241,7 +244,7 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
   verdict.state = *std::move(replayed);
   if (findings.log->end.kind == raftlog::LogEndKind::kCorruptLastRecord) {
     return refuse("log-tail-unlike-torn",
-                  fmt::format("etcd refuses the last log record: {}", findings.log->end.reason));
+                  fmt::format("etcd rejects the last WAL record: {}", findings.log->end.reason));
   }
   if (std::string v2 = FindRejectedV2Data(findings, rule); !v2.empty()) {
     return refuse("v2-data", std::move(v2));
@@ -252,25 +255,26 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
     return refuse("survivor-removed", fmt::format("member {} was removed from the cluster", self));
   }
   if (!state.voters.contains(verdict.self)) {
-    return refuse("survivor-not-a-voter", fmt::format("member {} is not a voter", self));
+    return refuse("survivor-not-a-voter", fmt::format("member {} is not a voting member", self));
   }
   if (state.voters.size() != 1) {
     return refuse("other-voters",
-                  fmt::format("{} other voters would be waited for", state.voters.size() - 1));
+                  fmt::format("the cluster has {} other voting members", state.voters.size() - 1));
   }
   if (!state.learners.empty()) {
-    return refuse("learners-left", fmt::format("{} learners are left", state.learners.size()));
+    return refuse("learners-left",
+                  fmt::format("the cluster still has {} learners", state.learners.size()));
   }
   if (state.store.members.size() != 1 || !state.store.members.contains(verdict.self)) {
     return refuse("membership-disagrees",
-                  fmt::format("the member list would hold {} members instead of the survivor alone",
+                  fmt::format("the member list would have {} members instead of only the survivor",
                               state.store.members.size()));
   }
   if (JoinerWouldLack(findings, state)) {
     return refuse(
         "joiner-incomplete",
-        fmt::format("a joining member would replay the log from entry 1, which holds only "
-                    "{} requests for revision {}: it would silently lack the rest",
+        fmt::format("a new member would silently miss data: it would replay the Raft log from "
+                    "entry 1, which has only {} requests, but the database is at revision {}",
                     findings.applied_requests, findings.backend->latest.main));
   }
   verdict.leads_alone = true;

@@ -94,9 +94,10 @@ class MismatchFinder {
       const bool had_to_write = at < certain_ && IsUnconditionalPut(it.request);
       if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
       if (!IsNearMiss(it.request, revision)) continue;
-      found_.push_back({Mismatch::Kind::kCorruptRevision, revision.main, revision.main, 1,
-                        fmt::format("revision {} has another value than WAL entry {} wrote",
-                                    revision.main, it.entry.index)});
+      found_.push_back(
+          {Mismatch::Kind::kCorruptRevision, revision.main, revision.main, 1,
+           fmt::format("the value at revision {} differs from the write in WAL entry {}",
+                       revision.main, it.entry.index)});
       for (; next_ <= at; ++next_) later_.Add(window_[next_].request);
       return;
     }

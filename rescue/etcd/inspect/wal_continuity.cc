@@ -77,9 +77,9 @@ class HistoryComparison {
       ASSIGN_OR_RETURN(const Alignment later, AlignUpTo(log_.last_index()));
       // What is missing there is newer than the backend.
       if (later.found > later.missing) {
-        Answer(Continuity::kUnknown,
-               fmt::format("the backend holds newer writes of the log than its entry {} says",
-                           applied_));
+        Answer(Continuity::kUnknown, fmt::format("the database contains writes from the WAL that "
+                                                 "are newer than its consistent index {}",
+                                                 applied_));
         return history_;
       }
     }
@@ -229,8 +229,9 @@ class HistoryComparison {
       if (both.missing++ > 0) continue;
       both.found_first = both.found;
       both.newest_missing = logged[i].entry.index;
-      both.difference = fmt::format("log entry {} puts key {}, which the backend does not hold",
-                                    logged[i].entry.index, Printable(key, 60));
+      both.difference =
+          fmt::format("WAL entry {} writes key {}, but that write is not in the database",
+                      logged[i].entry.index, Printable(key, 60));
     }
     if (both.missing == 0) both.found_first = both.found;
   }
@@ -255,9 +256,9 @@ class HistoryComparison {
     // After a restore clients name what they had read before, until they have read it anew.
     if (is_restored && !most) history_.named = history_.unseen = 0;
     return most && !is_restored && log_.entries.front().index == 1 &&
-           Answer(Continuity::kDiffers,
-                  fmt::format("{} of {} revisions that its newest requests name are not there",
-                              history_.unseen, kEnough));
+           Answer(Continuity::kDiffers, fmt::format("{} of {} revisions that the newest WAL "
+                                                    "requests refer to are not in the database",
+                                                    history_.unseen, kEnough));
   }
 
   bool JudgeApplied() {
@@ -275,15 +276,16 @@ class HistoryComparison {
     if (!few_missing && !left_behind) return false;
     return Answer(
         Continuity::kContinues,
-        fmt::format("the last {} writes that the log holds up to the backend's entry {} are "
-                    "in the backend",
-                    both_.found, applied_));
+        fmt::format(
+            "the last {} writes in the WAL up to the consistent index {} are in the database",
+            both_.found, applied_));
   }
 
   // Where the log holds no write up to the backend's index.
   bool JudgeStart() {
     if (log_.entries.empty()) {
-      return Answer(Continuity::kContinues, "the log holds no entry that could differ");
+      return Answer(Continuity::kContinues,
+                    "the WAL has no entries that could conflict with the database");
     }
     const std::uint64_t first = log_.entries.front().index;
     const auto snapshot_at = [&](std::uint64_t from, std::uint64_t to) {
@@ -297,13 +299,13 @@ class HistoryComparison {
     };
     // Whatever its requests were answered, the log tells all of it.
     if (first == 1 && applied_ == 0 && latest_ <= 1 && std::ranges::none_of(log_.marks, is_start)) {
-      return Answer(Continuity::kContinues, "the backend is empty, as it was when the log began");
+      return Answer(Continuity::kContinues, "the database is empty, and the WAL starts at entry 1");
     }
     // Received from a leader, and nothing written since.
     if (first == applied_ + 1 && first > 1 && snapshot_at(applied_, applied_)) {
       return Answer(
           Continuity::kContinues,
-          fmt::format("the log goes on after a snapshot of entry {}, and so does the backend",
+          fmt::format("the WAL and the database both continue from the snapshot at entry {}",
                       applied_));
     }
     if (first != 1 || snapshot_at(1, applied_) || both_.found > 0) return false;
@@ -314,9 +316,9 @@ class HistoryComparison {
     if (latest_ <= requests + 1) return false;
     return Answer(
         Continuity::kDiffers,
-        fmt::format("the backend holds revision {}, but up to its entry {} the log asks for "
-                    "{} writes at most",
-                    latest_, applied_, requests));
+        fmt::format(
+            "the database is at revision {}, but up to entry {} the WAL has at most {} writes",
+            latest_, applied_, requests));
   }
 
   Status CheckSeen() {
@@ -380,22 +382,23 @@ class HistoryComparison {
     // Somebody's old knowledge after a restore is normal; that most of it is wrong is not.
     if (true_ > 4 * false_) {
       Answer(Continuity::kContinues,
-             fmt::format("{} of {} revisions that later requests name are those of the backend",
+             fmt::format("{} of {} revisions that recent WAL requests refer to match the database",
                          true_, true_ + false_));
     } else if (false_ > 4 * true_ + 1) {  // one may be anybody's mistake
       Answer(Continuity::kDiffers,
-             fmt::format("{} of {} revisions that later requests name are not those of the backend",
-                         false_, true_ + false_));
+             fmt::format(
+                 "{} of {} revisions that recent WAL requests refer to do not match the database",
+                 false_, true_ + false_));
     } else if (rest_ == 0 && both_.found == 0 && both_.undecided == 0) {
-      Answer(Continuity::kContinues, "the log holds no write that could differ");
+      Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");
     } else if (both_.missing > 0) {
       Answer(Continuity::kUnknown,
-             fmt::format("of {} writes up to the backend's entry {}, it holds only {}",
+             fmt::format("of {} writes in the WAL up to entry {}, the database has only {}",
                          both_.found + both_.missing, applied_, both_.found));
     } else {
       Answer(
           Continuity::kUnknown,
-          fmt::format("the log holds no write up to the backend's entry {} that could be compared",
+          fmt::format("the WAL has no write up to entry {} that can be compared with the database",
                       applied_));
     }
   }

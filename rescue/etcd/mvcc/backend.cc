@@ -71,16 +71,16 @@ void ReadMetaBucket(BucketReader& reader, Backend& backend) {
     const std::string_view name = AsText(key);
     if (name == "consistent_index" || name == "term") {
       const auto number = DecodeU64(value);
-      if (!number) return reader.Note("meta", fmt::format("{} is not 8 bytes", name));
+      if (!number) return reader.Note("meta", fmt::format("{} is not 8 bytes long", name));
       (name == "term" ? backend.term : backend.consistent_index) = *number;
     } else if (name == "confState") {
       backend.conf_state = ParseConfState(AsText(value));
-      if (!backend.conf_state) reader.Note("meta", "confState is not a configuration");
+      if (!backend.conf_state) reader.Note("meta", "confState is not a valid Raft configuration");
     } else if (name == "storageVersion") {
       backend.storage_version = Printable(value, 32);
     } else if (name == "scheduledCompactRev" || name == "finishedCompactRev") {
       const auto revision = DecodeRevision(value);
-      if (!revision) return reader.Note("meta", fmt::format("{} is not a revision", name));
+      if (!revision) return reader.Note("meta", fmt::format("{} is not a valid revision", name));
       backend.compacted = std::max(backend.compacted, revision->main);
     }
   });
@@ -91,7 +91,8 @@ void ReadMembers(BucketReader& reader, Backend& backend) {
     auto member = raftlog::ParseMemberJson(AsText(value));
     const auto id = raftlog::ParseMemberId(AsText(key));
     if (!member || !id || member->id != *id) {
-      return reader.Note("members", fmt::format("record {} is not a member", Printable(key, 40)));
+      return reader.Note("members",
+                         fmt::format("record {} is not a valid member", Printable(key, 40)));
     }
     backend.members.push_back(*std::move(member));
   });
@@ -99,7 +100,7 @@ void ReadMembers(BucketReader& reader, Backend& backend) {
     const auto id = raftlog::ParseMemberId(AsText(key));
     if (!id) {
       return reader.Note("members_removed",
-                         fmt::format("record {} is not a member ID", Printable(key, 40)));
+                         fmt::format("record {} is not a valid member ID", Printable(key, 40)));
     }
     backend.removed.push_back(*id);
   });
@@ -156,7 +157,7 @@ Users UsersOf(BucketReader& reader) {
 void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
   reader.Visit("alarm", [&](ByteView key, ByteView) {
     const auto alarm = DecodeAlarmKey(key);
-    if (!alarm) return reader.Note("alarm", "a record is not an alarm");
+    if (!alarm) return reader.Note("alarm", "a record is not a valid alarm");
     backend.alarms.push_back(*alarm);
   });
   backend.users = UsersOf(reader);
@@ -166,7 +167,7 @@ void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
 Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes("key")));
   if (!bucket) {
-    backend.problems.emplace_back("bucket key: missing, so there is no key space");
+    backend.problems.emplace_back("bucket key: this bucket, which holds all keys, is missing");
     return {};
   }
   // The last one that can be read.
@@ -176,7 +177,8 @@ Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {
       if (revision) backend.raised_from = revision->main;
       return false;
     }
-    if (!revision) backend.problems.emplace_back("bucket key: the last key is not a revision");
+    if (!revision)
+      backend.problems.emplace_back("bucket key: the last key is not a valid revision");
     if (revision) backend.latest = *revision;
     backend.latest_is_marker = revision && value.empty();
     return backend.latest_is_marker;
@@ -202,9 +204,9 @@ Result<Backend> ReadBackend(const FileView& data, std::string_view path) {
   if (file) return ReadBackend(**file, path);
   if (!IsNotFound(file.error())) return Fail(file.error());
   return Fail(ErrorKind::kDataDamaged, "backend-missing",
-              fmt::format("read the backend: {} does not exist", path),
-              "look for the right data directory, or restore from a backup (--from): what the "
-              "log has since then is added");
+              fmt::format("the database {} does not exist", path),
+              "check that this is the right data directory, or restore from a backup (--from); "
+              "newer writes in the WAL are replayed on top of the backup");
 }
 
 Result<Backend> ReadBackend(const ReadableFile& file, std::string_view path) {

@@ -99,7 +99,8 @@ Result<std::string> CompareDiffRecords(const ReadableFile& file, const bolt::Buc
   }
   ASSIGN_OR_RETURN(const std::uint64_t live,
                    FindUnsuperseded(newest, std::move(obsolete), compacted));
-  return live == 0 ? "" : fmt::format("its last commit lost or revived revision {}", live);
+  return live == 0 ? ""
+                   : fmt::format("its last commit wrongly dropped or restored revision {}", live);
 }
 
 }  // namespace

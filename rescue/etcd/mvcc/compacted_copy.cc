@@ -39,16 +39,17 @@ Status VisitBuckets(const bolt::Database& database, const BucketAction& act) {
   ASSIGN_OR_RETURN(const auto names, database.Buckets());
   for (const std::string& name : names) {
     ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
-    if (!bucket) return bolt::DamagedPage(fmt::format("bucket {} is lost", Printable(name)));
+    if (!bucket) return bolt::DamagedPage(fmt::format("bucket {} is missing", Printable(name)));
     RETURN_IF_ERROR(act(name, *bucket));
   }
   return {};
 }
 
 std::unexpected<Error> DatabaseChanged() {
-  return Fail(ErrorKind::kRefused, "plan-stale",
-              "compact the database: it changed after the plan was made",
-              "make sure that nothing else writes to it, then run this again");
+  return Fail(
+      ErrorKind::kRefused, "plan-stale",
+      "cannot compact the database: it changed after the plan was made",
+      "make sure that no other process writes to the database, then run this command again");
 }
 
 Status VisitLiveRecords(const bolt::Bucket& bucket, const LiveRecords& live,
@@ -169,9 +170,10 @@ Status CheckCompactedCopy(const ReadableFile& copy, std::uint32_t checksum) {
     });
   }));
   if (report.clean() && !report.problem && found == checksum) return {};
-  return Fail(ErrorKind::kOther, "io",
-              "read the compacted database back: it differs from what was written",
-              "check the disk, then run this again");
+  return Fail(
+      ErrorKind::kOther, "io",
+      "cannot verify the compacted database: the data read back differs from what was written",
+      "check the disk, then run this command again");
 }
 
 }  // namespace rescue::etcd

@@ -214,7 +214,7 @@ class KeyMerger {
       }
       if (copies_.size() > kMaxCopies) {
         return Fail(ErrorKind::kDataDamaged, "too-many-records",
-                    "scan the database: too many records are outside of its tree");
+                    "cannot reassemble the database: too many records are outside its B+tree");
       }
     }
     std::ranges::stable_sort(copies_, {}, &RecordCopy::revision);

@@ -10,7 +10,8 @@ std::unexpected<Error> BadRecord(ByteView key, std::string_view reason) {
       ErrorKind::kDataDamaged, "bad-key-record",
       fmt::format("bucket key: record {}: {}",
                   ToHex(key.first(std::min<std::size_t>(key.size(), kTombstoneSize))), reason),
-      "check the backend (inspect); if it is damaged, use another survivor or a backup");
+      "check the database with `etcd-rescue inspect`; if it is corrupt, use another survivor or a "
+      "backup");
 }
 
 Result<std::uint64_t> ReadRevisionOf(const bolt::Bucket& meta, std::string_view name) {
@@ -19,8 +20,9 @@ Result<std::uint64_t> ReadRevisionOf(const bolt::Bucket& meta, std::string_view 
   const auto revision = DecodeRevision(*value);
   if (!revision) {
     return Fail(ErrorKind::kDataDamaged, "bad-compact-revision",
-                fmt::format("bucket meta: {} is not a revision", name),
-                "check the backend (inspect); use another survivor or a backup");
+                fmt::format("bucket meta: {} is not a valid revision", name),
+                "check the database with `etcd-rescue inspect`; if it is corrupt, use another "
+                "survivor or a backup");
   }
   return revision->main;
 }
@@ -38,7 +40,7 @@ const std::byte* BehindNumber(const std::byte* at, const std::byte* end) {
 Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
   KeyRecord record;
   const auto revision = DecodeRevision(key);
-  if (!revision) return BadRecord(key, "its key is not a revision");
+  if (!revision) return BadRecord(key, "its key is not a valid revision");
   record.revision = *revision;
   record.tombstone = key.size() == kTombstoneSize;
   record.raw_key = key;
@@ -47,7 +49,7 @@ Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
       ReadMessage(value, "KeyValue", Field{1, record.key}, Field{2, record.create_revision},
                   Field{3, record.mod_revision}, Field{4, record.version}, Field{5, record.value},
                   Field{6, record.lease});
-  if (!read) return BadRecord(key, "its value is not a key-value message");
+  if (!read) return BadRecord(key, "its value is not a valid key-value message");
   return record;
 }
 
@@ -83,7 +85,8 @@ Status ForEachKeyRecord(const bolt::Database& database,
   if (!bucket) return {};
   std::optional<Error> failure;
   RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-    const auto record = is_bucket ? BadRecord(key, "is a bucket") : DecodeKeyRecord(key, value);
+    const auto record =
+        is_bucket ? BadRecord(key, "it is a nested bucket") : DecodeKeyRecord(key, value);
     if (record) return visit(*record);
     failure = record.error();
     return false;
@@ -106,7 +109,7 @@ Result<RevisionBounds> ReadRevisionBounds(const bolt::Database& database) {
     ASSIGN_OR_RETURN(const auto last, bucket->Last());
     if (last) {
       const auto revision = DecodeRevision(last->first);
-      if (!revision) return BadRecord(last->first, "its key is not a revision");
+      if (!revision) return BadRecord(last->first, "its key is not a valid revision");
       bounds.latest = std::max(bounds.latest, revision->main);
     }
   }
@@ -119,13 +122,14 @@ Result<std::uint64_t> ChooseRevision(const RevisionBounds& bounds, std::uint64_t
   if (wanted == 0) return bounds.latest;
   if (wanted < bounds.compacted) {
     return Fail(ErrorKind::kUsage, "revision-compacted",
-                fmt::format("look at revision {}: revisions below {} were compacted", wanted,
+                fmt::format("cannot read revision {}: revisions below {} were compacted", wanted,
                             bounds.compacted),
                 fmt::format("choose a revision from {} to {}", bounds.compacted, bounds.latest));
   }
   if (wanted > bounds.latest) {
     return Fail(ErrorKind::kUsage, "revision-future",
-                fmt::format("look at revision {}: the backend ends at {}", wanted, bounds.latest),
+                fmt::format("cannot read revision {}: the latest revision in the database is {}",
+                            wanted, bounds.latest),
                 fmt::format("choose a revision from {} to {}",
                             std::max<std::uint64_t>(bounds.compacted, 1), bounds.latest));
   }

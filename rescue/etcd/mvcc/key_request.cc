@@ -6,7 +6,7 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr std::string_view kWriteRequest = "log entry's request";
+constexpr std::string_view kWriteRequest = "request in a WAL entry";
 constexpr int kDeepestNesting = 16;
 // An empty one takes two bytes there, and 150 here.
 constexpr std::size_t kMostOperations = 500'000;

@@ -117,9 +117,10 @@ void KeyTable::MoveTo(std::vector<std::uint64_t>& numbers) {
 }
 
 std::unexpected<Error> TooManyKeys(std::string_view doing) {
-  return Fail(ErrorKind::kRefused, "too-many-keys",
-              fmt::format("{}: more than {} keys", doing, KeyTable::kMaxKeys),
-              "use etcd's own tools on a machine with enough memory");
+  return Fail(
+      ErrorKind::kRefused, "too-many-keys",
+      fmt::format("cannot {}: the database has more than {} keys", doing, KeyTable::kMaxKeys),
+      "use etcd's own tools on a machine with enough memory");
 }
 
 }  // namespace rescue::etcd

@@ -19,8 +19,8 @@ Result<Bytes> ReadValue(const bolt::Bucket& bucket, ByteView record_key) {
   ASSIGN_OR_RETURN(const auto value, bucket.Get(record_key));
   if (!value) {
     return Fail(ErrorKind::kDataDamaged, "bad-key-record",
-                "read a value: its record is gone although it was there before",
-                "look again when nothing else writes to the backend");
+                "cannot read a value: its record disappeared while the database was being read",
+                "try again when no other process is writing to the database");
   }
   ASSIGN_OR_RETURN(const auto record, DecodeKeyRecord(record_key, *value));
   return ToBytes(record.value);
@@ -81,15 +81,17 @@ Result<std::uint64_t> ChooseCompactRevision(const RevisionBounds& bounds,
                                             const HashOptions& options, std::uint64_t revision) {
   const std::uint64_t wanted = options.compact_revision.value_or(bounds.compacted);
   if (wanted < bounds.compacted) {
-    return Fail(
-        ErrorKind::kUsage, "revision-compacted",
-        fmt::format("hash as if compacted at {}: it was compacted at {}", wanted, bounds.compacted),
-        "choose the higher of the two compact revisions");
+    return Fail(ErrorKind::kUsage, "revision-compacted",
+                fmt::format("cannot hash with compact revision {}: the database is already "
+                            "compacted at revision {}",
+                            wanted, bounds.compacted),
+                "choose the higher of the two compact revisions");
   }
   if (wanted > revision) {
-    return Fail(ErrorKind::kUsage, "revision-future",
-                fmt::format("hash revision {} as if compacted at {}", revision, wanted),
-                "choose a compact revision that is not above the hashed one");
+    return Fail(
+        ErrorKind::kUsage, "revision-future",
+        fmt::format("cannot hash revision {}: the compact revision {} is higher", revision, wanted),
+        "choose a compact revision that is not above the revision to hash");
   }
   return wanted;
 }
@@ -113,10 +115,11 @@ Status CheckPages(const ReadableFile& file, const SnapshotStatusOptions& options
   ASSIGN_OR_RETURN(found.check, bolt::Check(file, {.progress = options.progress}));
   if (found.check->clean()) return {};
   return Fail(ErrorKind::kDataDamaged, "backend-damaged",
-              fmt::format("check the pages: {} problem(s), the first on page {}: {}",
+              fmt::format("the database is corrupt: {} problem(s), the first on page {}: {}",
                           found.check->problem_count, found.check->problems.front().page,
                           found.check->problems.front().reason),
-              "use another survivor or snapshot; `plan` says what a rescue would lose");
+              "use another survivor or snapshot, or run `etcd-rescue plan` to see what a rescue "
+              "would lose");
 }
 
 // Its name and records into the hash; the records of bucket "key" are also counted.
@@ -190,9 +193,9 @@ Result<KeyListing> ListKeys(const bolt::Database& database, const RangeRequest& 
   }));
   if (memory > request.max_memory) {
     return Fail(ErrorKind::kRefused, "too-many-keys",
-                fmt::format("list the keys: those that match need more than {} of memory",
+                fmt::format("cannot list the keys: the matching keys need more than {} of memory",
                             FormatSize(request.max_memory)),
-                "name a longer --prefix");
+                "specify a longer --prefix");
   }
   range.matching = live.size();
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
@@ -263,8 +266,8 @@ Result<SnapshotDigests> ReadDigests(
     ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(at, piece.first(want)));
     if (got == 0) {
       return Fail(ErrorKind::kDataDamaged, "bolt-truncated",
-                  "read the snapshot: it became shorter while it was read",
-                  "wait until whoever writes it is done");
+                  "cannot read the snapshot: it was truncated while it was being read",
+                  "wait until the snapshot is completely written, then try again");
     }
     hasher.Update(piece.first(got));
     at += got;

@@ -6,7 +6,7 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr std::string_view kMessage = "log entry's request";
+constexpr std::string_view kMessage = "request in a WAL entry";
 // Authenticate, AuthStatus, AuthUserGet, AuthUserList, AuthRoleList and AuthRoleGet.
 constexpr std::uint32_t kReadOnlyAuthFields[] = {1012, 1013, 1101, 1106, 1107, 1201};
 
@@ -165,7 +165,7 @@ class Shifter {
   Result<std::string> Rewrite(Message message, ByteView data, int depth) {
     if (depth > 4 * kDeepestTransaction) {
       return Fail(ErrorKind::kDataDamaged, "bad-request",
-                  "rewrite a log entry: its transactions are nested too deeply");
+                  "cannot rewrite a WAL entry: its transactions are nested too deeply");
     }
     std::string rewritten;
     ProtoWriter writer(rewritten);
@@ -274,7 +274,7 @@ Result<Request> DecodeRequest(ByteView data) {
   // Before InternalRaftRequest, entries held a bare v2 Request (server.go, applyEntryNormal).
   if (DecodeV2(data, request)) return request;
   return Fail(ErrorKind::kDataDamaged, "bad-request",
-              "decode a log entry: it is no request that etcd knows");
+              "cannot decode a WAL entry: it is not a valid etcd request");
 }
 
 Bytes EncodeClusterVersion(const std::string& version, std::size_t spare) {

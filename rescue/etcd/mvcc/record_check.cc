@@ -105,11 +105,11 @@ constexpr ReadBucket kBuckets[] = {{etcd::kKeyBucket, etcd::IsReadable, "key rec
                                    {"lease", ReadsLease, "lease"},
                                    {"authUsers", ReadsUser, "user"},
                                    {"authRoles", ReadsRole, "role"},
-                                   {"auth", ReadsAuth, "setting for users"},
+                                   {"auth", ReadsAuth, "authentication setting"},
                                    {"alarm", ReadsAlarm, "alarm"},
                                    {"members", ReadsMember, "member"},
                                    {"members_removed", ReadsRemoved, "removed member"},
-                                   {"cluster", ReadsCluster, "setting of the cluster"},
+                                   {"cluster", ReadsCluster, "cluster setting"},
                                    {"meta", ReadsMeta, "setting"}};
 
 // The name of the key is the first that a record holds, and often still there.

@@ -93,8 +93,8 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
   ASSIGN_OR_RETURN(const FileStatus file, data.Stat(findings.backend_path));
   if (file.type != FileType::kRegular) {
     return Fail(ErrorKind::kRefused, "link-unsupported",
-                fmt::format("compact {}: it is a symbolic link", findings.backend_path),
-                "move the file itself there, then run this again");
+                fmt::format("cannot compact {}: it is a symbolic link", findings.backend_path),
+                "replace the link with the file that it points to, then run this command again");
   }
   std::string recipe =
       fmt::format("{} of the {} records of {} at transaction {}, after edits {}",
@@ -117,8 +117,7 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
   plan.stand_ins.insert(
       plan.stand_ins.begin(),
       edit::Rename{JoinPath(old, LastName(findings.backend_path)), std::string(kBackendPath)});
-  plan.kept.push_back(
-      fmt::format("the old database, in {}: undo brings it back", summary.old_files));
+  plan.kept.push_back(fmt::format("the old database, in {} (undo restores it)", summary.old_files));
   return edits;
 }
 
@@ -136,14 +135,15 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
   summary.keeps_alarm_until_start = tail.needs_alarm;
   plan.replaced_entries = tail.replaced;
   if (tail.rejected > 0) {
-    plan.kept.push_back(fmt::format(
-        "the rejection of {} requests in the WAL: NOSPACE rejected them, and they are emptied",
-        tail.rejected));
+    plan.kept.push_back(
+        fmt::format("the outcome of {} WAL requests that the NOSPACE alarm rejected: they become "
+                    "empty entries, so they stay rejected",
+                    tail.rejected));
   }
   if (tail.needs_alarm) {
     plan.warnings.emplace_back(
-        "NOSPACE stays in the database until etcd starts: only etcd can tell what it did to "
-        "some requests in the WAL. etcd clears the alarm right after them");
+        "the NOSPACE alarm stays set until etcd starts, because it may have rejected some requests "
+        "in the WAL. etcd replays those requests and then clears the alarm");
   }
   return tail;
 }

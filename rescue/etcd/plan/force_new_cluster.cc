@@ -14,9 +14,10 @@ Status CheckOptions(const PlanOptions& options) {
       (options.token.empty() || options.token_is_random)) {
     return {};
   }
-  return Fail(ErrorKind::kUsage, "not-for-strategy",
-              "plan force-new-cluster: it keeps cluster ID, member ID and name",
-              "--keep-ids, --name and --initial-cluster-token belong to strategy restore");
+  return Fail(
+      ErrorKind::kUsage, "not-for-strategy",
+      "the force-new-cluster strategy cannot change the cluster ID, member ID or member name",
+      "use --keep-ids, --name and --initial-cluster-token only with the restore strategy");
 }
 
 // Once everything in the log is committed.
@@ -24,17 +25,19 @@ Result<BootState> ReplayAll(const Findings& findings, std::uint64_t through) {
   const std::uint64_t last = findings.LastIndex();
   if (findings.CommitIndex() > last) {
     return Unsuitable(Strategy::kForceNewCluster, "log-ends-before-commit",
-                      fmt::format("the log ends at entry {}, but entry {} was committed", last,
+                      fmt::format("the WAL ends at entry {}, but entry {} was committed", last,
                                   findings.CommitIndex()),
-                      "strategy restore from the survivor's backend does not need the log");
+                      "use the restore strategy, which needs only the database");
   }
   auto state = Replay(findings, RuleFor(findings), through);
-  if (!state) return Fail(std::move(state.error().Within("plan force-new-cluster")));
+  if (!state)
+    return Fail(std::move(state.error().Within("cannot use the force-new-cluster strategy")));
   return state;
 }
 
 Status CheckSurvivor(const BootState& state, std::uint64_t self) {
-  const std::string hint = "strategy restore starts a new cluster from its backend";
+  const std::string hint =
+      "use the restore strategy, which creates a new cluster from this member's database";
   if (state.store.removed.contains(self)) {
     return Unsuitable(Strategy::kForceNewCluster, "survivor-removed",
                       fmt::format("member {} was removed from its cluster", Hex16(self)), hint);
@@ -42,7 +45,8 @@ Status CheckSurvivor(const BootState& state, std::uint64_t self) {
   if (!state.store.members.contains(self) ||
       (!state.voters.contains(self) && !state.learners.contains(self))) {
     return Unsuitable(Strategy::kForceNewCluster, "survivor-unknown",
-                      fmt::format("member {} is not in its own member list", Hex16(self)), hint);
+                      fmt::format("member {} is missing from its own member list", Hex16(self)),
+                      hint);
   }
   return {};
 }
@@ -169,9 +173,9 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
     strangers.push_back(Hex16(id));
   }
   if (!strangers.empty()) {
-    warnings.push_back(
-        fmt::format("the backend still lists members who are not in the cluster: {} taken out",
-                    fmt::join(strangers, ", ")));
+    warnings.push_back(fmt::format(
+        "the database still lists members that are not in the cluster; the plan removes them: {}",
+        fmt::join(strangers, ", ")));
   }
   if (state.backend_store.removed.contains(plan.survivor.id)) {
     set("members_removed", plan.survivor.id, std::nullopt);
@@ -181,7 +185,8 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
   if (own == state.backend_store.members.end() || own->second.is_learner != trusted.is_learner ||
       own->second.peer_urls != trusted.peer_urls) {
     set("members", plan.survivor.id, raftlog::WriteMemberJson(plan.survivor));
-    warnings.emplace_back("the backend's record of the survivor is outdated: corrected");
+    warnings.emplace_back(
+        "the survivor's member record in the database is outdated; the plan corrects it");
   }
 }
 
@@ -191,8 +196,8 @@ Result<NewSnapshot> SnapshotAtBackend(const Findings& findings) {
   const auto* entry = findings.log->Find(ci);
   if (entry == nullptr) {
     return Unsuitable(Strategy::kForceNewCluster, "nothing-applied",
-                      "the backend has applied no entry of the log yet",
-                      "start etcd once without these changes, stop it, and make them then");
+                      "no WAL entry has been applied to the database yet",
+                      "start etcd once, stop it, then run this command again");
   }
   ASSIGN_OR_RETURN(const auto state, Replay(findings, RuleFor(findings), ci));
   NewSnapshot snapshot;
@@ -228,50 +233,51 @@ void Explain(const Findings& findings, Plan& plan) {
   const auto& log = *findings.log;
   plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
                                   Hex16(plan.survivor.id)));
-  plan.kept.push_back(fmt::format("the backend{}: revision {}, applied up to log entry {}",
-                                  plan.backend_pages == 0 && !plan.compaction ? " as it is" : "",
-                                  findings.backend->latest.main, findings.ConsistentIndex()));
+  plan.kept.push_back(
+      fmt::format("the database{}, at revision {} (WAL entries applied up to index {})",
+                  plan.backend_pages == 0 && !plan.compaction ? " (unchanged)" : "",
+                  findings.backend->latest.main, findings.ConsistentIndex()));
   if (plan.tail_entries > 0) {
     plan.kept.push_back(
-        fmt::format("{} log entries that the backend has not applied yet (up to {} revisions)",
+        fmt::format("{} WAL entries that are not yet applied to the database (up to {} revisions)",
                     plan.tail_entries, findings.tail.may_write));
   }
   // Other losses are said where they are found.
-  if (plan.loss.none()) plan.lost.push_back(NothingLost(findings));
+  if (plan.loss.none()) ExplainNoLoss(findings, plan);
   const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
   if (above > 0 && log.hard_state && log.last_term() < log.hard_state->term) {
     plan.warnings.push_back(
-        fmt::format("the last {} writes were in flight when another member was elected: the others "
-                    "may have replaced them (--commit known drops them)",
+        fmt::format("the last {} writes were in flight during a leader election, so the new leader "
+                    "may have discarded them (--commit known drops them)",
                     above));
   } else if (above > 0) {
     plan.kept.push_back(
-        fmt::format("{} entries above the last known commit index {}, in flight at the end; some "
-                    "may never have been acknowledged",
+        fmt::format("{} entries above the last known commit index {}, which were in flight when "
+                    "etcd stopped and may not have been acknowledged",
                     above, plan.commit_before));
   }
   if (plan.rewritten_from > 0) {
-    plan.kept.push_back(fmt::format(
-        "the meaning of log entries from {} on: they refer to revisions that are raised, "
-        "and are written once more with the new numbers",
-        plan.rewritten_from));
+    plan.kept.push_back(
+        fmt::format("the effect of the WAL entries from index {} on: they refer to revisions, so "
+                    "they are rewritten with the bumped revision numbers",
+                    plan.rewritten_from));
   }
   if (plan.cut_bytes > 0) {
-    plan.warnings.push_back(fmt::format("{} bytes of an unfinished record are cut off the log: {}",
-                                        plan.cut_bytes, log.end.reason));
+    plan.warnings.push_back(
+        fmt::format("an incomplete record of {} bytes is truncated from the end of the WAL: {}",
+                    plan.cut_bytes, log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
   if (next != nullptr && !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
-    plan.warnings.push_back(fmt::format(
-        "log entry {} sets an alarm at the next start: look at `etcdctl alarm list`, clear it with "
-        "`etcdctl alarm disarm`",
-        next->index));
+    plan.warnings.push_back(
+        fmt::format("WAL entry {} raises an alarm when etcd starts: check it with `etcdctl alarm "
+                    "list` and clear it with `etcdctl alarm disarm`",
+                    next->index));
   }
   if (plan.promotes_survivor && RuleFor(findings) == BootRule::kStoreV2) {
     plan.warnings.emplace_back(
-        "etcd 3.5.0 to 3.5.19 do not record a promotion in the backend: go to 3.5.26 or later "
-        "before "
-        "an upgrade to 3.6");
+        "etcd 3.5.0 to 3.5.19 do not record the promotion of a learner in the database: upgrade to "
+        "3.5.26 or later before you upgrade to 3.6");
   }
 }
 
@@ -329,8 +335,8 @@ std::string RestoreHint(const Findings& findings) {
     if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
   }
   return fmt::format(
-      "this would work: --strategy restore (with --name and this member's name{}{}); it starts a "
-      "new log, and loses what only the old one held",
+      "use --strategy restore with --name and this member's name{}{}; it creates a new WAL and "
+      "loses the writes that exist only in the old WAL",
       names.empty() ? "" : ": ", names);
 }
 
@@ -338,11 +344,11 @@ Status CheckLogFits(const Findings& findings, const PlanOptions& options) {
   if (!findings.log) {
     Error error = findings.log_error.value_or(Error{});
     error.hint = RestoreHint(findings);
-    return Fail(std::move(error.Within("plan force-new-cluster")));
+    return Fail(std::move(error.Within("cannot use the force-new-cluster strategy")));
   }
   if (!LogIsForeign(findings)) return {};
   const std::string message =
-      fmt::format("the log does not continue this backend: {}", findings.history->reason);
+      fmt::format("the WAL does not match the database: {}", findings.history->reason);
   // A backend of this cluster takes what fits, as etcd's own flag would have it.
   if (IsMemberOfBackend(findings)) return NeedAccepted(options, "log-foreign", message);
   return Unsuitable(Strategy::kForceNewCluster, "log-foreign", message, RestoreHint(findings));
@@ -354,7 +360,7 @@ Status NeedNoRejectedV2Data(const Findings& findings) {
   return Unsuitable(Strategy::kForceNewCluster, "v2-data",
                     fmt::format("this node starts {}, which exits because {}",
                                 findings.StartingRelease(), reason),
-                    "strategy restore with --keep-ids drops the v2 data");
+                    "use the restore strategy with --keep-ids, which drops the v2 data");
 }
 
 // Its writes were made for another key space, and their conditions may not hold in this one.
@@ -362,9 +368,10 @@ void NoteForeignLog(const Findings& findings, Plan& plan) {
   if (!LogIsForeign(findings)) return;
   plan.loss.unknown = true;
   plan.drops_entries_after = 0;
-  plan.lost.push_back(fmt::format(
-      "of the writes in the log, those that do not fit this backend, which is of another past: {}",
-      findings.history->reason));
+  plan.lost.push_back(
+      fmt::format("the writes in the WAL that conflict with the database, because their histories "
+                  "have diverged: {}",
+                  findings.history->reason));
 }
 
 }  // namespace
@@ -424,7 +431,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
     RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
   } else if (plan.compaction && findings.HasV2Keys()) {
     plan.loss.v2_keys = true;
-    plan.lost.emplace_back("keys and users of the v2 API, which the new .snap does not hold");
+    plan.lost.emplace_back(
+        "keys and users of the v2 API, which are not copied to the new .snap file");
   }
 
   ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
@@ -439,11 +447,11 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   if (alone && database.commit.empty() && change.entries.empty() && held.append.edits.empty() &&
       findings.amends.empty() && plan.loss.none()) {
     plan.commit_after = plan.commit_before;
-    plan.kept.emplace_back("everything: the survivor already is the only member");
+    plan.kept.emplace_back("everything: the survivor is already the only member");
     if (log.end.kind != raftlog::LogEndKind::kClean) {
       plan.warnings.emplace_back(
-          "the WAL ends inside a record, which etcd cuts off at its start. Such a write was never "
-          "acknowledged, unless the disk lost data that it had confirmed");
+          "the WAL ends with an incomplete record, which etcd truncates when it starts. That write "
+          "was never acknowledged, unless the disk lost data after an fsync");
     }
     return plan;
   }

@@ -44,11 +44,11 @@ bool IsAcknowledged(const Loss& loss) {
 
 std::string MainCause(const Findings& findings, const Loss& loss) {
   if (loss.diverged) return "the WAL and the database have diverged";
-  if (loss.newer_data) return "this directory shows a newer state than the member has";
-  if (loss.skipped) return "the database lacks writes, as after etcd skipped them";
+  if (loss.newer_data) return "the data directory has files that are newer than the member's data";
+  if (loss.skipped) return "the database is missing writes that etcd may have skipped";
   if (loss.pages > 0 || loss.records > 0 || loss.unproven) {
-    return "the database is corrupt, so keys may be missing or outdated, and deleted keys may be "
-           "back";
+    return "the database is corrupt, so keys may be missing or outdated, and deleted keys may "
+           "reappear";
   }
   if (loss.entries > loss.chosen) return "the WAL is corrupt or incomplete";
   if (loss.chosen > 0) return "--commit known drops them";
@@ -79,7 +79,7 @@ void AddDatabaseLoss(const Findings& findings, Plan& plan) {
   if (missing > 0) plan.lost.push_back(recovery.cause);
   if (!findings.newer_past.empty()) {
     (findings.has_skipped ? loss.skipped : loss.newer_data) = true;
-    plan.warnings.push_back("missing: " + findings.newer_past);
+    plan.warnings.push_back(findings.newer_past);
     missing = std::max(missing, findings.newer_writes);
   }
   loss.records = std::max(loss.records, missing);
@@ -102,10 +102,11 @@ Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, co
       findings.check && findings.check->unreadable_count > 0 && plan.loss.records > 0;
   const std::string example =
       has_unreadable ? "; etcd cannot read " + findings.check->unreadable.front().reason : "";
-  return Unsuitable(
-      plan.strategy, has_unreadable ? "record-unreadable" : ErrorCodeOf(findings, plan.loss),
-      fmt::format("it would lose {}{}", plan.lost.front(), example),
-      "look for a better survivor (compare) or a backup first; --accept-loss goes on");
+  return Unsuitable(plan.strategy,
+                    has_unreadable ? "record-unreadable" : ErrorCodeOf(findings, plan.loss),
+                    fmt::format("it would lose {}{}", plan.lost.front(), example),
+                    "first check for a better survivor (`etcd-rescue compare`) or a backup; to "
+                    "proceed anyway, add --accept-loss");
 }
 
 std::string Describe(const Loss& loss) {

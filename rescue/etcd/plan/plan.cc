@@ -13,25 +13,25 @@ namespace {
 
 constexpr std::string_view kRehearsalFailed = "rehearsal-failed";
 constexpr std::string_view kNoWay =
-    "nothing was changed. Restore from a backup (--from), or use another survivor";
+    "restore from a backup (--from), or use another survivor; nothing was changed";
 
 // Rehearse adds the way that works instead.
 std::unexpected<Error> RehearsalFailed(std::string_view reason) {
   return Fail(ErrorKind::kDataDamaged, kRehearsalFailed,
-              fmt::format("rehearse the plan: {}", reason), kNoWay);
+              fmt::format("the rehearsal (dry run) of the plan failed: {}", reason), kNoWay);
 }
 
 std::unexpected<Error> VerificationFailed(const std::string& code, const std::string& reason) {
-  return Fail(ErrorKind::kVerificationFailed, code, fmt::format("verify: {}", reason));
+  return Fail(ErrorKind::kVerificationFailed, code, fmt::format("verification failed: {}", reason));
 }
 
 // Every entry that the plan keeps is there, with its content, and in no earlier term.
 Status CheckEntriesKept(const FileView& data, const Findings& before, const FileView& result,
                         const Findings& after, const Plan& plan) {
-  if (!after.log) return RehearsalFailed("the log cannot be read afterwards");
+  if (!after.log) return RehearsalFailed("the WAL would be unreadable");
   const raftlog::Metadata expected{plan.survivor.id, plan.cluster_id};
   if (after.log->metadata != expected) {
-    return RehearsalFailed("the log would belong to another member");
+    return RehearsalFailed("the WAL would belong to another member");
   }
   if (!before.log || plan.tail_entries == 0) return {};
   raftlog::EntryReader old_entries(data, *before.log);
@@ -43,7 +43,7 @@ Status CheckEntriesKept(const FileView& data, const Findings& before, const File
     const auto* old_ref = before.log->Find(index);
     const auto* new_ref = after.log->Find(index + shift);
     if (old_ref == nullptr || new_ref == nullptr || new_ref->term < old_ref->term) {
-      return RehearsalFailed(fmt::format("log entry {} would be lost", index));
+      return RehearsalFailed(fmt::format("WAL entry {} would be lost", index));
     }
     ASSIGN_OR_RETURN(auto old_entry, old_entries.Read(*old_ref));
     if (const auto it = plan.replaced_entries.find(index); it != plan.replaced_entries.end()) {
@@ -54,7 +54,7 @@ Status CheckEntriesKept(const FileView& data, const Findings& before, const File
     if (new_entry.data == old_entry.data || new_entry.data.empty()) continue;
     const auto shifted = ShiftRevisions(old_entry.data, plan.renumbering);
     if (!shifted || *shifted != new_entry.data) {
-      return RehearsalFailed(fmt::format("log entry {} would change", index));
+      return RehearsalFailed(fmt::format("WAL entry {} would be altered", index));
     }
   }
   return {};
@@ -65,11 +65,11 @@ Status CheckMembership(const Plan& plan, const BootVerdict& verdict) {
   const auto& state = verdict.state;
   const auto& own = state.store.members.at(verdict.self);
   if (own.peer_urls != plan.survivor.peer_urls || own.is_learner) {
-    return RehearsalFailed("the survivor's own record would be wrong");
+    return RehearsalFailed("the survivor's member record would be wrong");
   }
   for (const auto& [id, member] : state.backend_store.members) {
     if (id == verdict.self) continue;
-    return RehearsalFailed(fmt::format("the backend would still list member {}", Hex16(id)));
+    return RehearsalFailed(fmt::format("the database would still list member {}", Hex16(id)));
   }
   return {};
 }
@@ -90,7 +90,7 @@ Status MendFreePages(const Findings& findings, Plan& plan) {
     if (bytes > kMostUnreadable) {
       return Unsuitable(
           plan.strategy, "free-pages-unreadable",
-          fmt::format("more than {} of the backend cannot be read", FormatSize(kMostUnreadable)),
+          fmt::format("more than {} of the database is unreadable", FormatSize(kMostUnreadable)),
           "copy the disk with ddrescue and work on the copy");
     }
     edits.push_back(edit::WriteRange{findings.backend_path, run.first * page_size,
@@ -99,8 +99,8 @@ Status MendFreePages(const Findings& findings, Plan& plan) {
   }
   plan.backend_pages += edits.size();
   plan.warnings.push_back(fmt::format(
-      "{} of the backend cannot be read; nothing is stored there, but no snapshot could be saved "
-      "and no member could join: it is written over. The disk is failing: replace it soon",
+      "{} of free pages in the database are unreadable, which would make snapshots and new members "
+      "fail. The plan overwrites these pages. The disk is failing: replace it soon",
       FormatSize(bytes)));
   std::ranges::move(plan.edits, std::back_inserter(edits));
   plan.edits = std::move(edits);
@@ -123,21 +123,19 @@ Status NeedData(const Findings& findings, Strategy strategy) {
   const bool has_requests = findings.applied_requests > 0 || !findings.tail.requests.empty();
   if (findings.LastIndex() == 0 || (backend->consistent_index <= findings.conf_changes.size() &&
                                     !has_requests && findings.conf_changes.size() > 1)) {
-    return Unsuitable(
-        strategy, "no-data",
-        "the database is empty, and no WAL has any write: this directory was emptied, or etcd "
-        "never got beyond its first start",
-        "if the cluster had data, use another member or restore a backup (--from). For a new "
-        "cluster, move member/ away and start etcd again; a member that was to join others has to "
-        "be removed and added again first");
+    return Unsuitable(strategy, "no-data",
+                      "the database is empty and the WAL has no writes: either this directory was "
+                      "wiped, or etcd never completed its first start",
+                      "if the cluster had data, use another member or restore a backup (--from). "
+                      "For a new cluster, move member/ away and start etcd again. If this member "
+                      "was joining a cluster, first remove it from that cluster and add it again");
   }
   if (findings.ConsistentIndex() != 0 || findings.log->Find(1) != nullptr) return {};
-  return Unsuitable(
-      strategy, "no-data",
-      "the database is empty, as after it was removed and etcd started again, and the log does not "
-      "reach back to its first entry",
-      "use another survivor, or restore from a backup (--from): what the log has since then is "
-      "added");
+  return Unsuitable(strategy, "no-data",
+                    "the database is empty (it was probably deleted before etcd restarted), and "
+                    "the WAL no longer starts at entry 1",
+                    "use another survivor, or restore from a backup (--from); newer writes in the "
+                    "WAL are replayed on top of the backup");
 }
 
 // On the backend as it can be read. One that is made anew needs nothing of it.
@@ -155,10 +153,9 @@ Result<Plan> PlanAmended(const FileView& files, const Findings& findings,
   }
   plan.backend_pages += findings.amends.size();
   if (findings.missing_bytes > 0) {
-    plan.warnings.push_back(
-        fmt::format("the last {} of the backend are missing: if this is a copy that was cut off, "
-                    "copy it again",
-                    FormatSize(findings.missing_bytes)));
+    plan.warnings.push_back(fmt::format(
+        "the database file is truncated by {}: if it is an incomplete copy, copy it again",
+        FormatSize(findings.missing_bytes)));
   }
   return plan;
 }
@@ -190,38 +187,39 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
     const Status sound = bolt::CheckCommit(*backend, after.backend_path,
                                            plan.compacts_database() ? plan.stand_ins : plan.edits);
     if (!sound && IsReadError(sound.error())) return Fail(sound.error());
-    if (!sound) return RehearsalFailed("the backend would be damaged: " + sound.error().message);
+    if (!sound) return RehearsalFailed("the database would be corrupt: " + sound.error().message);
     after.check->free_runs.clear();  // some are used now
   }
   if (!plan.nothing_to_do()) {
     RETURN_IF_ERROR(CheckEntriesKept(data, before, **overlay, after, plan));
   }
   if (after.check && plan.backend_pages > 0 && !after.check->clean()) {
-    return RehearsalFailed(fmt::format("the backend's page {} would be damaged: {}",
+    return RehearsalFailed(fmt::format("page {} of the database would be corrupt: {}",
                                        after.check->problems.front().page,
                                        after.check->problems.front().reason));
   }
   if (after.check && after.check->unreadable_count > 0) {
     return RehearsalFailed(
-        fmt::format("etcd could not read {}", after.check->unreadable.front().reason));
+        fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
   }
   if (!after.check) {
     plan.warnings.emplace_back(
-        "not every record was read (--quick): etcd ends at its start when it cannot read one");
+        "--quick did not check every record: etcd exits at startup if it cannot read a record");
   }
 
   const auto rules = RulesToCheck(after);
   const BootVerdict verdict = SimulateNextStart(after);
   if (!verdict.leads_alone) {
-    return RehearsalFailed(
-        fmt::format("{} would not lead alone: {}", Name(verdict.state.rule), verdict.reason));
+    return RehearsalFailed(fmt::format("{} would not run as a single-member cluster: {}",
+                                       Name(verdict.state.rule), verdict.reason));
   }
   if (!plan.nothing_to_do()) RETURN_IF_ERROR(CheckMembership(plan, verdict));
   for (std::size_t i = 1; i < rules.size(); ++i) {
     const BootVerdict next = SimulateBoot(after, rules[i]);
     if (next.leads_alone) continue;
     plan.warnings.push_back(
-        fmt::format("{} would not start from this: {}; start the version that wrote it first",
+        fmt::format("{} would not start from the recovered data: {}. First start the etcd version "
+                    "that wrote the data",
                     Name(rules[i]), next.reason));
   }
   return Rehearsal{std::move(after), verdict};
@@ -336,32 +334,34 @@ void Explain(const Findings& findings, Advice& advice) {
   if (!advice.recommended) {
     const auto& restore = advice.alternatives[kNewIds];
     if (restore.error->kind == ErrorKind::kUsage) {
-      reasons.push_back("strategy restore may work, but " + restore.error->message);
+      reasons.push_back("the restore strategy needs more options: " + restore.error->message);
       reasons.push_back(restore.error->hint);
       return;
     }
-    reasons.push_back(fmt::format("no strategy works here: {}", force.error->message));
+    reasons.push_back(fmt::format("no strategy works for this data: {}", force.error->message));
     reasons.emplace_back("use another survivor, or restore from a backup");
     return;
   }
   if (*advice.recommended == kForce) {
-    reasons.push_back(force.needs_acceptance
-                          ? "it keeps the IDs, and loses no more than any other strategy"
-                          : "log and backend fit together: it keeps the IDs and every entry");
+    reasons.push_back(
+        force.needs_acceptance
+            ? "this strategy keeps the cluster and member IDs, and loses no more than any other"
+            : "the WAL matches the database, so this strategy keeps the IDs and every entry");
   } else if (*advice.recommended == kRebuild) {
-    reasons.emplace_back("the log reaches back to its first entry: etcd makes the backend anew");
+    reasons.emplace_back(
+        "the WAL is complete from entry 1, so etcd can rebuild the database from it");
   } else if (force.possible()) {
-    reasons.push_back("force-new-cluster would lose more: " + Describe(force.loss));
+    reasons.push_back("the force-new-cluster strategy would lose more: " + Describe(force.loss));
   } else {
-    reasons.push_back("force-new-cluster cannot be used: " + force.error->message);
+    reasons.push_back(force.error->message);
     reasons.push_back(*advice.recommended == kKeepIds
-                          ? "a new log that continues the backend, under the old IDs, is the way on"
-                          : "a new cluster from its backend is the way on");
+                          ? "this strategy creates a new WAL for the database and keeps the IDs"
+                          : "this strategy creates a new cluster from the survivor's database");
   }
   if (findings.tail.entries > 0) {
     reasons.push_back(
-        fmt::format("a restore of the bare backend by other tools would lose {} log entries (up to "
-                    "{} revisions)",
+        fmt::format("restoring only the database with another tool would lose {} WAL entries (up "
+                    "to {} revisions)",
                     findings.tail.entries, findings.tail.may_write));
   }
 }
@@ -412,21 +412,22 @@ Status VerifyBackend(const Findings& findings) {
     if (damage != problems.end()) {
       return VerificationFailed(
           "backend-damaged",
-          fmt::format("the backend's page {} is damaged: {}", damage->page, damage->reason));
+          fmt::format("page {} of the database is corrupt: {}", damage->page, damage->reason));
     }
   }
   if (findings.check && findings.check->unreadable_count > 0) {
     return VerificationFailed("record-unreadable",
-                              fmt::format("etcd ends when it starts: it cannot read {}",
+                              fmt::format("etcd would exit at startup because it cannot read {}",
                                           findings.check->unreadable.front().reason));
   }
   if (findings.mended.corrected + findings.mended.changed > 0) {
-    return VerificationFailed("values-damaged", "records are not as the log wrote them");
+    return VerificationFailed("values-damaged",
+                              "some records in the database differ from the writes in the WAL");
   }
   if (findings.check && !findings.check->unreadable_free.empty()) {
     return VerificationFailed(
         "free-pages-unreadable",
-        fmt::format("free page {} of the backend cannot be read: no member could join",
+        fmt::format("free page {} of the database is unreadable, so new members could not join",
                     findings.check->unreadable_free.front().first));
   }
   return {};
@@ -436,8 +437,9 @@ Result<BootVerdict> Verify(const Findings& findings) {
   RETURN_IF_ERROR(VerifyBackend(findings));
   BootVerdict verdict = SimulateNextStart(findings);
   if (!verdict.leads_alone) {
-    return VerificationFailed(verdict.code, fmt::format("{} would not lead alone: {}",
-                                                        Name(verdict.state.rule), verdict.reason));
+    return VerificationFailed(verdict.code,
+                              fmt::format("{} would not run as a single-member cluster: {}",
+                                          Name(verdict.state.rule), verdict.reason));
   }
   return verdict;
 }
@@ -478,7 +480,7 @@ Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Pla
   ASSIGN_OR_RETURN(const Advice advice, Advise(data, before, base, /*all=*/true));
   if (advice.recommended) {
     const Alternative& way = advice.alternatives[*advice.recommended];
-    error.hint = fmt::format("this would work: {} (loses {})", way.flags, Describe(way.loss));
+    error.hint = fmt::format("use {} instead (loses {})", way.flags, Describe(way.loss));
   }
   return Fail(std::move(error));
 }

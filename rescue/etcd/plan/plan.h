@@ -40,14 +40,15 @@ struct Acceptable {
   std::string_view worst_case;
 };
 inline constexpr Acceptable kAcceptable[] = {
-    {"log-foreign", "writes that only the log holds are left out, where they do not fit"},
-    {"survivor-removed", "all that was written after this member left its cluster is missing"},
-    {"unknown-version", "etcd does not start from the result, or starts with older data"},
-    {"other-directory",
-     "the node's etcd goes on with another data directory, and this one is unused"},
-    {"managed-etcd", "what runs this etcd changes or replaces the result"},
-    {"members-answer", "members that are alive end, and what only they have acknowledged is gone"},
-    {"certificates-ended", "members that are alive, and cannot reach this one, are removed"},
+    {"log-foreign",
+     "writes that exist only in the WAL are lost if they conflict with the database"},
+    {"survivor-removed", "all writes made after this member was removed from its cluster are lost"},
+    {"unknown-version", "etcd does not start from the recovered data, or starts with older data"},
+    {"other-directory", "etcd keeps using another data directory and ignores the recovered one"},
+    {"managed-etcd", "the system that manages this etcd changes or replaces the recovered data"},
+    {"members-answer",
+     "running members shut down, and writes that only they acknowledged are lost"},
+    {"certificates-ended", "running members that cannot connect to this member are removed"},
 };
 // Error: kUsage "unknown-accept", which names all of them.
 Status CheckAcceptable(std::string_view code);
@@ -184,6 +185,7 @@ struct Plan {
   std::vector<std::string> lost;
   std::vector<std::string> lost_details;  // if `lost` is a summary
   std::vector<std::string> warnings;
+  std::string at_risk;  // What may be lost although `loss` is none, for the main screen.
 
   bool nothing_to_do() const { return edits.empty(); }
   // The member's own database is replaced by a compacted one.

@@ -104,7 +104,7 @@ Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Pla
   }
   const std::string first = check.unreadable.front().reason;
   const std::string message =
-      fmt::format("{} of the backend's records cannot be read, and etcd ends when it starts: {}",
+      fmt::format("etcd exits at startup because {} database records are unreadable, including {}",
                   check.unreadable_count, first);
   const bool listed = check.unreadable_count == check.unreadable.size();
   // Of the index without which nothing fits together, and the like.
@@ -117,7 +117,7 @@ Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Pla
   for (const auto& record : check.unreadable) {
     if (is_mended(record)) continue;
     ++plan.loss.records;
-    plan.lost.push_back(record.reason + ", which cannot be read: what was there before may show");
+    plan.lost.push_back(record.reason + ", which is unreadable: an older value may take its place");
     // No revision may be given out twice, so something has to stay in the place of the newest one.
     const auto revision = DecodeRevision(record.key);
     const bool newest = record.bucket == kKeyBucket && revision == findings.backend->latest;
@@ -135,19 +135,19 @@ void AddMendedKeys(const Findings& findings, Plan& plan, bolt::TransactionReques
   plan.loss.records += mended.lost + mended.changed;
   if (mended.changed > 0) {
     plan.lost.push_back(
-        fmt::format("{} records of the backend, which are not as the log wrote them: a key or its "
-                    "value was damaged, or etcd skipped writes (3.5.0 to 3.5.2 may when killed)",
+        fmt::format("{} database records that differ from the writes in the WAL: either a key or "
+                    "value is corrupt, or etcd skipped writes (a bug in 3.5.0 to 3.5.2)",
                     mended.changed));
   } else if (!mended.is_whole()) {
     plan.lost.push_back(
-        fmt::format("of these revisions at most {}; {} can be read or are in the log, {} of them "
-                    "with values that nothing proves",
+        fmt::format("up to {} of the revisions on corrupt pages; {} records were recovered from "
+                    "those pages or the WAL, of which {} have unverified values",
                     mended.lost, mended.records.size(), mended.unproven));
   } else if (!mended.records.empty()) {
-    plan.warnings.push_back(fmt::format(
-        "the backend is damaged; the log holds the {} records that are affected, and they are "
-        "written anew. The disk may be failing: replace it soon",
-        mended.records.size()));
+    plan.warnings.push_back(
+        fmt::format("the database is corrupt; the plan restores all {} affected records from the "
+                    "WAL. The disk may be failing: replace it soon",
+                    mended.records.size()));
   }
 }
 
@@ -187,15 +187,15 @@ bool IsReadyToDowngrade(const Findings& findings) {
 std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
   const unsigned minor = MinorOf(findings.DowngradeTarget());
   const std::string target = ReleaseOf(minor);
-  if (plan.ends_downgrade) return fmt::format("this completes the downgrade to {}", target);
+  if (plan.ends_downgrade) return fmt::format("this plan completes the downgrade to {}", target);
   const std::string finish =
       IsReadyToDowngrade(findings)
           ? "start " + target
           : fmt::format("first run {} until it logs \"ready to downgrade\", and then {}",
                         ReleaseOf(minor + 1), target);
   return fmt::format(
-      "a downgrade to {} stays in progress, and no member can join until it ends. To finish it, "
-      "{}. etcdctl 3.6 or later can cancel it",
+      "a downgrade to {} is still in progress, and no member can join until it is finished. To "
+      "finish it, {}. etcdctl 3.6 or later can cancel it",
       target, finish);
 }
 
@@ -203,11 +203,11 @@ std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
   const std::uint64_t replayed = findings.tail.entries;
   return fmt::format(
-      "the database is corrupt, as after a power cut: {}. {}{}", recovery.cause,
+      "the database is corrupt, possibly from a power cut: {}. {}{}", recovery.cause,
       recovery.method == Recovery::Method::kPreviousCommit
-          ? "Its previous commit is intact and is used"
-          : "It is reassembled from its pages",
-      replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at its start", replayed));
+          ? "The plan uses its previous commit, which is intact"
+          : "The plan reassembles it from its pages",
+      replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at startup", replayed));
 }
 
 }  // namespace
@@ -220,8 +220,8 @@ void SetKey(bolt::TransactionRequest& request, std::string_view bucket, ByteView
 
 std::unexpected<Error> Unsuitable(Strategy strategy, std::string_view code,
                                   std::string_view message, std::string_view hint) {
-  return Fail(ErrorKind::kDataDamaged, code, fmt::format("plan {}: {}", Name(strategy), message),
-              hint);
+  return Fail(ErrorKind::kDataDamaged, code,
+              fmt::format("cannot use the {} strategy: {}", Name(strategy), message), hint);
 }
 
 Status CheckAcceptable(std::string_view code) {
@@ -231,9 +231,9 @@ Status CheckAcceptable(std::string_view code) {
     known += fmt::format("{}{} ({})", known.empty() ? "" : ", ", it.code, it.worst_case);
   }
   return Fail(ErrorKind::kUsage, "unknown-accept",
-              fmt::format("accept {}: no refusal has this name", Printable(code, 40)),
-              fmt::format("what can be accepted, and what may follow at worst: {}, and what the "
-                          "refusal of a disk's header names as header:CODE",
+              fmt::format("invalid value for --accept: {}", Printable(code, 40)),
+              fmt::format("use one of these values (worst case in parentheses): {}; or "
+                          "header:CODE, as shown in an error about a disk header",
                           known));
 }
 
@@ -241,8 +241,8 @@ Status NeedAccepted(const PlanOptions& options, std::string_view code, std::stri
   if (options.accepted.contains(std::string(code))) return {};
   const auto* it = std::ranges::find(kAcceptable, code, &Acceptable::code);
   return Unsuitable(options.strategy, code, message,
-                    fmt::format("look for another disk or a backup first; --accept {} goes on, and "
-                                "at worst {}",
+                    fmt::format("first check for another survivor or a backup; to proceed anyway, "
+                                "add --accept {} (at worst, {})",
                                 code, it->worst_case));
 }
 
@@ -253,36 +253,44 @@ Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
   const unsigned last = std::prev(std::end(kVersions))->minor;
   return NeedAccepted(
       options, "unknown-version",
-      fmt::format("it was written by {}; known are {}.{} to {}.{}", findings.Release(),
-                  first / 1000, first % 1000, last / 1000, last % 1000));
+      fmt::format("the data was written by {}, but only {}.{} to {}.{} are supported",
+                  findings.Release(), first / 1000, first % 1000, last / 1000, last % 1000));
 }
 
-std::string NothingLost(const Findings& findings) {
-  if (HasAllThatWasAcknowledged(findings)) {
-    const std::uint64_t from = findings.LedAloneFrom();
-    return from == 0 ? "nothing: as far back as its log goes, no write was acknowledged without "
-                       "this member"
-                     : fmt::format(
-                           "nothing since log entry {}, when it was made to lead alone. "
-                           "What others had by then, and it had not, is gone",
-                           from);
+void ExplainNoLoss(const Findings& findings, Plan& plan) {
+  std::string& lost = plan.lost.emplace_back();
+  const bool has_all = HasAllThatWasAcknowledged(findings);
+  if (has_all && findings.LedAloneFrom() == 0) {
+    lost = plan.at_risk =
+        "nothing: as far back as the WAL goes, no write was acknowledged without this member";
+  } else if (has_all) {
+    lost = plan.at_risk = fmt::format(
+        "nothing since this member was forced to become a single-member cluster at WAL entry {}. "
+        "Earlier writes that reached only other members are lost",
+        findings.LedAloneFrom());
+  } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
+    lost =
+        "nothing that is readable, but the WAL ends with an incomplete record. If this disk lost "
+        "synced data in a power cut, acknowledged writes are missing; their number is unknown";
+    plan.at_risk =
+        "an unknown number of acknowledged writes, if this disk lost synced data in a power cut: "
+        "the WAL ends with an incomplete record";
+  } else if (IsDoubtful(findings)) {
+    plan.at_risk = fmt::format(
+        "up to {} writes, if the WAL or the database was replaced. It could not be verified that "
+        "they match: {}",
+        findings.tail.may_write, findings.history->reason);
+    lost = "nothing if the WAL matches the database, but " + plan.at_risk;
+  } else {
+    const auto others = OthersThatCouldGoOn(findings);
+    const std::string names = others ? NamesOf(*others) : "other members";
+    plan.at_risk =
+        fmt::format("writes that reached only {}; their number cannot be known here", names);
+    lost = fmt::format(
+        "nothing that reached this disk. Writes that reached only {} are lost; their number cannot "
+        "be known here. {}",
+        names, findings.LastSign());
   }
-  if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
-    return "nothing that can be read, but the log ends inside a record: if this disk lost what it "
-           "had confirmed (a power cut), acknowledged writes are missing, and nobody can say how "
-           "many";
-  }
-  if (IsDoubtful(findings)) {
-    return fmt::format(
-        "nothing, if the log belongs to this backend, which cannot be told: {}. If somebody has "
-        "replaced one of them, up to {} writes",
-        findings.history->reason, findings.tail.may_write);
-  }
-  const auto others = OthersThatCouldGoOn(findings);
-  return fmt::format(
-      "nothing that reached this disk. Writes that only {} had are gone; how many is not known. "
-      "{}",
-      others ? NamesOf(*others) : "others", findings.LastSign());
 }
 
 Status NeedBackend(const Findings& findings, Strategy strategy) {
@@ -299,10 +307,10 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
   if (tail.kind != raftlog::LogEndKind::kCorruptLastRecord || options.accept_cut_tail) return {};
   return Unsuitable(
       options.strategy, "log-tail-unlike-torn",
-      fmt::format("{} ends with a damaged record that no power cut explains: {}", tail.path,
-                  tail.reason),
-      fmt::format("--accept-cut-tail keeps everything up to entry {} and cuts {} bytes, which go "
-                  "to the journal",
+      fmt::format("{} ends with a corrupt record that does not look like an interrupted write: {}",
+                  tail.path, tail.reason),
+      fmt::format("add --accept-cut-tail to keep all entries up to {} and move the last {} bytes "
+                  "to the undo journal",
                   findings.LastIndex(), tail.cut_bytes()));
 }
 
@@ -333,15 +341,15 @@ Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Pla
   // from there by hand is not written over.
   if (!damaged && plan.loss.none()) request.free_runs = check.free_runs;
   if (check.problem_count > check.problems.size()) {
-    return Unsuitable(options.strategy, "backend-damaged",
-                      fmt::format("the backend has {} damaged places, more than can be repaired",
-                                  check.problem_count),
-                      "restore from a backup, or use another survivor");
+    return Unsuitable(
+        options.strategy, "backend-damaged",
+        fmt::format("the database has {} corrupt areas, too many to repair", check.problem_count),
+        "restore from a backup, or use another survivor");
   }
   // Any commit leaves the list out, and etcd finds the free pages by itself.
   if (freelist) {
     plan.warnings.emplace_back(
-        "the backend's list of free pages is wrong and is dropped; etcd makes a new one");
+        "the database's freelist is invalid; the plan drops it, and etcd rebuilds it");
   }
   return {};
 }
@@ -363,13 +371,14 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   const bool compacts = is_usual || options.mark_compacted || (options.compact && by != 0);
   if (by == 0) {
     if (!compacts) return {};
-    return Fail(ErrorKind::kUsage, "bad-bump", "mark compacted: there is no bump",
-                "give --bump-revision, too");
+    return Fail(ErrorKind::kUsage, "bad-bump", "--mark-compacted requires a revision bump",
+                "set --bump-revision to a value above 0");
   }
   constexpr std::uint64_t kLargest = kLargestRevision / 2;
   if (by > kLargest || latest > kLargest - by) {
-    return Fail(ErrorKind::kUsage, "bad-bump", fmt::format("bump the revision by {}: too much", by),
-                "1000000000 is plenty");
+    return Fail(ErrorKind::kUsage, "bad-bump",
+                fmt::format("cannot bump the revision by {}: the value is too large", by),
+                "use a smaller value, such as 1000000000");
   }
   plan.lists_again = compacts;
   if (compacts) plan.misleads_clients = false;
@@ -379,8 +388,10 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   if (backend.latest_is_marker && (!compacts || backend.compacted >= latest) &&
       (wal_lags || !clients_may_be_ahead)) {
     if (is_usual) return {};
-    plan.warnings.push_back(fmt::format(
-        "revision {} already is a bump that nothing was written after: not bumped again", latest));
+    plan.warnings.push_back(
+        fmt::format("the revision is not bumped again: it was already bumped to {}, and nothing "
+                    "was written since",
+                    latest));
     return {};
   }
   plan.revision_after = latest + by;
@@ -391,9 +402,9 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   SetKey(request, kKeyBucket, key, ByteView());
   if (compacts) SetKey(request, "meta", AsBytes("scheduledCompactRev"), key);
   plan.kept.push_back(fmt::format(
-      "every key with its revisions; new writes start after revision {} instead of {}{}",
+      "every key and its revision numbers; new writes start after revision {} instead of {}{}",
       plan.revision_after, latest,
-      compacts ? ", and what is older counts as compacted, so watchers list again" : ""));
+      compacts ? ", and older revisions are marked compacted so that watchers relist" : ""));
   return {};
 }
 
@@ -410,13 +421,13 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan&
     if (!may_have_rejected || (plan.compaction && clears(alarm))) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(
-        "etcd 3.4 would carry out at its next start what it had refused for want of space: the "
-        "alarm is set again, until the log ends it");
+        "the plan sets the alarm again until the WAL clears it; otherwise etcd 3.4 would replay "
+        "writes that it had rejected for lack of space");
   }
   for (const auto& alarm : findings.backend->alarms) {
     if (!clears(alarm)) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), std::nullopt);
-    plan.kept.push_back(fmt::format("service: alarm {} of member {} is cleared",
+    plan.kept.push_back(fmt::format("availability: the {} alarm of member {} is cleared",
                                     alarm.type == AlarmType::kNoSpace ? "NOSPACE" : "CORRUPT",
                                     Hex16(alarm.member_id)));
   }
@@ -442,7 +453,8 @@ Result<bolt::CommitPlan> PlanBackend(const FileView& data, const Findings& findi
   if (request.buckets.empty() && request.drop_pages.empty()) return bolt::CommitPlan{};
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   auto commit = bolt::PlanCommit(*file, findings.backend_path, request);
-  if (!commit) return Fail(std::move(commit.error().Within("plan the backend's transaction")));
+  if (!commit)
+    return Fail(std::move(commit.error().Within("cannot plan the database transaction")));
   plan.backend_pages = commit->edits.size();
   return commit;
 }
@@ -486,17 +498,19 @@ Result<std::string> FreeName(const FileView& data,
     }
     if (is_free) return name;
   }
-  return Fail(ErrorKind::kRefused, "too-many-restores",
-              fmt::format("plan restore: 999 earlier restores left their {}", wanted),
-              "remove the ones that are not needed any more");
+  return Fail(
+      ErrorKind::kRefused, "too-many-restores",
+      fmt::format("cannot find an unused name for {}: 999 copies are left from earlier runs",
+                  wanted),
+      "remove the copies that you no longer need");
 }
 
 Status NeedFree(const FileView& data, std::string_view path) {
   ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
   if (!taken) return {};
   return Fail(ErrorKind::kRefused, "name-taken",
-              fmt::format("plan restore: {} is there already", path),
-              "look what it is and move it away");
+              fmt::format("cannot restore: {} already exists", path),
+              "check its contents and move it away");
 }
 
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
@@ -508,8 +522,9 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
                                findings.recovery.applied_index}));
   loss.entries = loss.chosen = loss.revisions = last - known;
   if (last > known) {
-    lost.push_back(fmt::format("{} entries above the last known commit index {}, as asked",
-                               last - known, known));
+    lost.push_back(fmt::format(
+        "{} entries above the last known commit index {}, as requested with --commit known",
+        last - known, known));
   }
   return known;
 }
@@ -530,34 +545,36 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   if (findings.recovery.method != Recovery::Method::kNone) {
     plan.warnings.insert(plan.warnings.begin(), DescribeRecovery(findings));
   } else if (!backend.meta_problem.empty()) {
-    plan.warnings.push_back("the backend's older state is used: " + backend.meta_problem);
+    plan.warnings.push_back("the plan uses the database's previous commit: " +
+                            backend.meta_problem);
   }
   if (full && options.clear_alarms) {
     plan.warnings.emplace_back(
-        "alarm NOSPACE is cleared, but not its reason: add --compact, or before the next write "
-        "free "
-        "space (`etcdctl compact`, then `defrag`) or raise --quota-backend-bytes");
+        "the NOSPACE alarm is cleared, but the database is still full: add --compact, raise "
+        "--quota-backend-bytes, or run `etcdctl compact` and `defrag` before the next write");
   } else if (full) {
     plan.warnings.emplace_back(
-        "alarm NOSPACE stays set and blocks every write: add --compact, or free space after the "
-        "start, then `etcdctl alarm disarm`");
+        "the NOSPACE alarm stays set and blocks all writes: add --compact, or start etcd, free up "
+        "space and run `etcdctl alarm disarm`");
   }
   if (!options.clear_alarms && !std::ranges::all_of(backend.alarms, no_space)) {
     plan.warnings.emplace_back(
-        "alarm CORRUPT stays set and blocks every request: --clear-alarms clears it, or after the "
-        "start `etcdctl alarm disarm`");
+        "the CORRUPT alarm stays set and blocks all requests: add --clear-alarms, or run `etcdctl "
+        "alarm disarm` after etcd starts");
   }
   // In the same breath, so that "nothing" stays what a plan without losses says.
   const bool is_bumped = plan.lists_again && plan.revision_after > plan.revision_before;
   if ((is_bumped || options.compact) && plan.loss.none() && !plan.lost.empty()) {
-    plan.lost.back() += ". Former revisions of keys can no longer be read";
+    plan.lost.back() += ". Previous revisions of keys can no longer be read";
   }
   if (!findings.DowngradeTarget().empty())
     plan.warnings.push_back(DescribeDowngrade(findings, plan));
   for (const auto& url : plan.survivor.peer_urls) {
     if (url.find("localhost") == std::string::npos) continue;
-    plan.warnings.push_back(fmt::format(
-        "peer URL {} reaches only this machine: members elsewhere cannot join (--peer-url)", url));
+    plan.warnings.push_back(
+        fmt::format("peer URL {} is only reachable from this machine, so members on other machines "
+                    "cannot join (change it with --peer-url)",
+                    url));
   }
 }
 

@@ -68,8 +68,8 @@ Status NeedFree(const FileView& data, std::string_view path);
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
                         std::vector<std::string>& lost);
 
-// What a plan that drops nothing says about loss.
-std::string NothingLost(const Findings& findings);
+// Sets `lost` and `at_risk` of a plan that drops nothing.
+void ExplainNoLoss(const Findings& findings, Plan& plan);
 // The cluster and this node have the target version of a downgrade, and only the leader has not ended
 // it yet. A newer etcd would upgrade the cluster again if the downgrade were ended.
 // The leader checks the members' versions every 5 s, and permanently refuses a member that was added

@@ -16,13 +16,15 @@ constexpr std::string_view kUseBackup = "restore from a backup (--from), or use 
 Status CheckRebuild(const PlanOptions& options) {
   if (options.compact) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
-                "plan rebuild: etcd re-creates the database from the WAL, with all its history",
-                "leave --compact out; compact the database after etcd has rebuilt it");
+                "the rebuild strategy does not support --compact: etcd re-creates the database "
+                "from the WAL, with all its history",
+                "omit --compact, and compact the database after etcd has rebuilt it");
   }
   if (!options.clear_alarms) return {};
-  return Fail(ErrorKind::kUsage, "not-for-strategy",
-              "plan rebuild: every alarm comes out of the log as it was",
-              "leave --clear-alarms out; `etcdctl alarm disarm` clears alarms after the start");
+  return Fail(
+      ErrorKind::kUsage, "not-for-strategy",
+      "the rebuild strategy does not support --clear-alarms: etcd replays all alarms from the WAL",
+      "omit --clear-alarms, and run `etcdctl alarm disarm` after etcd starts");
 }
 
 bool WasRescuedBefore(const Findings& findings) {
@@ -40,8 +42,8 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
   };
   const auto lacks = [&](std::uint64_t index, std::string_view what) {
     return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      fmt::format("the log is not all that the cluster wrote: up to entry {} it "
-                                  "makes {} revisions at most, and {}",
+                      fmt::format("the WAL does not contain all of the cluster's writes: up to "
+                                  "entry {} it creates at most {} revisions, but {}",
                                   index, reachable - 1, what),
                       kUseBackup);
   };
@@ -53,7 +55,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
       const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
       if (std::ranges::any_of(named,
                               [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
-        return lacks(ref.index, "this one names a newer one");
+        return lacks(ref.index, "that entry refers to a higher revision");
       }
     }
     // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
@@ -63,7 +65,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
         ref.index == (LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex());
     if (is_last_applied && without_bumps(findings.backend->latest.main) > reachable) {
       return lacks(ref.index,
-                   fmt::format("the backend has {} there", findings.backend->latest.main));
+                   fmt::format("the database is at revision {}", findings.backend->latest.main));
     }
   }
   return {};
@@ -72,35 +74,37 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
 Status NeedWholeLog(const FileView& data, const Findings& findings) {
   if (!findings.log) {
     Error error = findings.log_error.value_or(Error{});
-    error.hint = "without a log there is nothing to rebuild from: use strategy restore";
-    return Fail(std::move(error.Within("plan rebuild")));
+    error.hint = "use the restore strategy, which does not need a WAL";
+    return Fail(std::move(error.Within("cannot use the rebuild strategy")));
   }
   const raftlog::Log& log = *findings.log;
   if (log.entries.empty() || log.entries.front().index != 1) {
     return Unsuitable(
         Strategy::kRebuild, "log-not-from-start",
         log.entries.empty()
-            ? "the log holds no entry"
-            : fmt::format("the log starts at entry {}; what was before is only in the backend",
-                          log.entries.front().index),
+            ? "the WAL has no entries"
+            : fmt::format(
+                  "the WAL starts at entry {}, and earlier writes exist only in the database",
+                  log.entries.front().index),
         kUseBackup);
   }
   if (!findings.snaps.empty() && findings.snaps.front().metadata.index > findings.LastIndex()) {
-    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      "there is a .snap of entries that this log does not have: it was begun anew",
-                      kUseBackup);
+    return Unsuitable(
+        Strategy::kRebuild, "log-lacks-base",
+        "a .snap file is newer than the last WAL entry, so the WAL must have been re-created",
+        kUseBackup);
   }
   if (BeganWithARestore(log)) {
-    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      "the cluster began with a restored backup, which is not in the log",
-                      "restore from that backup (--from): what was written since is taken from the "
-                      "log");
+    return Unsuitable(
+        Strategy::kRebuild, "log-lacks-base",
+        "the cluster was restored from a backup, whose data is not in the WAL",
+        "restore from that backup (--from); newer writes in the WAL are replayed on top of it");
   }
   if (findings.ConsistentIndex() > findings.LastIndex()) {
     return Unsuitable(Strategy::kRebuild, "log-ends-before-backend",
-                      fmt::format("the log ends at entry {}, the backend has applied entry {}",
+                      fmt::format("the WAL ends at entry {}, but the database has applied entry {}",
                                   findings.LastIndex(), findings.ConsistentIndex()),
-                      "use strategy restore: it keeps what can be read of the backend");
+                      "use the restore strategy, which keeps the readable part of the database");
   }
   // Whoever sent a request may have been wrong about revisions.
   return findings.mended.log_is_whole ? Status() : CheckRevisions(data, findings);
@@ -237,14 +241,14 @@ edit::EditList BehindGuard(edit::EditList edits, const std::string& segment) {
 void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
   std::uint64_t bytes = 0;
   for (const auto& entry : findings.log->entries) bytes += entry.data_size;
-  plan.kept = {
-      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
-                  Hex16(plan.survivor.id)),
-      fmt::format("every write: the log reaches back to its first entry, and etcd makes the "
-                  "backend anew from its {} entries ({}) when it starts",
-                  findings.log->entries.size(), FormatSize(bytes))};
+  plan.kept = {fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
+                           Hex16(plan.survivor.id)),
+               fmt::format("every write: the WAL is complete, and etcd rebuilds the database from "
+                           "its {} entries ({}) at startup",
+                           findings.log->entries.size(), FormatSize(bytes))};
   if (!aside.empty()) {
-    plan.kept.push_back(fmt::format("the old backend, in {}: remove it when all is well", aside));
+    plan.kept.push_back(
+        fmt::format("the old database, in {} (remove it once the cluster is healthy)", aside));
   }
 }
 
@@ -304,16 +308,17 @@ bool BackendIsLost(const Findings& findings) {
 Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const PlanOptions& given) {
   RETURN_IF_ERROR(CheckRebuild(given));
   if (LogIsForeign(findings) && !IsMemberOfBackend(findings)) {
-    return Unsuitable(
-        Strategy::kRebuild, "log-foreign",
-        "the log is of a member that this backend does not know: the result would be "
-        "the data of another cluster",
-        "put the right log in place, or use strategy restore, which keeps the backend");
+    return Unsuitable(Strategy::kRebuild, "log-foreign",
+                      "the WAL belongs to a member that is not listed in the database, so the "
+                      "result would be another cluster's data",
+                      "put this member's own WAL in place, or use the restore strategy, which "
+                      "keeps the database");
   }
   if (!BackendIsLost(findings)) {
     if (WasRebuilt(findings)) return PlanForceNewCluster(data, findings, Onward(given));
-    return Unsuitable(Strategy::kRebuild, "backend-sound", "there is nothing to rebuild",
-                      "use strategy force-new-cluster");
+    return Unsuitable(Strategy::kRebuild, "backend-sound",
+                      "the database is intact, so there is nothing to rebuild",
+                      "use the force-new-cluster strategy");
   }
   RETURN_IF_ERROR(NeedWholeLog(data, findings));
 
@@ -337,10 +342,10 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   }
   const std::uint64_t founding = options.bump_revision == 0 ? 0 : FoundingEntries(unapplied);
   if (was_raised && founding == 0) {
-    return Unsuitable(Strategy::kRebuild, "log-raised",
-                      "a former rescue has raised the revisions in this log, and it is too long to "
-                      "be written anew",
-                      kUseBackup);
+    return Unsuitable(
+        Strategy::kRebuild, "log-raised",
+        "an earlier rescue bumped the revisions in this WAL, and the WAL is too large to rewrite",
+        kUseBackup);
   }
   if (founding > 0) {
     ASSIGN_OR_RETURN(auto founded, PlanFounded(*fresh, unapplied, founding));
@@ -363,7 +368,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   plan.revision_after =
       (was_raised ? plan.revision_before % kRevisionUnit : plan.revision_before) + raised_by;
   RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
-  if (plan.loss.none() && plan.lost.empty()) plan.lost.push_back(NothingLost(unapplied));
+  if (plan.loss.none() && plan.lost.empty()) ExplainNoLoss(unapplied, plan);
   Explain(findings, emptied.aside, plan);
   return plan;
 }

@@ -272,7 +272,8 @@ class LogBuilder final : public edit::Builder {
         log.last_index() == member.plan.commit_after) {
       return {};
     }
-    return Fail(ErrorKind::kOther, "io", "read the new log back: it is not what was written");
+    return Fail(ErrorKind::kOther, "io",
+                "cannot verify the new WAL: the data read back differs from what was written");
   }
 
  private:
@@ -356,13 +357,13 @@ Status PlanSwap(const FileView& data, const Findings& findings, const PlanOption
     return {};
   }
   if (member.tail_bytes > kLargestTail) {
-    return Fail(ErrorKind::kRefused, "tail-too-large",
-                fmt::format("carry the log: {} of entries lie after the backend; {} at most can be "
-                            "carried where the log is not in the data directory, or where there is "
-                            "no room for two",
-                            FormatSize(member.tail_bytes), FormatSize(kLargestTail)),
-                "start etcd with the log as it is (strategy force-new-cluster) if it can be kept, "
-                "or make room for a second log");
+    return Fail(
+        ErrorKind::kRefused, "tail-too-large",
+        fmt::format("cannot copy {} of unapplied entries to the new WAL: the limit is {} if the "
+                    "WAL is outside the data directory or there is no free space for a second WAL",
+                    FormatSize(member.tail_bytes), FormatSize(kLargestTail)),
+        "keep the current WAL with the force-new-cluster strategy if possible, or free up space "
+        "for a second WAL");
   }
   Bytes log;
   RETURN_IF_ERROR(WriteNewLog(data, findings, member, [&](ByteView piece) {

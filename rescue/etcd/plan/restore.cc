@@ -17,28 +17,30 @@ Status NameSurvivor(const PlanOptions& options, raftlog::Member& self) {
   self.is_learner = false;
   if (!self.peer_urls.empty()) return {};
   return Fail(ErrorKind::kUsage, "no-peer-url",
-              "plan restore: the survivor's peer URL is nowhere in its data",
-              "give --peer-url (etcd's --initial-advertise-peer-urls on this node)");
+              "cannot restore: the survivor's peer URL was not found in its data",
+              "add --peer-url with the value of etcd's --initial-advertise-peer-urls on this node");
 }
 
 Result<NewIds> ChooseIds(const PlanOptions& options, const Identity& identity,
                          const raftlog::Member& self) {
   if (!options.keep_ids) {
     if (options.token.empty()) {
-      return Fail(ErrorKind::kUsage, "no-token", "plan restore: new IDs need a token",
-                  "give --initial-cluster-token");
+      return Fail(ErrorKind::kUsage, "no-token",
+                  "cannot restore: new cluster and member IDs require a cluster token",
+                  "add --initial-cluster-token");
     }
     const std::uint64_t member = DeriveMemberId(self.peer_urls, options.token);
     return NewIds{member, DeriveClusterId({member})};
   }
   if (!options.token.empty()) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
-                "plan restore: --keep-ids and --initial-cluster-token exclude each other");
+                "--keep-ids and --initial-cluster-token cannot be used together");
   }
   if (identity.cluster_id == 0 || self.id == 0) {
-    return Unsuitable(Strategy::kRestore, "ids-unknown",
-                      "the IDs cannot be kept: only a log of this member would tell them",
-                      "restore without --keep-ids");
+    return Unsuitable(
+        Strategy::kRestore, "ids-unknown",
+        "the IDs cannot be kept, because they are stored only in this member's own WAL",
+        "restore without --keep-ids");
   }
   return NewIds{self.id, identity.cluster_id};
 }
@@ -167,11 +169,11 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
 void Explain(const Findings& findings, const PlanOptions& options, const CarriedTail& carried,
              Plan& plan) {
   plan.kept.push_back(
-      fmt::format("the key space of the backend: revision {}, applied up to log entry {}",
+      fmt::format("all keys in the database, at revision {} (WAL entries applied up to index {})",
                   findings.backend->latest.main, findings.ConsistentIndex()));
   if (plan.carried_entries > 0) {
     plan.kept.push_back(
-        fmt::format("{} newer log entries (up to {} revisions), carried into the new log",
+        fmt::format("{} newer WAL entries (up to {} revisions), which are copied to the new WAL",
                     plan.carried_entries, findings.tail.may_write));
   }
   if (options.keep_ids) {
@@ -179,20 +181,21 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
                                     Hex16(plan.survivor.id)));
   } else {
     plan.warnings.push_back(
-        fmt::format("new cluster ID {} and member ID {} (token {}): no former member can come back",
+        fmt::format("new cluster ID {} and member ID {} (token {}): the old members cannot rejoin "
+                    "with their data",
                     Hex16(plan.cluster_id), Hex16(plan.survivor.id), plan.token));
   }
   if (carried.emptied > 0) {
     plan.warnings.push_back(
-        fmt::format("{} carried entries lose their content: they changed the former membership{}",
-                    carried.emptied, options.clear_alarms ? " or set an alarm" : ""));
+        fmt::format("{} entries are copied to the new WAL as empty entries, because they changed "
+                    "the old membership{}",
+                    carried.emptied, options.clear_alarms ? " or raised an alarm" : ""));
   }
   if (plan.survivor.name.empty()) {
-    plan.warnings.emplace_back("the survivor's name is unknown; etcd publishes its --name itself");
+    plan.warnings.emplace_back(
+        "the survivor's name is unknown; etcd sets it from its --name flag at startup");
   }
-  if (plan.loss.none()) {
-    plan.lost.push_back(NothingLost(findings));
-  }
+  if (plan.loss.none()) ExplainNoLoss(findings, plan);
 }
 
 // Who the new member is, before anything is made of it.
@@ -211,7 +214,7 @@ Result<Named> NameMember(const Findings& findings, const PlanOptions& options) {
   if (named.identity.self_removed) {
     RETURN_IF_ERROR(
         NeedAccepted(options, "survivor-removed",
-                     fmt::format("member {} had been removed, and its cluster went on without it",
+                     fmt::format("member {} was removed, and its cluster continued without it",
                                  Hex16(named.self.id))));
   }
   RETURN_IF_ERROR(NameSurvivor(options, named.self));
@@ -262,17 +265,18 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
     plan.drops_entries_after = carried.through;
   }
   if (!rejected_v2.empty()) {
-    plan.warnings.push_back(fmt::format(
-        "this node starts {}, which would exit because {}. The v2 data is dropped; to keep it, let "
-        "the node start {} and plan again",
-        findings.StartingRelease(), rejected_v2, findings.Release()));
+    plan.warnings.push_back(
+        fmt::format("this node starts {}, which would exit because {}. The plan drops the v2 data; "
+                    "to keep it, configure the node to start {} and plan again",
+                    findings.StartingRelease(), rejected_v2, findings.Release()));
   }
   plan.carried_entries = plan.tail_entries = carried.entries;
   plan.commit_after = base.index + carried.entries;
   if (findings.log) plan.cut_bytes = findings.log->end.cut_bytes();
   if (findings.HasV2Keys()) {
     plan.loss.v2_keys = true;
-    plan.lost.emplace_back("keys and users of the v2 API, which the new .snap does not hold");
+    plan.lost.emplace_back(
+        "keys and users of the v2 API, which are not copied to the new .snap file");
   }
 
   ASSIGN_OR_RETURN(const auto tail,
@@ -339,7 +343,7 @@ Result<Plan> PlanRestore(const FileView& data, const Findings& findings,
     plan.cluster_id = named.identity.cluster_id;
     plan.commit_after = plan.commit_before;
     plan.revision_before = plan.revision_after = findings.backend->latest.main;
-    plan.kept.emplace_back("everything: the survivor already is the only member");
+    plan.kept.emplace_back("everything: the survivor is already the only member");
     return plan;
   }
   ASSIGN_OR_RETURN(NewMember member, MakeMember(data, findings, options, named));

@@ -6,17 +6,17 @@
 namespace rescue::etcd {
 
 std::string WhyNotCarried(const Findings& findings) {
-  if (!findings.log) return "the log is missing or unreadable";
-  if (LogIsForeign(findings)) return "the log belongs to another member or another time";
+  if (!findings.log) return "the WAL is missing or unreadable";
+  if (LogIsForeign(findings)) return "the WAL does not match the database";
   const std::uint64_t ci = findings.ConsistentIndex();
   const std::uint64_t last = findings.LastIndex();
   // Of a backend that was just received there is nothing later.
   if (last < ci && !findings.received_index) {
-    return fmt::format("the log ends at entry {}, before the backend's entry {}", last, ci);
+    return fmt::format("the WAL ends at entry {}, but the database has applied entry {}", last, ci);
   }
   if (last > ci && !findings.log->CanReplayAfter(ci)) {
     const auto& entries = findings.log->entries;
-    return fmt::format("the log lacks entries {} to {}", ci + 1,
+    return fmt::format("the WAL is missing entries {} to {}", ci + 1,
                        entries.empty() ? last : entries.front().index - 1);
   }
   return {};
@@ -38,19 +38,19 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
   }
   carried.loss.unknown = true;
   if (foreign) {
-    carried.lost.push_back(
-        fmt::format("what only the log holds, up to {} entries: it is of another past than the "
-                    "backend",
-                    findings.log->entries.size()));
+    carried.lost.push_back(fmt::format(
+        "up to {} entries that exist only in the WAL: the WAL and the database have diverged",
+        findings.log->entries.size()));
   } else if (findings.log) {
     carried.lost.push_back(fmt::format(
-        "whatever came after entry {}, and nobody can say how much: the log ends "
-        "before it, as on a disk that lost what it had confirmed, or where etcd has its "
-        "log elsewhere (--wal-dir)",
+        "an unknown number of writes after entry {}, because the WAL ends before that entry: "
+        "either the disk lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
         ci));
   } else {
-    carried.lost.push_back(fmt::format(
-        "what etcd had not yet put into the backend (up to 100 ms or 10 000 writes): {}", reason));
+    carried.lost.push_back(
+        fmt::format("writes that etcd had not yet committed to the database (up to 100 ms or "
+                    "10,000 writes), because {}",
+                    reason));
   }
 }
 
@@ -64,7 +64,7 @@ void NoteDamagedEnd(const Findings& findings, CarriedTail& carried) {
     carried.loss.revisions += known - last;
     carried.lost.push_back(
         fmt::format("entries {} to {}: {}", last + 1, known,
-                    tail.reason.empty() ? "the log ends before them" : tail.reason));
+                    tail.reason.empty() ? "the WAL ends before these entries" : tail.reason));
   } else if (tail.kind == raftlog::LogEndKind::kDamaged) {
     carried.loss.entries += 1;
     carried.loss.unknown = true;
