@@ -37,15 +37,17 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
   if (locker != 0 && !who.ends_with(fmt::format("({})", kind.program))) {
     return Fail(
         ErrorKind::kRefused, "in-use",
-        fmt::format("lock {}: {} has locked it, and is no etcd", path, who),
-        fmt::format("wait for its end, or end it with kill {}; then run this again", locker));
+        fmt::format("cannot lock {}: it is locked by {}, which is not etcd", path, who),
+        fmt::format(
+            "wait for that process to exit, or stop it with `kill {}`; then run this command again",
+            locker));
   }
   return Fail(ErrorKind::kRefused, "in-use",
-              fmt::format("lock {}: etcd is running: {}", path,
-                          locker == 0 ? "a process that cannot be seen from here" : who),
-              kind.stop.empty() ? "stop it, then run this again"
-                                : fmt::format("stop it: {}; when {}, run this again", kind.stop,
-                                              kind.is_stopped));
+              fmt::format("cannot lock {}: etcd is running: {}", path,
+                          locker == 0 ? "its process is not visible from here" : who),
+              kind.stop.empty() ? "stop etcd, then run this command again"
+                                : fmt::format("stop etcd: {}; when {}, run this command again",
+                                              kind.stop, kind.is_stopped));
 }
 
 bool WouldBlock() { return errno == EWOULDBLOCK || errno == EAGAIN || errno == EACCES; }
@@ -62,7 +64,8 @@ Result<UniqueFd> LockSegment(const RealFileSystem& files, const std::string& pat
     if (WouldBlock()) return InUse(path, fd, node);
     return FailErrno("lock", path, errno);
   }
-  if (::fcntl(fd.get(), F_OFD_GETLK, &lock) != 0) return FailErrno("ask the lock of", path, errno);
+  if (::fcntl(fd.get(), F_OFD_GETLK, &lock) != 0)
+    return FailErrno("query the lock on", path, errno);
   if (lock.l_type != F_UNLCK) return InUse(path, fd, node);
   return fd;
 }
@@ -163,8 +166,9 @@ Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::
     if (!part && !IsNotFound(part.error())) return Fail(part.error());
     if (!part || std::ranges::find(way, *part) == way.end()) continue;
     return Fail(ErrorKind::kRefused, "inside-member",
-                fmt::format("use {}: it lies inside the member that is worked on", shown),
-                "name a place outside of member/ and of etcd's log; copy a backup out of there");
+                fmt::format("cannot use {}: it is inside the member's own data", shown),
+                "choose a path outside member/ and the WAL directory; if this is a backup, copy it "
+                "elsewhere first");
   }
   return {};
 }
@@ -185,8 +189,8 @@ Result<DataLock> DataLock::Take(const DataPlaces& places, Kind kind) {
                      places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
     if (::flock(directory.get(), LOCK_EX | LOCK_NB) != 0) {
       return Fail(ErrorKind::kRefused, "in-use",
-                  "lock the data directory: another run of etcd-rescue works on it",
-                  "wait for its end");
+                  "cannot lock the data directory: another etcd-rescue process is using it",
+                  "wait for that process to finish");
     }
     lock.held_.push_back(std::move(directory));
   }
@@ -229,7 +233,8 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
   if (has_member) return {};
   const auto refuse = [&](std::string_view hint) {
     return Fail(ErrorKind::kUsage, "not-a-data-directory",
-                fmt::format("open data directory {}: it holds no member/", directory.string()),
+                fmt::format("{} is not an etcd data directory: it has no member/ subdirectory",
+                            directory.string()),
                 hint);
   };
   const std::pair<const char*, fs::path> near[] = {{"snap/db", directory.parent_path()},
@@ -241,8 +246,8 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
     if (meant == directory.parent_path() && directory.filename() != "member") {
       const std::string word = ShellWord(directory.string());
       return refuse(
-          fmt::format("it is a copy of member/: mkdir {0}.etcd && mv {0} {0}.etcd/member; "
-                      "then name {0}.etcd",
+          fmt::format("this looks like a copy of member/: run `mkdir {0}.etcd && mv {0} "
+                      "{0}.etcd/member`, then specify {0}.etcd",
                       word));
     }
     return refuse(fmt::format("did you mean {}?", meant.string()));
@@ -279,7 +284,7 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   if (error) {
     return Fail(ErrorKind::kUsage, "not-found",
                 fmt::format("open data directory {}: {}", data_directory, error.message()),
-                "name etcd's --data-dir, the directory that holds member/");
+                "specify etcd's --data-dir, the directory that contains member/");
   }
   Target target;
   RETURN_IF_ERROR(RefuseDeleted(directory.string()));
@@ -343,7 +348,8 @@ Result<std::vector<std::string>> LocalDataDirectories() {
   if (read || read.error().code != "permission" || (found && !found->empty())) return found;
   // Whoever forgot sudo has lost nothing.
   return Fail(ErrorKind::kUsage, "permission",
-              "look for etcd's data: this user may not read all places where it can be",
+              "cannot search for etcd's data directory: permission denied for some of the possible "
+              "locations",
               read.error().hint);
 }
 
@@ -369,7 +375,7 @@ std::string HowToExchange(const node::Layout& layout, const std::string& used) {
     return {};
   }
   return fmt::format(
-      "; to make the node use the one that you named, first run: {}{}mv -T {} {}",
+      "; to make the node use the directory that you specified, first run: {}{}mv -T {} {}",
       stop.empty() ? "" : fmt::format("{}; ", stop),
       exists ? fmt::format("mv -T {} {} && ", ShellWord(used), ShellWord(used + ".replaced")) : "",
       ShellWord(named), ShellWord(used));
@@ -381,8 +387,8 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const node::NodeKind& kind = *target.places.kind;
   if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
     return Fail(ErrorKind::kRefused, "managed-etcd",
-                fmt::format("rescue {}: {}", target.name, kind.refused),
-                "to rescue it all the same, add --accept managed-etcd");
+                fmt::format("cannot rescue {}: {}", target.name, kind.refused),
+                "to rescue it anyway, add --accept managed-etcd");
   }
   if (!target.node || options.accepted.contains("other-directory")) return {};
   const node::Layout& layout = target.node->layout;
@@ -390,23 +396,27 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const std::string& named = on_disk ? layout.data_directory : target.name;
   if (const std::string& cover = layout.covered_by; !cover.empty()) {
     const bool is_disk = !cover.starts_with('/') || cover.starts_with("/dev/");
-    return Fail(ErrorKind::kRefused, "other-directory",
-                fmt::format("rescue {}: the node's etcd is on {}, which belongs over it", named,
-                            Printable(cover)),
-                fmt::format("name that one: --{} {}; or, for what lies below, add --accept "
-                            "other-directory",
-                            is_disk ? "disk" : "data-dir", ShellWord(cover)));
+    return Fail(
+        ErrorKind::kRefused, "other-directory",
+        fmt::format(
+            "cannot rescue {}: etcd's data is on {}, which is normally mounted over this directory",
+            named, Printable(cover)),
+        fmt::format("use --{} {}; or, to rescue the data underneath the mount point, add --accept "
+                    "other-directory",
+                    is_disk ? "disk" : "data-dir", ShellWord(cover)));
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;
-  return Fail(ErrorKind::kRefused, "other-directory",
-              fmt::format("rescue {}: the node's etcd uses {}{}", named, used,
-                          layout.manifest.empty()
-                              ? ""
-                              : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
-              fmt::format("{}{}{}; or, for the one that you named, add --accept other-directory",
-                          on_disk ? "name that one: --data-dir " : "etcd-rescue plan ",
-                          ShellWord(used), on_disk ? "" : HowToExchange(layout, used)));
+  return Fail(
+      ErrorKind::kRefused, "other-directory",
+      fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,
+                  layout.manifest.empty()
+                      ? ""
+                      : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
+      fmt::format(
+          "{}{}{}; or, to rescue the specified directory anyway, add --accept other-directory",
+          on_disk ? "use --data-dir " : "etcd-rescue plan ", ShellWord(used),
+          on_disk ? "" : HowToExchange(layout, used)));
 }
 
 std::function<Status()> NobodyWaits(const DataPlaces& places) {
@@ -419,9 +429,10 @@ std::function<Status()> NobodyWaits(const DataPlaces& places) {
     if (places.kill_waiting_etcd != nullptr) places.kill_waiting_etcd(places);
     const auto holders = host::HoldersOfFile(before->device, before->inode);
     if (holders.empty()) return {};
-    return Fail(ErrorKind::kRefused, "in-use",
-                fmt::format("replace {}: {}", etcd::kBackendPath, host::HoldersText(holders)),
-                "etcd was started meanwhile: stop it, then run this again");
+    return Fail(
+        ErrorKind::kRefused, "in-use",
+        fmt::format("cannot replace {}: {}", etcd::kBackendPath, host::HoldersText(holders)),
+        "stop etcd, which was started in the meantime, then run this command again");
   };
 }
 
@@ -444,12 +455,13 @@ Status RefuseLinked(const Target& target, const edit::EditList& edits) {
     const std::string shown = ShellWord(
         target.volume != nullptr ? JoinPath(target.node->layout.data_directory, write->path)
                                  : JoinPath(elsewhere ? places.log_path : target.name, path));
-    return Fail(ErrorKind::kRefused, "linked",
-                fmt::format("change {}: the file has {} names (hard links), and what stands under "
-                            "the others, perhaps a backup, would change, too",
-                            write->path, status.st_nlink),
-                fmt::format("give it a file of its own{1}: cp -a {0} {0}.own && mv {0}.own {0}",
-                            shown, target.volume != nullptr ? ", in the mounted volume" : ""));
+    return Fail(
+        ErrorKind::kRefused, "linked",
+        fmt::format("cannot change {}: the file has {} hard links, so its other copies (possibly a "
+                    "backup) would change too",
+                    write->path, status.st_nlink),
+        fmt::format("replace the hard link with a copy{1}: cp -a {0} {0}.own && mv {0}.own {0}",
+                    shown, target.volume != nullptr ? " in the mounted volume" : ""));
   }
   return {};
 }
@@ -462,10 +474,11 @@ struct LeftBehind {
   std::string_view way;
 };
 constexpr LeftBehind kLeftBehind[] = {
-    {etcd::kGuardPath, "without it, use the copy in member/wal/before-restore or a backup"},
+    {etcd::kGuardPath,
+     "if that journal is lost, use the copy in member/wal/before-restore or a backup"},
     {backup::kFreshMember,
-     "when etcd was used since, or that journal is lost, move member.new away: it holds the old "
-     "member, or an unfinished new one"}};
+     "if etcd has run since or that journal is lost, move member.new away (it holds either the old "
+     "member or an incomplete new one)"}};
 
 }  // namespace
 
@@ -478,23 +491,24 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   if (interrupted) {
     const std::string way =
         interrupted->finish
-            ? fmt::format("run `etcd-rescue apply {} --yes`: it gives the last names", target.words)
-            : fmt::format("run `etcd-rescue undo {} --yes` to take it back, then plan again",
+            ? fmt::format("run `etcd-rescue apply {} --yes` to finish renaming the files",
+                          target.words)
+            : fmt::format("run `etcd-rescue undo {} --yes` to roll it back, then plan again",
                           target.words);
-    return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
-                fmt::format("open the data directory: an earlier apply was interrupted, its "
-                            "journal {} in {} is unfinished",
-                            interrupted->journal, target.journal.display_path),
-                way);
+    return Fail(
+        ErrorKind::kUnfinishedJournal, "unfinished-journal",
+        fmt::format("an earlier apply was interrupted: its undo journal {} in {} is unfinished",
+                    interrupted->journal, target.journal.display_path),
+        way);
   }
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
     if (!there) continue;
     return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
-                fmt::format("open the data directory: an earlier restore was interrupted and left "
-                            "{}; its journal is not in {}",
+                fmt::format("an earlier restore was interrupted and left {} behind, but its undo "
+                            "journal is not in {}",
                             path, target.journal.display_path),
-                fmt::format("run undo with the --journal that was given then; {}", way));
+                fmt::format("run undo with the same --journal as that restore; {}", way));
   }
   return {};
 }

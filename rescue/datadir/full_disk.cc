@@ -43,7 +43,8 @@ std::string FreeDiskStep(const Target& target, const FileView& machine) {
                              target.data->FreeSpaceAt("member/wal").value_or(kSegment));
   if (free >= kSegment) return {};
   std::string step = fmt::format(
-      "free space on its disk, and nothing of etcd's: {} are left, and etcd ends when it needs {}",
+      "free up space on etcd's disk, but delete no etcd files: only {} is free, and etcd exits if "
+      "it cannot allocate {}",
       FormatSize(free), FormatSize(kSegment));
   if (target.volume != nullptr) return step;
   const std::uint64_t storage = target.data->StorageOf("member");

@@ -77,7 +77,7 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
   const auto& backend_members = verdict.state.backend_store.members;
   if (backend_members.size() != 1 || !backend_members.contains(verdict.self)) {
     return Fail(ErrorKind::kVerificationFailed, "membership-disagrees",
-                "the backend does not hold the new membership");
+                "the database does not contain the new membership");
   }
   etcd::Plan plan;
   plan.strategy = etcd::Strategy::kRestore;
@@ -88,9 +88,9 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
   plan.cluster_id = plan.former_cluster_id = findings.log->metadata.cluster_id;
   plan.commit_before = plan.commit_after = findings.CommitIndex();
   plan.revision_before = plan.revision_after = findings.backend->latest.main;
-  plan.kept.emplace_back("everything: a restore was interrupted when only names were left to give");
-  plan.warnings.emplace_back(
-      "this finishes the restore that was interrupted, and does nothing else");
+  plan.kept.emplace_back(
+      "everything: the interrupted restore had written all data and only had files left to rename");
+  plan.warnings.emplace_back("this plan only finishes the interrupted restore");
   return plan;
 }
 
@@ -160,12 +160,11 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
 Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target) {
   ASSIGN_OR_RETURN(const auto found, FindInterrupted(target));
   if (found && found->finish) {
-    return Fail(
-        ErrorKind::kRefused, "changed-since",
-        fmt::format("take back {}: only names were left to give when it was interrupted, and "
-                    "etcd has used its result since",
-                    found->journal),
-        "run apply: it gives the last names, and nothing is lost");
+    return Fail(ErrorKind::kRefused, "changed-since",
+                fmt::format("cannot undo {}: it was interrupted while renaming its last files, and "
+                            "etcd has used the new data since",
+                            found->journal),
+                "run apply to finish renaming the files; no data is lost");
   }
   if (found && found->former_meta) {
     const edit::WriteRange& page = *found->former_meta;

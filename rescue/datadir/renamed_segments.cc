@@ -116,9 +116,9 @@ Status RefuseRenamedSegments(const Target& target, const etcd::Findings& finding
   }
   return Fail(
       ErrorKind::kRefused, "log-renamed",
-      fmt::format("read the WAL: etcd ignores renamed segments, and their writes would be "
-                  "lost: {}",
-                  fmt::join(names, ", ")),
+      fmt::format(
+          "the WAL has renamed segments, which etcd ignores, so their writes would be lost: {}",
+          fmt::join(names, ", ")),
       fmt::format(
           "move files that do not belong to this WAL out of its directory; {}restore "
           "the original names: {}",

@@ -51,12 +51,12 @@ Status RefuseDeleted(const std::string& directory) {
         save += fmt::format(" && mkdir -p {} && cp --preserve=all {} {}",
                             ShellWord(ParentPath(file.path)), file.open, path);
       }
-      return Fail(
-          ErrorKind::kRefused, "deleted-files",
-          fmt::format("open {}: {} was deleted there, and {} has the only copy: do not stop it",
-                      directory, etcd::kBackendPath, host::ProcessName(process)),
-          fmt::format("put back what it has open, and let it start anew: {} && kill -9 {}", save,
-                      process));
+      return Fail(ErrorKind::kRefused, "deleted-files",
+                  fmt::format("cannot open {}: {} was deleted, and {} has the only copy open: do "
+                              "not stop that process",
+                              directory, etcd::kBackendPath, host::ProcessName(process)),
+                  fmt::format("copy the open files back, then let etcd restart: {} && kill -9 {}",
+                              save, process));
     }
   }
   return {};

@@ -16,9 +16,9 @@ constexpr std::string_view kLogPath = etcd::kLogDirectory;
 std::unexpected<Error> LeavesVolume(const RealFileSystem& directory, std::string_view reason) {
   const auto text = directory.ReadLink(kLogPath);
   return Fail(ErrorKind::kRefused, "link-leaves-volume",
-              fmt::format("open the log: {} is a link to {}, {}", kLogPath,
-                          text ? Printable(*text) : "an unknown place", reason),
-              "name the directory that holds the log with --wal-dir");
+              fmt::format("cannot open the WAL: {} is a symbolic link to {}, {}", kLogPath,
+                          text ? Printable(*text) : "an unknown target", reason),
+              "specify the WAL directory with --wal-dir");
 }
 
 Result<bool> IsLink(const FileView& files, std::string_view path) {
@@ -35,8 +35,10 @@ Status RefuseOtherLinks(const RealFileSystem& directory) {
     if (!link) continue;
     return Fail(
         ErrorKind::kRefused, "link-unsupported",
-        fmt::format("open the data directory: {} is a link, only {} may be one", path, kLogPath),
-        "replace the link by what it points to, or work on a copy without links");
+        fmt::format(
+            "cannot open the data directory: {} is a symbolic link, which is only supported for {}",
+            path, kLogPath),
+        "replace the link with the directory that it points to, or work on a copy without links");
   }
   return {};
 }
@@ -50,10 +52,11 @@ Status RefuseOverlap(const RealFileSystem& directory, const LogPlace& log) {
        {std::string_view(), std::string_view("member"), etcd::kSnapDirectory}) {
     const auto other = directory.IdentityOf(path);
     if (!other || *other != place) continue;
-    return Fail(ErrorKind::kRefused, "log-overlaps",
-                fmt::format("open the log: {} also is the data directory's {}", log.display_path,
-                            path.empty() ? "root" : path),
-                "name the directory that holds the .wal files and nothing else of etcd's");
+    return Fail(
+        ErrorKind::kRefused, "log-overlaps",
+        fmt::format("cannot use {} as the WAL directory: it is the same as the data directory's {}",
+                    log.display_path, path.empty() ? "root" : path),
+        "specify the directory that contains the .wal files and no other etcd files");
   }
   return {};
 }
@@ -72,7 +75,7 @@ Result<LogPlace> NamedOnMachine(const std::string& path) {
   auto files = RealFileSystem::OpenRoot(path);
   if (!files) {
     return Fail(ErrorKind::kUsage, "not-found", files.error().message,
-                "name etcd's --wal-dir, the directory that holds the .wal files");
+                "specify etcd's --wal-dir, the directory that contains the .wal files");
   }
   place.files = *std::move(files);
   return place;
@@ -92,7 +95,7 @@ Result<LogPlace> LinkedOnMachine(const RealFileSystem& directory, const fs::path
   if (!files) return Fail(files.error());
   ASSIGN_OR_RETURN(const auto target, (*files)->IdentityOf(""));
   if (link && target.device != here.device) {
-    return LeavesVolume(directory, "on another file system");
+    return LeavesVolume(directory, "which is on another file system");
   }
   std::error_code error;
   return LogPlace{*std::move(files), fs::weakly_canonical(path / kLogPath, error).string()};
@@ -107,7 +110,7 @@ Result<LogPlace> NamedOnVolume(const RealFileSystem& volume, const std::string& 
   auto files = volume.OpenAsRoot(path);
   if (files) return LogPlace{*std::move(files), Shown(path)};
   return Fail(ErrorKind::kUsage, "not-found", files.error().message,
-              "name the directory on the volume that holds the .wal files");
+              "specify the directory on the volume that contains the .wal files");
 }
 
 // Nothing when the node does not say, or says what is so anyway. `open` opens a path of its view.
@@ -117,11 +120,11 @@ Result<LogPlace> NamedByNode(const node::Layout& layout, const Open& open) {
   if (!layout.log_directory.empty()) {
     if (auto place = open(layout.log_directory)) return place;
   }
-  return Fail(ErrorKind::kRefused, "log-not-on-volume",
-              fmt::format("open the log: {} names --wal-dir {}, which is not here",
-                          Printable(layout.manifest), Printable(layout.log_named)),
-              "name the directory that holds the log with --wal-dir (an empty one when the log is "
-              "lost)");
+  return Fail(
+      ErrorKind::kRefused, "log-not-on-volume",
+      fmt::format("cannot open the WAL: {} sets --wal-dir {}, which was not found",
+                  Printable(layout.manifest), Printable(layout.log_named)),
+      "specify the WAL directory with --wal-dir (use an empty directory if the WAL is lost)");
 }
 
 bool HoldsLog(const FileView& files, std::string_view directory) {
@@ -148,12 +151,13 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
       if (entry.name == "wal.tmp" || entry.name.starts_with("wal.broken.")) continue;
       if (entry.type != FileType::kDirectory || !HoldsLog(files, near)) continue;
       const std::string shown = ShellWord(fmt::format("{}{}", root, near));
-      return Fail(ErrorKind::kRefused, "log-nearby",
-                  fmt::format("open the log: {} holds none, and {} does{}{}", kLogPath, shown,
-                              layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
-                  fmt::format("if that is this etcd's, add --wal-dir {}; if its log is lost, "
-                              "--wal-dir with an empty folder",
-                              shown));
+      return Fail(
+          ErrorKind::kRefused, "log-nearby",
+          fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}", kLogPath, shown,
+                      layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
+          fmt::format("if that is this member's WAL, add --wal-dir {}; if the WAL is lost, set "
+                      "--wal-dir to an empty directory",
+                      shown));
     }
   }
   return usual;
@@ -166,9 +170,9 @@ Result<LogPlace> UnlessEmpty(const RealFileSystem& directory, const node::Layout
     return Checked(directory, std::move(by_node));
   }
   return Fail(ErrorKind::kRefused, "log-in-two-places",
-              fmt::format("open the log: --wal-dir {} holds none, and {} does",
+              fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
                           Printable(layout.log_named), kLogPath),
-              fmt::format("take that one: --wal-dir {}; and the flag out of {} before etcd starts",
+              fmt::format("add --wal-dir {}; before you start etcd, remove that flag from {}",
                           ShellWord(fmt::format("/{}/{}", layout.data_directory, kLogPath)),
                           Printable(layout.manifest)));
 }
