@@ -20,26 +20,26 @@ USUAL_TERMINAL = b"\x1b[0m\x1b(B\x1b[r\x1b[?25h\x1b[?2004l\x1b[999;1H\r\n"
 
 
 def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="image/boot", description="Boots the appliance in QEMU. This terminal is the machine's console.",
-                                     epilog="Exit status: the job's own (RESULT exit=N), 124 after --timeout, "
-                                            "1 when the machine ended without a result.")
+    parser = argparse.ArgumentParser(prog="image/boot", description="Boot the rescue image in QEMU, with this terminal as the VM's console.",
+                                     epilog="The exit status is that of the job (RESULT exit=N), 124 after a timeout, "
+                                            "or 1 if the VM stopped without a result.")
     parser.add_argument("--disk", action="append", default=[], metavar="IMG",
-                        help="attach this raw disk; may be repeated; a rescue is written into this very file: give it a copy")
-    parser.add_argument("--job", metavar="FILE", help="the job, passed as credential " + vm.JOB_CREDENTIAL)
-    parser.add_argument("--secret", metavar="FILE", help="the master secret, as " + vm.SECRET_CREDENTIAL)
+                        help="attach this raw disk image (can be repeated); the rescue modifies the file, so use a copy")
+    parser.add_argument("--job", metavar="FILE", help="pass this job file as the systemd credential " + vm.JOB_CREDENTIAL)
+    parser.add_argument("--secret", metavar="FILE", help="pass this master secret as the systemd credential " + vm.SECRET_CREDENTIAL)
     parser.add_argument("--via", choices=["smbios", "fw_cfg"], default="smbios",
-                        help="how credentials travel (default: smbios)")
-    parser.add_argument("--memory", type=int, default=2048, metavar="MIB", help="default: 2048")
-    parser.add_argument("--tpm", action="store_true", help="with a software TPM 2.0, new at each start")
-    parser.add_argument("--rpc", metavar="SOCKET", help="speak JSON-RPC at this Unix socket, for image/rescue-client, instead of showing the wizard")
-    parser.add_argument("--direct", action="store_true", help="kernel and initrd without firmware: quicker")
-    parser.add_argument("--accel", choices=["kvm", "tcg"], help="default: KVM, and emulation (tcg) where KVM fails")
-    parser.add_argument("--log", default="", metavar="FILE", help="write the raw serial console here, too")
-    parser.add_argument("--timeout", type=float, metavar="S", help="give up after so many seconds")
+                        help="how to pass the credentials to the VM (default: smbios)")
+    parser.add_argument("--memory", type=int, default=2048, metavar="MIB", help="memory of the VM (default: 2048)")
+    parser.add_argument("--tpm", action="store_true", help="attach a software TPM 2.0, which is empty at every start")
+    parser.add_argument("--rpc", metavar="SOCKET", help="serve JSON-RPC for image/rescue-client on this Unix socket instead of showing the wizard")
+    parser.add_argument("--direct", action="store_true", help="boot the kernel and initrd without firmware, which is faster")
+    parser.add_argument("--accel", choices=["kvm", "tcg"], help="QEMU accelerator (default: KVM, or emulation if KVM fails)")
+    parser.add_argument("--log", default="", metavar="FILE", help="also write the raw serial console output to FILE")
+    parser.add_argument("--timeout", type=float, metavar="S", help="stop the VM after this many seconds")
     options = parser.parse_args()
     for path in (*options.disk, options.job, options.secret):
         if path and not os.path.exists(path):
-            parser.error(f"{path} is not there")
+            parser.error(f"{path} does not exist")
     return options
 
 
@@ -85,15 +85,15 @@ def follow(machine: vm.Vm, job_given: bool, timeout: float | None, hello: str) -
             if result:
                 return result[0], ""
             if machine.has_failed():
-                return 1, "the machine did not run"
+                return 1, "QEMU exited with an error"
             if not job_given:
                 return 0, ""
-            return 1, "the machine ended without a result"
+            return 1, "the VM stopped without reporting a result"
         # A failed job leaves the machine up for a person to read; a script has read it by now.
         if result and result[0] != 0 and not sys.stdout.isatty():
             return result[0], ""
     result = machine.result()
-    return result[0] if result and result[0] != 0 else TIMED_OUT, f"stopped after {timeout:.0f} s"
+    return result[0] if result and result[0] != 0 else TIMED_OUT, f"timed out after {timeout:.0f} s"
 
 
 @contextlib.contextmanager
@@ -112,12 +112,12 @@ def boot(machine: vm.Machine, job_given: bool, timeout: float | None, rpc: str =
     at_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     try:
         with vm.Vm(machine) as running:
-            ends = f"{its_name if at_terminal else 'Ctrl-C'} ends the machine"
+            ends = f"{its_name if at_terminal else 'Ctrl-C'} stops the VM"
             print(f"image/boot: {running.accelerator}, {machine.memory} MiB; {ends}", file=sys.stderr)
             if machine.disks:
-                print(f"image/boot: a rescue is written into {', '.join(machine.disks)}: to keep what is there, end now and give it a copy",
+                print(f"image/boot: a rescue modifies {', '.join(machine.disks)}; to keep the original, stop now and use a copy",
                       file=sys.stderr)
-            wait = "up to a minute" if running.accelerator == "tcg" else "some seconds"
+            wait = "up to a minute" if running.accelerator == "tcg" else "a few seconds"
             hello = f"image/boot: the first screen takes {wait}; {ends}\r\n" if at_terminal else ""
             port = socket_at(rpc, running) if rpc else contextlib.nullcontext()
             with port, console(running, end_key) if at_terminal else contextlib.nullcontext():

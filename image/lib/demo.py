@@ -88,7 +88,7 @@ class Demo:
             disaster.make_job(self.path("job.json"), self.uuid)
         size = os.path.getsize(self.path("state.img")) >> 20
         self.talk.line(f"    LUKS2 {self.uuid}, {size} MiB (header {header_bytes >> 20} MiB), AES-XTS + HMAC-SHA256,"
-                       f" {len(self.before)} files and folders")
+                       f" {len(self.before)} files and directories")
 
     def make_backup(self) -> None:
         """The backend as a snapshot, on a second disk with label BACKUP."""
@@ -97,7 +97,7 @@ class Demo:
         disaster.make_backup_disk(self.path("backup.img"), self.path("backup"))
         self.backup_digest = disaster.file_digest(self.path("backup.img"))
         disaster.make_restore_job(self.path("job.json"), self.uuid, "LABEL=BACKUP:/snapshot.db")
-        self.talk.line("    and a disk with label BACKUP, which holds snapshot.db")
+        self.talk.line("    a second disk, labeled BACKUP, holds snapshot.db")
 
     def disks(self) -> list[str]:
         return [self.path(name) for name in ("state.img", "backup.img") if os.path.exists(self.path(name))]
@@ -108,30 +108,30 @@ class Demo:
                              credentials={vm.JOB_CREDENTIAL: self.path("job.json"),
                                           vm.SECRET_CREDENTIAL: self.secret_file})
         with vm.Vm(machine) as running:
-            self.talk.line(f"    UEFI, {running.accelerator}, {MEMORY_MIB} MiB; its console:\n")
+            self.talk.line(f"    UEFI, {running.accelerator}, {MEMORY_MIB} MiB; console output:\n")
             running.wait_for(disaster.FIRST_LINE, BOOT_PATIENCE, self.show)
             first = running.seconds()
             while (text := running.read(1.0)) is not None:
                 self.show(text)
                 result = running.result()
                 if result and result[0] != 0:
-                    raise Failure(f"the job ended with exit {result[0]}: {result[1]}")
+                    raise Failure(f"the job failed with exit code {result[0]}: {result[1]}")
                 if disaster.KERNEL_DIED.search(running.console):
-                    raise Failure("the machine's kernel died")
+                    raise Failure("the VM's kernel crashed")
                 if running.seconds() - first > JOB_PATIENCE:
-                    raise Failure(f"the machine was still on {JOB_PATIENCE} s after its first line")
+                    raise Failure(f"timed out: the VM was still running {JOB_PATIENCE} s after the job started")
             result, total = running.result(), running.seconds()
             console = running.console
         self.talk.line()
         if not result:
-            raise Failure("the machine ended without a result")
+            raise Failure("the VM stopped without reporting a result")
         self.stages = {match[1].decode(): float(match[3])
                        for match in disaster.STAGE.finditer(console.replace(b"\r\n", b"\n"))}
         missing = [name for name in ("unlock", "inspect", "apply", "verify", "seal") if name not in self.stages]
         if missing:
-            raise Failure(f"the console shows no stage {', '.join(missing)}")
+            raise Failure(f"stages missing from the console output: {', '.join(missing)}")
         if b"constellation recover" not in console:
-            raise Failure("the console does not say how the node gets its disk key")
+            raise Failure("the console output does not mention `constellation recover`")
         self.stages = {"boot (power-on to first line)": first, **self.stages,
                        "power-on to power-off": total}
 
@@ -143,7 +143,7 @@ class Demo:
         header, header_bytes = disaster.header_digest(self.path("state.img"))
         if header != self.header:
             raise Failure("the LUKS header area was changed")
-        self.talk.line(f"    LUKS header area ({header_bytes} bytes) as before")
+        self.talk.line(f"    the LUKS header area ({header_bytes} bytes) is unchanged")
         disaster.run([os.path.join(disaster.ROOT, "tests/uml/read-state-disk"), "--image", self.path("state.img"),
                       "--secret", self.secret_file, "--out", self.path("after"), "--log", self.path("uml-read.log")])
         if self.from_backup:
@@ -151,13 +151,13 @@ class Demo:
             return
         changed, new = disaster.compare_trees(self.before, disaster.inventory(self.path("after")))
         self.new = new
-        self.talk.line(f"    owner and mode of all {len(self.before)} files as before; changed: {', '.join(changed)}")
+        self.talk.line(f"    all {len(self.before)} files kept their owner and mode; modified: {', '.join(changed)}")
         journal = sorted({path for path in new if os.path.isdir(self.path(os.path.join("after", path)))})
         # Members that join start from a snapshot: the log alone does not know that the revision was raised.
         snapshots = [path for path in new if path.startswith("var/lib/etcd/member/snap/") and path.endswith(".snap")]
         if len(journal) != 1 or len(snapshots) > 1 or not all(path.startswith(journal[0]) for path in new if path not in snapshots):
-            raise Failure(f"new on the volume, and more than the journal and a snapshot: {new}")
-        self.talk.line(f"    new: {', '.join(new)}")
+            raise Failure(f"expected only the undo journal and a .snap file to be new on the volume, but found: {new}")
+        self.talk.line(f"    created: {', '.join(new)}")
         if not changed:
             raise Failure("nothing was changed on the volume")
 
@@ -168,11 +168,11 @@ class Demo:
         expected = {path.replace(old, kept, 1): entry for path, entry in self.before.items() if path.startswith(old)}
         for path, entry in expected.items():
             if after.get(path) != entry:
-                raise Failure(f"{path} is not what it was as {path.replace(kept, old, 1)}")
+                raise Failure(f"{path} differs from the original {path.replace(kept, old, 1)}")
         if disaster.file_digest(self.path("backup.img")) != self.backup_digest:
             raise Failure("the disk with the backup was changed")
         self.new = sorted(set(after) - set(self.before) - set(expected))
-        self.talk.line(f"    the old member's {len(expected)} files stand beside, as they were; the backup's disk is as it was")
+        self.talk.line(f"    the {len(expected)} old files were kept in member.before-restore; the backup disk is unchanged")
 
     def check_etcd(self) -> None:
         # What came after the backup is lost, and counted.
@@ -184,7 +184,7 @@ class Demo:
         with open(self.path("facts.json"), encoding="utf-8") as file:
             self.facts = json.load(file)
         if not self.facts["passed"]:
-            raise Failure("the rescued etcd is not what was acknowledged")
+            raise Failure("the data in the rescued etcd does not match the acknowledged writes")
 
     def check_secrets(self, watch: disaster.ProcessWatch) -> None:
         """Everything that was written or shown; the process listing was watched all the time."""
@@ -194,31 +194,31 @@ class Demo:
         for path in places:
             found = self.secrets.search_file(path)
             if found:
-                raise Failure(f"{path} holds the {found[0]}")
+                raise Failure(f"{path} contains the {found[0]}")
         for line in watch.seen:
             found = self.secrets.search(line)
             if found:
                 raise Failure(f"the process listing showed the {found[0]}: {line.split(bytes(1))[0].decode()}")
-        self.talk.line(f"    no form of master key, salt or disk key in {len(places)} logs, journals and reports, nor"
+        self.talk.line(f"    no master key, salt or disk key was found in {len(places)} logs, journals and reports, or"
                        f" in {watch.samples} process listings")
 
     def summary(self, since: float) -> None:
-        self.talk.line("\nHow long it took:")
+        self.talk.line("\nTime taken:")
         for title, seconds in self.times:
             self.talk.line(f"    {title:<44} {seconds:7.1f} s")
             if title.startswith("boot"):
                 for name, stage in self.stages.items():
                     self.talk.line(f"        {name:<40} {stage:7.1f} s")
-        self.talk.line(f"    {'all of it':<44} {time.monotonic() - since:7.1f} s")
+        self.talk.line(f"    {'total':<44} {time.monotonic() - since:7.1f} s")
 
 
 def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="image/demo", description=__doc__)
-    parser.add_argument("--keep", action="store_true", help="leave disk, logs and secret for a look")
+    parser = argparse.ArgumentParser(prog="image/demo", description="Demonstrate a rescue after quorum loss.")
+    parser.add_argument("--keep", action="store_true", help="keep the disk, the logs and the secret afterwards")
     parser.add_argument("--from-backup", action="store_true",
-                        help="restore from a snapshot on a second disk with label BACKUP instead of rescuing what is there")
-    parser.add_argument("--keys", type=int, default=2000, help="keys in the cluster (2000)")
-    parser.add_argument("--accel", choices=["kvm", "tcg"], help="run the machine with this accelerator (default: KVM where it works)")
+                        help="restore a snapshot from a second disk, labeled BACKUP, instead of using the survivor's data")
+    parser.add_argument("--keys", type=int, default=2000, help="number of keys to write (default: 2000)")
+    parser.add_argument("--accel", choices=["kvm", "tcg"], help="QEMU accelerator (default: KVM, or emulation if KVM fails)")
     parser.add_argument("--etcd", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--etcdctl", required=True, help=argparse.SUPPRESS)
     return parser.parse_args()
@@ -227,12 +227,12 @@ def arguments() -> argparse.Namespace:
 def play(demo: Demo, since: float) -> None:
     """The whole play; raises where it goes wrong."""
     with disaster.ProcessWatch() as watch:
-        demo.step(1, "three members of etcd lose their quorum", demo.lose_quorum)
-        demo.step(2, "the survivor's state disk", demo.make_disk)
-        demo.step(3, "boot the appliance beside that disk", demo.boot)
-        demo.step(4, "look at the disk from outside", demo.check_disk)
-        demo.step(5, "a real etcd starts from it, with the old flags", demo.check_etcd)
-    demo.step(6, "look for secrets", lambda: demo.check_secrets(watch))
+        demo.step(1, "kill a three-member etcd cluster under load", demo.lose_quorum)
+        demo.step(2, "put the survivor on an encrypted disk", demo.make_disk)
+        demo.step(3, "boot the rescue image with that disk", demo.boot)
+        demo.step(4, "check the disk from outside the VM", demo.check_disk)
+        demo.step(5, "start a real etcd with its original flags", demo.check_etcd)
+    demo.step(6, "check that no secret has leaked", lambda: demo.check_secrets(watch))
     demo.summary(since)
 
 
@@ -253,11 +253,11 @@ def main() -> int:
         written = demo.expected["acked_writes"]
         if demo.from_backup:
             demo.talk.line(f"\nVERDICT: restored from the backup: of {written} acknowledged writes,"
-                           f" {demo.facts.get('lost_acknowledged', 0)} came after it; member"
+                           f" {demo.facts.get('lost_acknowledged', 0)} were made after the backup; member"
                            f" {demo.expected['survivor']['name']} leads a new cluster")
         else:
             demo.talk.line(f"\nVERDICT: rescued: {written} acknowledged writes, 0 lost; cluster"
-                           f" {demo.expected['cluster_id']} lives on with member {demo.expected['survivor']['name']}")
+                           f" {demo.expected['cluster_id']} continues with member {demo.expected['survivor']['name']}")
         status = 0
     except (Failure, vm.MachineError, OSError, KeyError, ValueError) as error:
         demo.talk.line(f"\nVERDICT: FAILED: {error}")
@@ -267,7 +267,7 @@ def main() -> int:
         if options.keep:
             if os.path.exists(demo.secret_file):
                 shutil.copy(demo.secret_file, demo.path("master-secret.json"))  # keeps 0600
-            print(f"kept: state.img, its master-secret.json, logs and copies in {work}")
+            print(f"kept state.img, master-secret.json, the logs and the extracted files in {work}")
         disaster.run(["umount", os.path.join(work, "secret")])
         if not options.keep:
             shutil.rmtree(work, ignore_errors=True)

@@ -207,7 +207,7 @@ def compare_trees(before: dict[str, Entry], after: dict[str, Entry]) -> tuple[li
     """What the rescue changed: (changed paths, new paths); raises when it is too much."""
     missing = sorted(set(before) - set(after))
     if missing:
-        raise Failure(f"files are gone from the volume: {missing[:5]}")
+        raise Failure(f"files are missing from the volume: {missing[:5]}")
     for path, was in before.items():
         if path != "." and after[path]._replace(content=was.content) != was:
             raise Failure(f"{path}: mode and owner were {oct(was.mode)} {was.uid}:{was.gid}, now "
@@ -237,7 +237,7 @@ class Secrets:
             self.forms["document, base64"] = base64.b64encode(file.read()).rstrip(b"=")[:-4]
         # A search that finds nothing proves something only if it can find.
         if not self.search(b"x" + key.hex().encode()) or not self.search_file(secret_file):
-            raise Failure("the search for secrets does not find a secret")
+            raise Failure("self-test failed: the search for leaked secrets missed a known secret")
 
     def search(self, content: bytes) -> list[str]:
         return [name for name, form in self.forms.items() if form in content]

@@ -1,18 +1,21 @@
-"""Rescues many disks at once, each in an appliance of its own.
+"""Rescues many disks in parallel, each in its own VM.
 
     image/fleet [--parallel N] [--logs DIR] FLEET.json
 
-FLEET.json is a list; each entry names a disk image or device, its secret, and the job for it:
+FLEET.json is a list. Each entry names a disk image or device, its secret, and
+its job. Paths are relative to FLEET.json:
 
     [{"name": "cp-0", "disk": "cp-0.img", "secret": "master-secret.json",
       "job": {"version": 1, "consent": {"luks-uuid": "78587c41-ed99-4337-8022-dc28be882f72"}}}]
 
-Paths are relative to the file. The appliance is image/build's, in QEMU; jobs and secrets go to it through
-image/rescue-client on a virtio-serial port, so that nothing of them is in an argument list. An example to start from:
-what a machine is made of in another place is vm.Machine's to say.
+Each VM runs the rescue image from image/build in QEMU. image/rescue-client
+sends the job and the secret over a virtio-serial port, so they never appear on
+a command line. To adapt this example to another platform, replace vm.Machine
+in image/lib/fleet.py.
 
-One line each, as soon as it is done: NAME exit=CODE SECONDS s TEXT. DIR keeps consoles and final records. Exit status: 0 when
-every job ended with 0, else the worst that was not.
+One line is printed as each job finishes: NAME exit=CODE SECONDS s TEXT. The
+console and client logs are kept in DIR. The exit status is the highest exit
+code of any job.
 """
 import argparse
 import concurrent.futures
@@ -45,21 +48,21 @@ def read_fleet(path: str) -> list[Disk]:
     with open(path, encoding="utf-8") as file:
         fleet = json.load(file)
     if not isinstance(fleet, list) or not fleet:
-        raise ValueError("it is no list of disks")
+        raise ValueError("expected a non-empty list of disks")
     for number, entry in enumerate(fleet):
         unknown = set(entry) - {"name", "disk", "secret", "job"}
         missing = {"disk", "secret", "job"} - set(entry)
         if unknown or missing:
-            raise ValueError(f"entry {number}: unknown {sorted(unknown)}, missing {sorted(missing)}")
+            raise ValueError(f"entry {number}: unknown fields {sorted(unknown)}, missing fields {sorted(missing)}")
         entry.setdefault("name", os.path.basename(entry["disk"]))
         for field in ("disk", "secret"):
             entry[field] = os.path.join(folder, entry[field])
             if not os.path.exists(entry[field]):
-                raise ValueError(f"{entry['name']}: there is no {entry[field]}")
+                raise ValueError(f"{entry['name']}: {entry[field]} does not exist")
     if len({entry["name"] for entry in fleet}) != len(fleet):
-        raise ValueError("two entries have one name")
+        raise ValueError("two entries have the same name")
     if len({os.path.realpath(entry["disk"]) for entry in fleet}) != len(fleet):
-        raise ValueError("a disk is named twice")
+        raise ValueError("two entries refer to the same disk")
     return fleet
 
 
@@ -79,7 +82,7 @@ def talk(running: vm.Vm, job: str, secret: str, log: str) -> tuple[int, str]:
             client.kill()
             client.wait()
     if not out.strip():
-        return client.returncode or LOST, "no final record; see " + log
+        return client.returncode or LOST, "the job reported no result; see " + log
     final = json.loads(out)
     return final["exit"], final["text"]
 
@@ -105,10 +108,10 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="image/fleet", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("fleet", metavar="FLEET.json")
-    parser.add_argument("--parallel", type=int, default=4, metavar="N", help="machines at a time (4)")
-    parser.add_argument("--memory", type=int, default=1536, metavar="MIB", help="of each machine (1536)")
-    parser.add_argument("--direct", action="store_true", help="kernel and initrd without firmware")
-    parser.add_argument("--logs", metavar="DIR", help="keep consoles and what the client saw (default: a new folder)")
+    parser.add_argument("--parallel", type=int, default=4, metavar="N", help="number of VMs to run at a time (default: 4)")
+    parser.add_argument("--memory", type=int, default=1536, metavar="MIB", help="memory of each VM (default: 1536)")
+    parser.add_argument("--direct", action="store_true", help="boot the kernel and initrd without firmware")
+    parser.add_argument("--logs", metavar="DIR", help="write the logs to DIR (default: a new temporary directory)")
     return parser.parse_args()
 
 

@@ -31,7 +31,7 @@ def closure(there: dict[str, str], names: list[str]) -> set[str]:
         if name in wanted:
             continue
         if name not in there:
-            sys.exit(f"error: the image lacks the library {name}")
+            sys.exit(f"error: library {name} not found in the image")
         wanted.add(name)
         queue += needed(there[name])
     return wanted

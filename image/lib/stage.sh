@@ -35,7 +35,7 @@ stage() {
   if [ "$status" != 0 ]; then
     say "failed"
     tail -n 25 "$log" >&2
-    die "$what: failed after $((SECONDS - start)) s; all of it: $log"
+    die "$what: failed after $((SECONDS - start)) s; full log: $log"
   fi
   say "$((SECONDS - start)) s"
 }

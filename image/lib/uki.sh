@@ -20,7 +20,7 @@ uki_make() {
   shift 4
   SOURCE_DATE_EPOCH=$uki_epoch ukify build --linux "$parts.vmlinuz" --initrd "$initrd" --stub "$parts.stub" \
     --cmdline "$cmdline" --os-release "@$parts.os-release" --uname "$(cat "$parts.uname")" --efi-arch x64 \
-    --output "$out" "$@" >&2 || die "ukify could not make $out"
+    --output "$out" "$@" >&2 || die "ukify failed to create $out"
 }
 
 # uki_sign KEYS FILE: signs for Secure Boot, in place. RSA signatures are the same each time; the time in them is fixed.
@@ -28,7 +28,7 @@ uki_sign() {
   local moment
   moment=$(date -u -d "@$uki_epoch" '+%Y-%m-%d %H:%M:%S')
   TZ=UTC faketime -f "$moment" sbsign --key "$1/image.key" --cert "$1/image.crt" --output "$2.signed" "$2" >&2 ||
-    die "$2 could not be signed with $1/image.key"
+    die "cannot sign $2 with $1/image.key"
   mv "$2.signed" "$2"
 }
 
@@ -49,10 +49,10 @@ start=$first, size=$((mib * 2048)), type=uefi, uuid=$id, name=etcd-rescue
 TABLE
   # It wonders, on standard error, that the file goes on behind the partition.
   mkfs.vfat -F 32 -s 1 --invariant -i "${id:0:8}" -n ETCDRESCUE --offset $first "$out" $((mib * 1024)) > /dev/null 2>&1 ||
-    die "no file system could be made in $out"
+    die "cannot create a file system in $out"
   local esp=$out@@$((first * 512))
   SOURCE_DATE_EPOCH=$uki_epoch TZ=UTC mmd -i "$esp" ::/EFI ::/EFI/BOOT
   touch -d "@$uki_epoch" "$uki"
   SOURCE_DATE_EPOCH=$uki_epoch TZ=UTC mcopy -m -i "$esp" "$uki" ::/EFI/BOOT/BOOTX64.EFI
-  mdir -b -/ -i "$esp" ::/EFI/BOOT | grep -qx '::/EFI/BOOT/BOOTX64.EFI' || die "the ESP of $out lacks its kernel image"
+  mdir -b -/ -i "$esp" ::/EFI/BOOT | grep -qx '::/EFI/BOOT/BOOTX64.EFI' || die "the kernel image is missing from the EFI system partition of $out"
 }

@@ -154,7 +154,7 @@ class Vm:
                 self._qemu.wait()
                 self._ends.close()
                 if ACCELERATOR not in os.environ:  # else another thread has said it meanwhile
-                    print(f"KVM does not work here ({trouble}): the machine is emulated, which is slower", file=sys.stderr,
+                    print(f"KVM does not work here ({trouble}); falling back to emulation, which is slower", file=sys.stderr,
                           flush=True)
                 # This program's further machines, and those of programs that it starts, do not try again.
                 os.environ[ACCELERATOR] = "tcg"
@@ -184,7 +184,7 @@ class Vm:
         ready, _, _ = select.select([self._output], [], [], max(timeout, 0))
         if not ready:
             if self.accelerator == "kvm" and (trouble := KVM_FAILED.search(self._complaints())):
-                raise MachineError(f"KVM gave up ({trouble[0]}); {ACCELERATOR}=tcg in the environment emulates the machine")
+                raise MachineError(f"KVM failed ({trouble[0]}); set {ACCELERATOR}=tcg to use emulation")
             return b""
         raw = os.read(self._output.fileno(), 65536)
         if not raw:
@@ -218,8 +218,8 @@ class Vm:
         """After a panic: as somebody would who sees it. What that says is part of the console."""
         self._panics += 1
         if self._panics == MOST_PANICS:
-            raise MachineError(f"the machine's kernel panicked {MOST_PANICS} times: {reason}")
-        clean = self._hear(f"\r\nThe machine's kernel panicked ({reason}): it is started again.\r\n".encode())
+            raise MachineError(f"the VM's kernel panicked {MOST_PANICS} times: {reason}")
+        clean = self._hear(f"\r\nThe VM's kernel panicked ({reason}). Restarting the VM.\r\n".encode())
         self._begin = len(self.console)
         self.command("set-action", reboot="reset")  # -no-reboot would end the machine instead
         self.command("system_reset")
@@ -235,13 +235,13 @@ class Vm:
                 return match
             left = deadline - time.monotonic()
             if left <= 0:
-                raise MachineError(f"the console did not show {compiled.pattern!r} in {timeout:.0f} s")
+                raise MachineError(f"timed out after {timeout:.0f} s waiting for {compiled.pattern!r} on the console")
             clean = self.read(min(left, 1.0))
             if clean is None:
                 match = compiled.search(self.console)
                 if match:
                     return match
-                raise MachineError(f"the machine ended before it showed {compiled.pattern!r}")
+                raise MachineError(f"the VM stopped before its console showed {compiled.pattern!r}")
             if show and clean:
                 show(clean)
 
@@ -335,7 +335,7 @@ class Vm:
                     return connection.makefile("rwb")
                 except (FileNotFoundError, ConnectionRefusedError) as error:
                     if self._qemu.poll() is not None or time.monotonic() > deadline:
-                        raise MachineError("QEMU has no monitor") from error
+                        raise MachineError("cannot connect to QEMU's monitor") from error
                 time.sleep(0.05)
 
     # -- starting and ending -------------------------------------------------------------------------
@@ -354,10 +354,10 @@ class Vm:
             if said := KVM_FAILED.search(self._complaints()):
                 return said[0]
             if ready and self.read(0) is None and self._qemu.returncode == 0:
-                return "the machine reset itself at once"
+                return "the VM reset immediately"
             if ready:
                 return ""
-        return f"nothing on the console for {KVM_PATIENCE_SECONDS} s"
+        return f"no console output for {KVM_PATIENCE_SECONDS} s"
 
     def _complaints(self) -> str:
         """What QEMU has written to its standard error."""
@@ -455,7 +455,7 @@ class Vm:
         except FileNotFoundError as error:
             raise MachineError("virt-fw-vars is not installed") from error
         if done.returncode != 0:
-            raise MachineError(f"no firmware variables with {self.machine.secure_boot}: {done.stdout}")
+            raise MachineError(f"cannot enroll the Secure Boot certificate {self.machine.secure_boot}: {done.stdout}")
 
     def _boot_drive(self) -> str:
         if self.machine.boot_disk:
