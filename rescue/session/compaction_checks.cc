@@ -13,10 +13,10 @@ constexpr std::uint64_t kJournalOverhead = 12 * kKiB;
 std::string HowToMakeRoom(const datadir::Target& target) {
   const std::string earlier = JoinPath("member", etcd::kBeforeCompaction);
   return fmt::format(
-      "free that much on this disk{}; or copy the data directory to a larger disk and compact the "
-      "copy",
+      "free up that much space on this disk{}, or copy the data directory to a larger disk and "
+      "compact the copy",
       Exists(*target.data, earlier).value_or(false)
-          ? fmt::format(" ({} is left from an earlier compaction)", earlier)
+          ? fmt::format(" ({} is left over from an earlier compaction)", earlier)
           : "");
 }
 
@@ -39,14 +39,13 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
         (growth.storage == journal_storage ? need.journal_bytes + kJournalOverhead : 0);
     ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt(growth.path));
     if (needed <= free) continue;
-    return Fail(
-        ErrorKind::kRefused, "no-space",
-        fmt::format("compact the database from {} to {}: that needs {} of free space, and there is "
-                    "{}, so {} are missing; nothing was changed",
-                    FormatSize(plan.compaction->size_before),
-                    FormatSize(plan.compaction->size_after), FormatSize(needed), FormatSize(free),
-                    FormatSize(needed - free)),
-        HowToMakeRoom(target));
+    return Fail(ErrorKind::kRefused, "no-space",
+                fmt::format("not enough free space to compact the database from {} to {}: {} "
+                            "needed, {} free, {} missing; nothing was changed",
+                            FormatSize(plan.compaction->size_before),
+                            FormatSize(plan.compaction->size_after), FormatSize(needed),
+                            FormatSize(free), FormatSize(needed - free)),
+                HowToMakeRoom(target));
   }
   return {};
 }
@@ -58,8 +57,9 @@ Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Fin
   if (!std::ranges::contains(survey.others, live::Presence::kServes, &live::Peer::presence))
     return {};
   return Fail(ErrorKind::kRefused, "members-answer",
-              "compact this member: its cluster has a leader, and must be compacted online",
-              fmt::format("`etcd-rescue diagnose {}` prints the commands", target.words));
+              "cannot compact this member offline: its cluster has a leader, so it must be "
+              "compacted online",
+              fmt::format("run `etcd-rescue diagnose {}` to see the commands", target.words));
 }
 
 }  // namespace rescue::session

@@ -47,7 +47,7 @@ std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::
                                      std::string_view reason) {
   const std::string_view stop = target.places.kind->stop;
   return Fail(ErrorKind::kRefused, "etcd-runs",
-              fmt::format("change the data under {}: {}", etcd.name, reason),
+              fmt::format("cannot change the data while {} is running: {}", etcd.name, reason),
               fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
@@ -225,16 +225,18 @@ Status Directory::RefuseTooLate() const {
                            journals.back().state == edit::JournalState::kApplied;
   if (!was_rescued) return {};
   return Fail(ErrorKind::kRefused, "changed-since",
-              fmt::format("{}: too late: etcd has started on it", report::Name(command)),
-              "the rescue stands: `etcd-rescue next` says what is left to do");
+              fmt::format("too late to {}: etcd has already started on the recovered data",
+                          report::Name(command)),
+              "run `etcd-rescue next` to see the remaining steps; the recovery stays in effect");
 }
 
 Status Directory::RefuseToEnd(const live::StuckEtcd& etcd) const {
   if (HasMovedManifest(target_)) return {};
   const auto& plan = context_.outcome.plan;
   if (plan && !report::CanTakeOver(*plan))
-    return MustBeStopped(target_, etcd, "it would not notice the new log");
-  if (etcd.alone()) return MustBeStopped(target_, etcd, "it leads alone");
+    return MustBeStopped(target_, etcd, "etcd would not notice the new WAL");
+  if (etcd.alone())
+    return MustBeStopped(target_, etcd, "etcd already runs as a single-member cluster");
   return {};
 }
 
@@ -291,8 +293,8 @@ Status Directory::Close(Status done) {
   return context_.Do(Stage::kStart, [&]() -> Result<std::string> {
     outcome.leads = live::WaitUntilItLeads(target_, term);
     outcome.started_at = std::time(nullptr);
-    return std::string(*outcome.leads ? "etcd was started again, and leads"
-                                      : "etcd was not started again yet");
+    return std::string(*outcome.leads ? "etcd has restarted and is the leader"
+                                      : "etcd has not restarted yet");
   });
 }
 

@@ -28,7 +28,8 @@ Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request) {
     const bool absent = !found && std::ranges::contains(kAbsent, found.error().code);
     if (!absent) return found;
     if (!arrivals.WaitUntil(deadline)) {
-      found.error().message += fmt::format("; none came within {} s", request.wait.count());
+      found.error().message +=
+          fmt::format("; timed out after waiting {} s for the disk", request.wait.count());
       return found;
     }
   }
@@ -134,7 +135,7 @@ Result<std::string> Disk::Find() {
   if (found_.inside.kind == disk::ContentKind::kLuks2) {
     Status refused = Take(disks);
     if (encrypted_.empty()) return Fail(std::move(refused).error());
-    if (!refused) facts.warnings.push_back("passed over: " + refused.error().message);
+    if (!refused) facts.warnings.push_back("skipped a disk: " + refused.error().message);
     text += "; " + report::Describe(*facts.cost);
   } else {
     facts.boot = report::JudgeBoot({});
@@ -147,9 +148,9 @@ Status Disk::CheckConsent() {
   const std::string& consent = asked().consent_uuid;
   if (!consent.empty() && !disk::HasUuid(found_, consent)) {
     return Fail(ErrorKind::kRefused, "no-consent",
-                fmt::format("use {}: its UUID is {}, the consent is for {}", found_.path,
-                            found_.inside.uuid, consent),
-                "correct the consent, or attach the disk that it names");
+                fmt::format("refusing to use {}: its UUID is {}, but the job's consent is for {}",
+                            found_.path, found_.inside.uuid, consent),
+                "correct the UUID in the consent field, or attach the disk with that UUID");
   }
   if (!found_.unwritable) {
     ASSIGN_OR_RETURN(const auto beside, disk::FindBeside(found_));
@@ -160,8 +161,8 @@ Status Disk::CheckConsent() {
   if (found_.unwritable) return Fail(*found_.unwritable);
   if (!found_.read_only) return {};
   return Fail(ErrorKind::kRefused, "disk-read-only",
-              fmt::format("use {}: it cannot be written", found_.path),
-              "attach the disk writable, or use plan to see what would be done");
+              fmt::format("cannot write to {}: the disk is read-only", found_.path),
+              "attach the disk read-write, or run plan to see what would be changed");
 }
 
 Status Disk::Take(const std::vector<disk::FoundDisk>& disks, bool beside) {
@@ -224,11 +225,10 @@ Status Disk::FindKey() {
   Status closed = Unlock();
   if (!encrypted_.front().unlocked) return closed;
   if (encrypted_.front().unlocked->own_data_only && RestoresBackup(context_.request)) {
-    return Fail(
-        ErrorKind::kRefused, "own-data-only",
-        "unlock the disk: its secret was sealed to the TPM without a PIN, and a backup must "
-        "not be written with that: whoever controls this machine's jobs could bring it",
-        "give the master secret itself, or seal it with a PIN");
+    return Fail(ErrorKind::kRefused, "own-data-only",
+                "refusing to restore a backup with a secret that was sealed to the TPM without a "
+                "PIN: anyone who can submit jobs to this machine could supply the backup",
+                "provide the master secret directly, or seal it with a PIN");
   }
   if (MayHoldVolumes()) {
     RETURN_IF_ERROR(FindInside(std::move(closed)));
@@ -270,11 +270,11 @@ Status Disk::FindInside(Status closed) {
       if (!one.unlocked) shut.push_back(one.disk.path);
     }
     Error& error = closed.error();
-    error.message = fmt::format("{}; it may be on {}, which this secret does not open",
+    error.message = fmt::format("{}; it may be on {}, which this secret does not unlock",
                                 inside.error().message, fmt::join(shut, ", or "));
     error.hint =
-        "type the passphrase of that disk, too; in a command: --key-file FILE, with a line for "
-        "each disk";
+        "also enter the passphrase of that disk; on the command line, use --key-file FILE with one "
+        "line for each disk";
     return closed;
   }
   if (!inside) return Fail(std::move(inside).error());
@@ -286,7 +286,7 @@ Status Disk::FindInside(Status closed) {
   for (const Encrypted& one : encrypted_) {
     if (one.unlocked || one.beside) continue;
     facts().warnings.push_back(
-        fmt::format("{} was not looked into: this secret does not open it", one.disk.path));
+        fmt::format("{} was not searched: this secret does not unlock it", one.disk.path));
   }
   return CheckHeader(encrypted_.front().disk, *header());
 }
@@ -331,9 +331,10 @@ std::string Disk::UnlockText() const {
     how = fmt::format("key slot {}", facts().key_slot);
     if (facts().token >= 0) how += fmt::format(" by token {}", facts().token);
   }
-  return fmt::format(
-      "{}, {} on {}{}", how, volume_->file_system(), found_.inside.uuid,
-      access_ == disk::Access::kReadWrite ? "" : "; on a view: nothing is written yet");
+  return fmt::format("{}, {} on {}{}", how, volume_->file_system(), found_.inside.uuid,
+                     access_ == disk::Access::kReadWrite
+                         ? ""
+                         : "; opened with a copy-on-write overlay, so nothing is written yet");
 }
 
 BootQuestion Disk::AskBoot(BootSafety::Basis basis) const {
@@ -392,8 +393,8 @@ Result<std::string> Disk::CloseAndJudge() {
     facts().boot = {};
     facts().boot.because.push_back(unreadable);
   }
-  if (!report.header_digest) return std::string("closed, nothing left open");
-  return fmt::format("closed, nothing left open; LUKS header unchanged (SHA-256 {})",
+  if (!report.header_digest) return std::string("the disk is closed");
+  return fmt::format("the disk is closed; LUKS header unchanged (SHA-256 {})",
                      ToHex(*report.header_digest).substr(0, 16));
 }
 
@@ -408,7 +409,7 @@ Status Disk::Close(Status done) {
   if (report) {
     context_.outcome.closed = *std::move(report);
   } else if (report.error().code != error.code) {
-    error.message += "; and then: " + report.error().message;
+    error.message += "; closing the disk also failed: " + report.error().message;
     error.hint += (error.hint.empty() ? "" : "; ") + report.error().hint;
   }
   return Fail(std::move(error));

@@ -45,7 +45,7 @@ Status CheckMemory(const backup::Source& source) {
   const auto available = disk::AvailableMemory();
   if (!available || *available >= needed) return {};
   return Fail(ErrorKind::kRefused, "no-memory",
-              fmt::format("restore {}: it needs {} of memory, {} are available", source.label,
+              fmt::format("not enough memory to restore {}: {} needed, {} available", source.label,
                           FormatSize(needed), FormatSize(*available)),
               "use a machine with more memory");
 }
@@ -89,7 +89,7 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir
   ASSIGN_OR_RETURN(const bool present, Exists(*target.data, "member"));
   if (!present) {
     RETURN_IF_ERROR(NoteJournals(context, target));
-    return std::string("the data directory holds no member");
+    return std::string("the data directory contains no member data");
   }
   auto text = InspectMember(context, target);
   if (text) return text;
@@ -97,8 +97,8 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir
   if (error.kind == ErrorKind::kDataDamaged) return std::move(error.message);
   if (IsReadError(error)) {
     error.hint =
-        "try again; if it stays, move member/ away and say with --name and --peer-url "
-        "which member this is";
+        "try again; if the error persists, move member/ away and identify this member with --name "
+        "and --peer-url";
   }
   return Fail(std::move(error));
 }
@@ -141,11 +141,11 @@ Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
   const etcd::PlanOptions& member = restore_.options;
   return Fail(
       ErrorKind::kRefused, "no-space",
-      fmt::format("restore {}: the new member needs up to {}, {} are free: {} are missing; "
+      fmt::format("not enough free space to restore {}: up to {} needed, {} free, {} missing; "
                   "nothing was changed",
                   source_.label, FormatSize(needed), FormatSize(free), FormatSize(needed - free)),
-      fmt::format("free that much, or restore into a directory on another disk: --data-dir "
-                  "DIRECTORY --name {}{}",
+      fmt::format("free up that much space, or restore into a directory on another disk: "
+                  "--data-dir DIRECTORY --name {}{}",
                   ShellWord(member.name), FormatOptions("--peer-url", member.peer_urls)));
 }
 
@@ -154,10 +154,11 @@ std::string FromElsewhere::PlanText() const {
     return std::holds_alternative<edit::Exchange>(edit);
   });
   return fmt::format(
-      "restore from {}{}: {} to read{}, {} at most to write; the old member is {}", source_.label,
+      "restore from {}{}: {} to read{}, at most {} to write; {}", source_.label,
       elsewhere_ ? "" : " on the volume", FormatSize(source_.stored_bytes()),
-      source_.deltas.empty() ? "" : fmt::format(" ({} deltas)", source_.deltas.size()),
-      FormatSize(restore_.bytes), keeps_old ? "kept beside" : "not there");
+      source_.deltas.empty() ? "" : fmt::format(" ({} delta snapshots)", source_.deltas.size()),
+      FormatSize(restore_.bytes),
+      keeps_old ? "the old member directory is kept" : "there is no old member directory");
 }
 
 Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::Target& target) {
@@ -170,12 +171,11 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
         etcd::kLogDirectory));
     return Fail(
         ErrorKind::kRefused, "log-elsewhere",
-        fmt::format("plan restore: etcd's log lies outside of the data directory, in {}",
+        fmt::format("cannot restore a backup: the WAL is outside the data directory, in {}",
                     target.places.log_path),
-        fmt::format(
-            "let it lie inside from now on: mkdir -p {0} && cp -a {1}/. {0}/; take --wal-dir "
-            "out of what starts etcd; then run this again",
-            inside, ShellWord(target.places.log_path)));
+        fmt::format("copy the WAL into the data directory: mkdir -p {0} && cp -a {1}/. {0}/; then "
+                    "remove --wal-dir from etcd's configuration and run this command again",
+                    inside, ShellWord(target.places.log_path)));
   }
   RETURN_IF_ERROR(OpenSource(context.request.change.backup, target));
   etcd::PlanOptions member = context.request.change.options;
@@ -212,10 +212,12 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
   if (context.request.change.same_past && restore_.is_other_past) {
     return Fail(
         ErrorKind::kRefused, "another-past",
-        fmt::format("restore {}: what the member holds is not in it, although its revisions "
-                    "are higher: it is of another cluster, or from before a former restore",
-                    source_.label),
-        "name a backup of this member's past; or, to give up what it holds, apply --from");
+        fmt::format(
+            "refusing to restore {}: the backup has higher revisions but lacks this member's data, "
+            "so it is from another cluster or from before an earlier restore",
+            source_.label),
+        "use a backup from this member's history, or run `apply --from` to discard the member's "
+        "data");
   }
   context.outcome.backup = source_.moment;
   context.outcome.added = restore_.added;
@@ -223,7 +225,8 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
   if (is_done) {
     plan.edits.clear();
     context.outcome.plan = plan;
-    return std::string("nothing to do: this backup was restored with this token before");
+    return std::string(
+        "nothing to do: this backup has already been restored with this cluster token");
   }
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(CheckRoom(target));
@@ -272,7 +275,7 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadi
     if (plan.compaction) plan.compaction->revision = plan.revision_after;
   }
   TakeRestored(context, verified.restored, verified.node);
-  return fmt::format("the backup is sound: {}, {} newer changes, revision {}",
+  return fmt::format("the backup is intact: {}, {} newer changes, revision {}",
                      Name(verified.base.verdict), verified.events, verified.revision);
 }
 
@@ -300,14 +303,15 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::
   TakeRestored(context, built.restored, built.node);
   if (built.unknown_leases > 0) {
     plan.warnings.push_back(
-        fmt::format("{} leases that keys name are in no backup: these keys keep "
-                    "the lease's ID and never expire",
+        fmt::format("{} leases are missing from the backup; the keys that use them keep their "
+                    "lease ID and will never expire",
                     built.unknown_leases));
   }
-  return fmt::format("revision {}: {} copied{}, {} changes of deltas after revision {}; {}",
-                     built.revision, FormatSize(built.copied_bytes),
-                     built.digest_matches ? ", its digest matches" : "", built.applied,
-                     built.base_revision, ApplyText(*applied, target));
+  return fmt::format(
+      "revision {}: {} copied{}, {} changes replayed from delta snapshots after revision {}; {}",
+      built.revision, FormatSize(built.copied_bytes),
+      built.digest_matches ? ", checksum verified" : "", built.applied, built.base_revision,
+      ApplyText(*applied, target));
 }
 
 }  // namespace

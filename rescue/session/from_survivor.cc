@@ -16,17 +16,17 @@ namespace rescue::session {
 namespace {
 
 std::string InspectText(const etcd::Findings& findings) {
-  if (!findings.backend) return "the backend cannot be read";
-  return fmt::format("{}, revision {}, {} in the backend, {} newer log entries", findings.Release(),
+  if (!findings.backend) return "the database cannot be read";
+  return fmt::format("{}, revision {}, database size {}, {} newer WAL entries", findings.Release(),
                      findings.backend->latest.main, FormatSize(findings.backend->file_size),
                      findings.tail.entries);
 }
 
 std::string PlanText(const etcd::Plan& plan) {
-  if (plan.nothing_to_do()) return "nothing to do: the survivor already is the only member";
+  if (plan.nothing_to_do()) return "nothing to do: the survivor is already the only member";
   std::uint64_t bytes = 0;
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
-  return fmt::format("{}: members removed: {}, edits: {}, {}; loses {}{}",
+  return fmt::format("{}: members removed: {}, edits: {} ({}); loses {}{}",
                      etcd::Name(plan.strategy), plan.removed.size(), plan.edits.size(),
                      FormatSize(bytes), etcd::Describe(plan.loss),
                      plan.compaction ? "; " + report::DescribeCompaction(*plan.compaction) : "");
@@ -57,20 +57,22 @@ Result<std::string> FollowAddress(const datadir::Target& target, const etcd::Fin
     const auto logged = etcd::LoggedPeerUrls(findings, member->self.id);
     if (logged.empty() || logged == urls) return std::string();
     options.peer_urls = logged;
-    return fmt::format("its address is {}, as its log says; its member list still has {}",
-                       fmt::join(logged, ","), fmt::join(urls, ","));
+    return fmt::format(
+        "the peer URL is set to {}, as recorded in the WAL; the member list still has {}",
+        fmt::join(logged, ","), fmt::join(urls, ","));
   }
   const auto& now = etcd->initial_advertise_peer_urls;
   const node::Address address = node::CompareAddress(*etcd, name, urls);
   if (address == node::Address::kSame) return std::string();
   const auto where = etcd->where.find("initial-advertise-peer-urls");
-  std::string differ = fmt::format("its address is {} now ({}), and was {}", fmt::join(now, ","),
-                                   where == etcd->where.end() ? "as its node says" : where->second,
-                                   fmt::join(urls, ","));
+  std::string differ =
+      fmt::format("the member's peer URL is now {} ({}), but was {}", fmt::join(now, ","),
+                  where == etcd->where.end() ? "from the node's configuration" : where->second,
+                  fmt::join(urls, ","));
   if (address == node::Address::kUnclear) {
     return Fail(ErrorKind::kRefused, "address-unclear",
-                fmt::format("plan: {}: others will call the one that it gets", differ),
-                fmt::format("say which is right:{}, or{}", FormatOptions("--peer-url", now),
+                fmt::format("cannot tell which peer URL other members should use: {}", differ),
+                fmt::format("specify the correct one:{}, or{}", FormatOptions("--peer-url", now),
                             FormatOptions("--peer-url", urls)));
   }
   options.peer_urls = now;
@@ -107,7 +109,7 @@ Error WithAdvice(const Context& context, Error error) {
   const auto& advice = context.outcome.advice;
   if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
   const auto& way = advice->alternatives[*advice->recommended];
-  error.hint = fmt::format("this would work: {} (loses {})", way.flags, etcd::Describe(way.loss));
+  error.hint = fmt::format("use {} instead (loses {})", way.flags, etcd::Describe(way.loss));
   return error;
 }
 
@@ -209,8 +211,8 @@ Result<std::string> FromItself::Rehearse(const Context& context, const datadir::
   ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
   context.outcome.plan = rehearsed_->plan();
   const auto& verdict = context.outcome.verdict.emplace(rehearsed_->verdict());
-  return fmt::format("{} would start and lead alone as {}", findings.StartingRelease(),
-                     Hex16(verdict.self));
+  return fmt::format("{} would start as a single-member cluster with member ID {}",
+                     findings.StartingRelease(), Hex16(verdict.self));
 }
 
 Status FromItself::PlanAgain(const Context& context, const datadir::Target& target) {
@@ -286,10 +288,10 @@ Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
   ASSIGN_OR_RETURN(const bool there, Exists(*target.data, name));
   if (!there) return {};
   plan.edits.emplace_back(edit::Remove{name});
-  plan.warnings.push_back(fmt::format(
-      "{} is removed: with it {} would throw this directory away when it starts; it was written "
-      "because the member had left its cluster",
-      name, target.places.kind->name));
+  plan.warnings.push_back(
+      fmt::format("{} will be removed, because it makes {} discard this data directory at startup; "
+                  "the file was created when the member left its cluster",
+                  name, target.places.kind->name));
   return {};
 }
 
@@ -330,15 +332,16 @@ Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
   }
   if (plan.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
   return Fail(ErrorKind::kRefused, "plan-stale",
-              "plan: the IDs of the new cluster derive from a token, and nobody has said that of "
-              "the plan that was confirmed",
-              "name it with --initial-cluster-token: it is the plan's `token`");
+              "the approved plan used a random cluster token, and that token was not given",
+              "pass the plan's `token` field with --initial-cluster-token");
 }
 
 std::unexpected<Error> IsStale(std::string_view than) {
   return Fail(ErrorKind::kRefused, "plan-stale",
-              fmt::format("plan: the data gives another plan now than the one {}", than),
-              "something changed the data meanwhile; look at the new plan");
+              fmt::format("the plan is out of date: the current data results in a different plan "
+                          "from the one that was {}",
+                          than),
+              "run plan again and review the new plan; the data may have changed in the meantime");
 }
 
 }  // namespace rescue::session

@@ -48,7 +48,7 @@ Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& p
   listing.foreign_count = catalogue.foreign_count;
   for (const auto& [object, reason] : catalogue.passed_over) {
     listing.notes.push_back(
-        fmt::format("{} was passed over: {}", Printable(object.path), reason.message));
+        fmt::format("{} was skipped: {}", Printable(object.path), reason.message));
   }
   ASSIGN_OR_RETURN(const auto store, backup::OnlyStore(std::move(catalogue)));
   const auto contents = backup::ReadContents(files, backups.path(), backups.label());
@@ -93,19 +93,21 @@ std::string OfferBackup() {
   const auto files = node::MachineFiles();
   const auto place = node::FindPlaceForData(*files);
   if (place && !place->sqlite.empty()) {
-    return fmt::format("{} keeps everything in sqlite here, in {}: there is no etcd to rescue; {}",
+    return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
                        place->kind->name, place->sqlite, place->kind->start);
   }
   if (const auto copies = node::FindCopies(*files); !copies.empty()) {
     return fmt::format(
-        "there is data that no etcd here is known to use, perhaps an old copy: etcd-rescue plan {}",
+        "this machine has a data directory that no known etcd uses, possibly an old copy; to "
+        "inspect it, run: etcd-rescue plan {}",
         ShellWord("/" + copies.back()));
   }
   // K3s and RKE2 save their own there.
   const std::string saved =
       place ? JoinPath(ParentPath(place->data_directory), "snapshots") : std::string();
   return fmt::format(
-      "name a data directory (--data-dir) or a state disk (--disk); when only a backup is left: {}",
+      "specify a data directory (--data-dir) or etcd's disk (--disk); if you have only a backup, "
+      "run: {}",
       PlanBackup(place && files->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
 }
 
@@ -116,8 +118,8 @@ std::string UnfinishedMove(const datadir::Target& target, const report::Outcome&
   if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
   const node::NodeKind& kind = *target.places.kind;
   return fmt::format(
-      "{} is still there, and has everything: the move from sqlite to etcd has broken off, for {} "
-      "renames that file at its end. To try again: {}; move {} away; {}",
+      "{} still exists and has all the data: the migration from SQLite to etcd did not finish, "
+      "because {} renames that file when it does. To try again: {}; move {} away; {}",
       target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
 }
 
@@ -126,8 +128,8 @@ namespace {
 namespace fs = std::filesystem;
 
 std::unexpected<Error> NotFound(std::string_view from, std::string_view reason) {
-  return Fail(ErrorKind::kUsage, "not-found", fmt::format("open {}: {}", from, reason),
-              "name a snapshot file, or the folder that holds v1/ or v2/");
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("cannot open {}: {}", from, reason),
+              "specify a snapshot file, or the backup directory that contains v1/ or v2/");
 }
 
 bool IsWebAddress(std::string_view from) {
@@ -136,11 +138,11 @@ bool IsWebAddress(std::string_view from) {
 
 // What follows the question mark may be a signature, which opens it for anybody.
 std::unexpected<Error> WebAddress(std::string_view from) {
-  return Fail(
-      ErrorKind::kUsage, "web-address",
-      fmt::format("open {}: web addresses are not read here", from.substr(0, from.find('?'))),
-      "download it first: curl -fLo snapshot.db 'ADDRESS', with all of the address between "
-      "the quotes; then --from snapshot.db. A store is named s3://BUCKET/PREFIX");
+  return Fail(ErrorKind::kUsage, "web-address",
+              fmt::format("cannot open {}: HTTP and HTTPS URLs are not supported",
+                          from.substr(0, from.find('?'))),
+              "download the file with curl -fLo snapshot.db 'URL' (keep the quotes), then use "
+              "--from snapshot.db; for an object store, use s3://BUCKET/PREFIX");
 }
 
 // "./a//b/" -> "a/b".
@@ -211,7 +213,7 @@ Result<OpenBackups> OpenBackups::Open(const BackupOptions& options) {
   const auto status = open.files_->Stat(open.path_);
   if (!status) return NotFound(from, status.error().message);
   if (status->type != FileType::kRegular && status->type != FileType::kDirectory) {
-    return NotFound(from, "it is neither a file nor a folder");
+    return NotFound(from, "not a regular file or directory");
   }
   open.is_file_ = status->type == FileType::kRegular;
   return open;

@@ -18,12 +18,14 @@ Status LookAtFile(const std::string& path,
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(path, error);
   if (error) {
-    return Fail(ErrorKind::kUsage, "not-found", fmt::format("open {}: {}", path, error.message()),
-                "name a snapshot file or a backend (member/snap/db)");
+    return Fail(ErrorKind::kUsage, "not-found",
+                fmt::format("cannot open {}: {}", path, error.message()),
+                "specify a snapshot file or a database file (member/snap/db)");
   }
   if (!std::filesystem::is_regular_file(real, error)) {
-    return Fail(ErrorKind::kUsage, "not-a-file", fmt::format("open {}: it is no file", path),
-                "name a snapshot file or a backend; for a data directory use --data-dir");
+    return Fail(
+        ErrorKind::kUsage, "not-a-file", fmt::format("cannot open {}: not a regular file", path),
+        "specify a snapshot file or a database file, or use --data-dir for a data directory");
   }
   ASSIGN_OR_RETURN(const auto folder, RealFileSystem::OpenRoot(real.parent_path().string()));
   const std::string name = real.filename().string();
@@ -31,8 +33,8 @@ Status LookAtFile(const std::string& path,
   if (::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return FailErrno("lock", path, errno);
     return Fail(ErrorKind::kRefused, "in-use",
-                fmt::format("open {}: another process is writing to it", path),
-                "stop etcd first, or save a snapshot and look at that");
+                fmt::format("cannot open {}: another process is writing to it", path),
+                "stop etcd first, or save a snapshot and use that instead");
   }
   return ReadAll(*folder, [&](const FileView& files) -> Status {
     ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, name));

@@ -38,164 +38,177 @@ constexpr unsigned kStore = kAnyBackup | kBackupPlace | kForExperts;
 // In the order of the help.
 constexpr Option kOptions[] = {
     {"data-dir", "data-dir", "DIR", kPlace,
-     "etcd's data directory (it holds member/); with --disk a path in its volume",
+     "etcd's data directory, which contains member/; with --disk, a path on that disk",
      [](Request& request) -> Slot { return &request.data_directory; },
-     "a path in the volume; default: the usual places, and what the node's manifest says"},
+     "etcd's data directory, as a path on the disk; default: the usual locations, and the path in "
+     "the node's etcd manifest"},
     {"disk", "disk", "DISK", kPlace,
-     "the disk with etcd: a device, an image file, a volume (VG/LV), UUID=, LABEL=, SERIAL=, or "
-     "'auto' for the only one",
+     "the disk with etcd's data, or 'auto' if there is only one; can be a device, an image file, a "
+     "logical volume (VG/LV), UUID=, LABEL= or SERIAL=",
      [](Request& request) -> Slot { return DiskName{&DiskOf(request).name}; },
-     "the state disk; default: the only one there is"},
+     "the disk with etcd's data; default: the only such disk"},
     {"", "consent", "", kOfJobs,
-     "the one disk that may be changed, by any UUID on the way to its data: of the LUKS header, "
-     "file system, partition, partition table, volume or volume group",
+     "the only disk that the job may change, identified by the UUID of its LUKS header, file "
+     "system, partition, partition table, logical volume or volume group",
      [](Request& request) -> Slot { return DiskUuid{&DiskOf(request).consent_uuid}; }},
     {"wal-dir", "wal-dir", "DIR", kPlace | kForExperts,
-     "where etcd's log lies, when not in the data directory; with --disk a path in its volume; for "
-     "each place, in their order ('' where nothing is to be said)",
+     "etcd's WAL directory, if it is outside the data directory; with --disk, a path on that disk; "
+     "with several targets, give it once for each, in the same order ('' for the default)",
      [](Request& request) -> Slot { return &request.log_directory; },
-     "where etcd's log lies: a path in the volume; default: member/wal, or what the node's "
-     "manifest says"},
+     "etcd's WAL directory, as a path on the disk; default: member/wal, or the path in the node's "
+     "etcd manifest"},
     {"journal", "journal", "DIR", kJournal | kForExperts,
-     "where the undo journal lies; default: beside the data directory",
+     "directory of the undo journal; default: next to the data directory",
      [](Request& request) -> Slot { return &request.journal_directory; },
-     "where the undo journal lies: a path on this machine; default: in the volume, beside the data "
-     "directory"},
+     "directory of the undo journal, as a path on this machine; default: on the disk, next to the "
+     "data directory"},
     {"secret", "secret.from", "FILE", kSecret,
-     "file with what opens the disk: master secret, disk key, passphrase, or a Talos machine's "
-     "UUID (which may stand here itself); '-' reads standard input, 'prompt' asks on the terminal, "
-     "'tpm' or 'tpm:BLOB' unseals it, 'credential' is systemd's etcd-rescue.master-secret; "
-     "default: that credential where there are credentials, else prompt",
+     "file with the secret that unlocks the disk; this is a master secret, a disk key, a "
+     "passphrase, or a Talos machine UUID (which can also be given directly). '-' reads standard "
+     "input, 'prompt' asks on the terminal, 'tpm' or 'tpm:BLOB' unseals the secret, and "
+     "'credential' reads the systemd credential etcd-rescue.master-secret. The default is "
+     "'credential' if systemd credentials are present, otherwise 'prompt'",
      [](Request& request) -> Slot { return SecretWords(DiskOf(request)); },
-     "systemd's credential etcd-rescue.master-secret (default), sealed to the machine's TPM, typed "
-     "on a console, or the disk's own systemd-tpm2 token"},
+     "source of the secret: the systemd credential etcd-rescue.master-secret (default), the "
+     "machine's TPM, a prompt on the console, or the disk's systemd-tpm2 token"},
     {"pin", "", "FILE", kSecret | kForExperts,
-     "file with the PIN of the sealed secret, or 'prompt' (default where one is needed)",
+     "file with the PIN of the sealed secret, or 'prompt'; default: prompt if a PIN is required",
      [](Request& request) -> Slot { return &DiskOf(request).sources.pin_file; }},
     {"tpm", "", "DEVICE", kSecret | kForExperts,
-     "the TPM: a device, or a software TPM's Unix socket",
+     "the TPM device, or the Unix socket of a software TPM",
      [](Request& request) -> Slot { return &DiskOf(request).sources.tpm; }},
     {"tpm-key", "", "HEX", kSecret | kForExperts,
-     "the TPM's storage key as seal-secret named it; another one is refused",
+     "the expected TPM storage key, as printed by seal-secret; a TPM with another key is refused",
      [](Request& request) -> Slot { return &DiskOf(request).sources.storage_key; }},
     {"spend-last-try", "", "", kSecret | kForExperts,
-     "try a PIN even when a wrong one would lock the TPM",
+     "try a PIN even if one more wrong PIN would lock the TPM",
      [](Request& request) -> Slot { return &DiskOf(request).sources.spend_last_try; }},
     {"image-key", "", "FILE", kSecret | kForExperts,
-     "PEM file of the key that signs the image; default: the booted image's",
+     "PEM file with the public key that verifies the rescue image; default: the key of the booted "
+     "image",
      [](Request& request) -> Slot { return &DiskOf(request).sources.image_key; }},
     {"image-signature", "", "FILE", kSecret | kForExperts,
-     "file with the image's PCR signatures; default: the booted image's",
+     "file with the rescue image's PCR signatures; default: those of the booted image",
      [](Request& request) -> Slot { return &DiskOf(request).sources.image_signature; }},
     {"key-file", "", "FILE", kUnlocking | kForExperts,
-     "open with the whole content of this file, as cryptsetup does; '-' reads standard input",
+     "unlock the disk with the entire content of this file, as cryptsetup does; '-' reads standard "
+     "input",
      [](Request& request) -> Slot { return &DiskOf(request).key_file; }},
     {"passphrase-file", "", "FILE", kUnlocking | kForExperts,
-     "open with the passphrase in the first line of this file; '-' asks on the terminal, or reads "
-     "standard input",
+     "unlock the disk with the passphrase on the first line of this file; '-' asks on the "
+     "terminal, or reads standard input",
      [](Request& request) -> Slot { return &DiskOf(request).passphrase_file; }},
     {"token", "", "", kUnlocking | kForExperts,
-     "open with the disk's own systemd-tpm2 token and this machine's TPM; a passphrase is its PIN",
+     "unlock the disk with its systemd-tpm2 token and this machine's TPM; a passphrase, if given, "
+     "is used as the PIN",
      [](Request& request) -> Slot { return &DiskOf(request).use_token; }},
     {"profile", "profile", "", kUnlocking | kForExperts,
-     "what the LUKS2 header may say: constellation (default), or luks2 for other nodes' disks",
+     "which LUKS2 header settings are allowed: constellation (default), or luks2 for the disks of "
+     "other nodes",
      [](Request& request) -> Slot {
        return Choice(DiskOf(request).policy.profile,
                      {disk::Profile::kConstellation, disk::Profile::kLuks2});
      },
-     "what the LUKS2 header may say"},
+     "which LUKS2 header settings are allowed"},
     {"accept", "accept", "CODE", kRefusals | kForExperts,
-     "accept one refusal by the name that it gives; what follows at worst: header:CODE opens a "
-     "disk that somebody may have changed; survivor-removed lacks all that was written since; "
-     "unknown-version gives data from which etcd may not start",
+     "override the safety check with this error code. Each override has a risk: header:CODE "
+     "unlocks a disk that may have been tampered with, survivor-removed loses all writes made "
+     "after the member was removed, and unknown-version may produce data that etcd cannot start "
+     "from",
      [](Request& request) -> Slot { return PlanCodes(request.change.options); },
-     "refusals that are accepted by name; `etcd-rescue plan --help` says what follows at worst"},
-    {"", "accept-header", "", kOfJobs, "refusals of the LUKS2 header that are accepted by name",
+     "error codes of the safety checks to override; `etcd-rescue plan --help-all` describes the "
+     "risks"},
+    {"", "accept-header", "", kOfJobs, "error codes of the LUKS2 header checks to override",
      [](Request& request) -> Slot {
        return Codes{disk::AcceptableCodes(), &DiskOf(request).policy.accepted};
      }},
-    {"quick", "quick", "", kReading, "do not check every page of the backend",
+    {"quick", "quick", "", kReading | kForExperts, "skip the check of every database page",
      [](Request& request) -> Slot { return &request.quick; }},
     {"strategy", "strategy", "", kOfPlan,
-     "what becomes of the cluster: force-new-cluster (same IDs, the log continued), restore (a new "
-     "cluster from the survivor's backend and its newer log entries) or rebuild (same IDs, the "
-     "backend made anew from a log that reaches back to its first entry); plan without it "
-     "recommends one, apply and jobs take force-new-cluster",
+     "the recovery strategy; force-new-cluster keeps the IDs and continues the WAL, restore "
+     "creates a new cluster from the survivor's database and its newer WAL entries, and rebuild "
+     "keeps the IDs and re-creates the database from a WAL that goes back to the first entry. "
+     "Without this option, plan recommends a strategy, while apply and jobs use force-new-cluster",
      [](Request& request) -> Slot {
        return Choice(
            request.change.options.strategy,
            {etcd::Strategy::kForceNewCluster, etcd::Strategy::kRestore, etcd::Strategy::kRebuild});
      }},
     {"name", "name", "NAME", kOfPlan | kForInitialize | kRestoreOnly,
-     "restore: the survivor's name; default: as it was",
+     "member name for the restore strategy; default: the current name",
      [](Request& request) -> Slot { return &request.change.options.name; }},
     {"peer-url", "peer-urls", "URL", kOfPlan | kForInitialize,
-     "the survivor's peer URL from now on; may be repeated",
+     "the member's new peer URL; may be repeated",
      [](Request& request) -> Slot { return &request.change.options.peer_urls; }},
     {"bump-revision", "bump-revision", "N", kExpertsPlan | kForInitialize,
-     "raise the newest revision by this much, 0 for none",
+     "bump the revision by this amount; 0 disables the bump",
      [](Request& request) -> Slot { return &request.change.options.bump_revision; }},
     {"mark-compacted", "mark-compacted", "", kExpertsPlan | kForInitialize,
-     "with --bump-revision: mark older revisions compacted, so that watchers list again",
+     "with --bump-revision, mark older revisions as compacted, so that watchers relist",
      [](Request& request) -> Slot { return &request.change.options.mark_compacted; }},
-    {"clear-alarms", "clear-alarms", "", kExpertsPlan, "clear all alarms, of lost members too",
+    {"clear-alarms", "clear-alarms", "", kExpertsPlan,
+     "clear all alarms, including those of lost members",
      [](Request& request) -> Slot { return &request.change.options.clear_alarms; }},
     {"compact", "compact", "", kOfPlan,
-     "replace the database by one with only the current revision of each key, and clear the "
-     "NOSPACE alarm; needs free space for the new file",
+     "compact and defragment the database, and clear NOSPACE; keeps only the current revision of "
+     "each key, and needs free space for the new database file",
      [](Request& request) -> Slot { return &request.change.options.compact; }},
     {"commit", "commit", "", kExpertsPlan,
-     "which log entries count: log-end (default, all) or known (drops what lies above the last "
-     "known commit index)",
+     "which WAL entries to keep: log-end (default) keeps all, known drops those after the last "
+     "known commit index",
      [](Request& request) -> Slot {
        return Choice(request.change.options.commit,
                      {etcd::CommitLimit::kLogEnd, etcd::CommitLimit::kKnown});
      }},
     {"initial-cluster-token", "initial-cluster-token", "TEXT",
      kExpertsPlan | kForInitialize | kRestoreOnly,
-     "restore: what the new IDs derive from; default: random",
+     "token from which the restore strategy derives the new cluster and member IDs; default: "
+     "random",
      [](Request& request) -> Slot { return &request.change.options.token; }},
-    {"keep-ids", "keep-ids", "", kExpertsPlan | kRestoreOnly, "restore: keep cluster and member ID",
+    {"keep-ids", "keep-ids", "", kExpertsPlan | kRestoreOnly,
+     "keep the cluster ID and member ID with the restore strategy",
      [](Request& request) -> Slot { return &request.change.options.keep_ids; }},
     {"from", "backup.from", "BACKUP", kAnyBackup | kBackupPlace,
-     "restore from a backup instead of the survivor's backend: a snapshot file, a copy of a "
-     "backend, or a folder with backups; with --disk a path in its volume or here; on another "
-     "disk: LABEL=NAME:/PATH (also UUID=, SERIAL=, or a device); in an object store: "
-     "s3://BUCKET/PREFIX (also abs, gs, swift, oss)",
+     "a snapshot file, backup directory or object store; plan and apply restore it instead of "
+     "using the survivor's database. A copy of a database file also works. With --disk, the path "
+     "can be on that disk or on this machine. For another disk, use LABEL=NAME:/PATH (or UUID=, "
+     "SERIAL=, or a device). For an object store, use s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
      [](Request& request) -> Slot { return &request.change.backup.from; }},
     {"store-secret", "backup.store-secret", "PATH", kStore,
-     "of an object store: the secret that the cluster's backups use, a folder with a file for each "
-     "field, or JSON; default: etcdbrctl's variables, or the provider's",
+     "the object store's credentials, as a JSON file or a directory with one file for each field; "
+     "default: the environment variables of etcdbrctl or of the provider",
      [](Request& request) -> Slot { return &request.change.backup.store.secret; }},
     {"store-endpoint", "backup.store-endpoint", "URL", kStore,
-     "of an object store: its address, when it is not the provider's own",
+     "the object store's URL, if it is not the provider's default endpoint",
      [](Request& request) -> Slot { return &request.change.backup.store.endpoint; }},
     {"store-ca", "backup.store-ca", "FILE", kStore,
-     "of an object store: the CA (PEM) that signed its certificate, when it is a private one",
+     "PEM file with the private CA that signed the object store's certificate",
      [](Request& request) -> Slot { return &request.change.backup.store.ca; }},
     {"to-revision", "backup.to-revision", "N", kAnyBackup,
-     "with --from: stop at this revision (point in time)",
+     "with --from, restore only up to this revision",
      [](Request& request) -> Slot { return &request.change.backup.content.to_revision; }},
     {"accept-hash-mismatch", "backup.accept-hash-mismatch", "", kAnyBackup | kForExperts,
-     "with --from: take a snapshot whose digest is zero or another, if its tree is whole; at "
-     "worst, values in it were changed by a failing disk or by somebody",
+     "with --from, accept a snapshot whose checksum is zero or wrong, if its structure is intact; "
+     "at worst, its values were corrupted by a failing disk or tampered with",
      [](Request& request) -> Slot { return &request.change.backup.content.accept_hash_mismatch; }},
     {"accept-cut-tail", "accept-cut-tail", "", kExpertsPlan,
-     "cut off a last log record that is damaged in a way etcd would refuse; at worst, an "
-     "acknowledged write goes with it, and stays in the journal only",
+     "truncate a corrupt last WAL record that would stop etcd from starting; at worst, an "
+     "acknowledged write is removed and remains only in the undo journal",
      [](Request& request) -> Slot { return &request.change.options.accept_cut_tail; }},
     {"accept-loss", "accept-loss", "", kOfPlan,
-     "go on although the plan loses what it prints; at worst, all keys of the damaged pages and "
-     "the writes that only the log held are gone",
+     "accept the data loss that the plan reports; at worst, all keys on corrupt pages and all "
+     "writes that exist only in the WAL are lost",
      [](Request& request) -> Slot { return &request.change.options.accept_loss; }},
     {"no-take-over", "", "", kExpertsPlan,
-     "when etcd runs, refuse; without this, one that has lost all others is ended for the write",
+     "fail if etcd is running; by default, an etcd with no connected peer is killed with SIGKILL "
+     "before the data is changed",
      [](Request& request) -> Slot { return &request.change.leave_running; }},
     {"plan", "plan", "FINGERPRINT", kApproval | kForExperts,
-     "carry out only the plan with this fingerprint, as `plan --json` says it, or its first 12 "
-     "digits; with strategy restore also name its initial-cluster-token",
+     "apply only the plan with this fingerprint, as printed by `plan --json`; the first 12 digits "
+     "are enough. The restore strategy also needs the plan's initial-cluster-token",
      [](Request& request) -> Slot { return &request.change.confirmed_plan; }},
-    {"", "report.volume", "", kOfJobs, "beside the undo journal on the volume (default)",
+    {"", "report.volume", "", kOfJobs,
+     "save the report on the disk, next to the undo journal (default: true)",
      [](Request& request) -> Slot { return &request.change.keep_report; }}};
 
 }  // namespace
@@ -236,9 +249,9 @@ Status SetOption(const Slot& slot, std::string_view text) {
   } else if (const auto* one = std::get_if<OneOf>(&slot)) {
     const auto word = std::ranges::find(one->words, text);
     if (word == one->words.end()) {
-      return Fail(
-          ErrorKind::kUsage, "bad-word",
-          fmt::format("take {}: not one of {}", Printable(text, 40), fmt::join(one->words, ", ")));
+      return Fail(ErrorKind::kUsage, "bad-word",
+                  fmt::format("invalid value {}: must be one of {}", Printable(text, 40),
+                              fmt::join(one->words, ", ")));
     }
     one->choose(static_cast<std::size_t>(word - one->words.begin()));
   }
@@ -271,10 +284,10 @@ Result<std::vector<std::string>> ParsePeerUrls(std::string_view text) {
   if (urls.empty()) return urls;
   for (const auto& url : urls) {
     if (!etcd::IsLoopback(url)) continue;
-    return Fail(
-        ErrorKind::kUsage, "bad-peer-url",
-        fmt::format("take peer URL {}: it only reaches the machine itself", Printable(url, 200)),
-        "name an address that other members can reach");
+    return Fail(ErrorKind::kUsage, "bad-peer-url",
+                fmt::format("invalid peer URL {}: other machines cannot reach a loopback address",
+                            Printable(url, 200)),
+                "specify an address that other members can reach");
   }
   return etcd::CheckPeerUrls(std::move(urls));
 }
@@ -285,9 +298,9 @@ Result<std::uint64_t> ParseBump(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bump);
   if (error != std::errc() || end != text.data() + text.size() || bump > kLargestBump) {
     return Fail(ErrorKind::kUsage, "bad-bump",
-                fmt::format("bump the revision by {}: not a number up to {}", Printable(text, 40),
-                            kLargestBump),
-                "1000000000 is plenty");
+                fmt::format("invalid revision bump {}: must be a whole number up to {}",
+                            Printable(text, 40), kLargestBump),
+                "use a value such as 1000000000");
   }
   return bump;
 }

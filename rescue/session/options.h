@@ -91,8 +91,8 @@ struct FormerOption {
   std::string_view why;
 };
 inline constexpr FormerOption kFormerOptions[] = {
-    {"--discard-old", "backup.discard-old", "nothing is ever deleted"},
-    {"--pcr7", "seal.pcr7", "Secure Boot is bound wherever it is on"}};
+    {"--discard-old", "backup.discard-old", "old data is never deleted"},
+    {"--pcr7", "seal.pcr7", "the secret is always bound to Secure Boot if that is enabled"}};
 
 // Puts what was typed into a form where it belongs: "yes" for a flag, one of its words, a number,
 // peer URLs with commas between them. Errors (kUsage) say what is wrong with it.

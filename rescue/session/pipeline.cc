@@ -51,8 +51,9 @@ Status Verify(const Context& context, const datadir::Target& target, bool check_
     ASSIGN_OR_RETURN(context.outcome.verdict, std::move(verified));
     RETURN_IF_ERROR(NoteJournals(context, target));
     const etcd::BootVerdict& verdict = *context.outcome.verdict;
-    return fmt::format("member {} would lead alone; entries up to {} are committed",
-                       Hex16(verdict.self), verdict.state.replayed_to);
+    return fmt::format(
+        "member {} would start as a single-member cluster; entries up to {} are committed",
+        Hex16(verdict.self), verdict.state.replayed_to);
   });
 }
 
@@ -95,8 +96,8 @@ Result<edit::UndoOutcome> UndoWhereTheLogIs(const datadir::Target& target) {
   ASSIGN_OR_RETURN(const bool has_log, Exists(*target.data, etcd::kLogDirectory));
   if (has_log) return undone;
   Error error = std::move(undone).error();
-  error.message += fmt::format("; there is no {} here", etcd::kLogDirectory);
-  error.hint = "if the log lies elsewhere, name the directory with the .wal files with --wal-dir";
+  error.message += fmt::format("; the data directory has no {}", etcd::kLogDirectory);
+  error.hint = "if the WAL is in another directory, specify that directory with --wal-dir";
   return Fail(std::move(error));
 }
 
@@ -106,7 +107,7 @@ Result<std::string> Undo(const Context& context, const datadir::Target& target) 
   report::RemoveReport(*target.journal.files, target.journal.directory, undone);
   context.outcome.undone = std::move(undone);
   RETURN_IF_ERROR(NoteJournals(context, target));
-  return fmt::format("edits taken back: {}; every touched file is as it was before",
+  return fmt::format("edits rolled back: {}; all changed files are back in their original state",
                      context.outcome.undone->edits_undone);
 }
 
@@ -211,6 +212,7 @@ void AddWarnings(const Context& context, const datadir::Target& target,
         return warning.contains("etcdctl alarm disarm") && !warning.contains("NOSPACE");
       });
   outcome.members_warning.clear();
+  if (alive) outcome.not_responding = alive->not_responding;
   if (alive && !alive->refusal) {
     outcome.members_warning = alive->refusal.error().message;
     outcome.lasting_warnings.push_back(outcome.members_warning);
@@ -276,7 +278,7 @@ Status Prepare(const Context& context, const Place& place, Change& change,
     });
     if (command == Command::kPlan || edits.empty() || builds || !place.is_scratch()) return text;
     RETURN_IF_ERROR(TryOut(context, target, edits));
-    return text + "; applied and undone on the view";
+    return text + "; applied and rolled back on a copy-on-write overlay";
   });
 }
 
@@ -305,7 +307,7 @@ class Others {
       }
       if (done) continue;
       Error error = std::move(done).error().Within(requests_[i].data_directory);
-      error.hint += fmt::format("{}for the other etcd alone: --data-dir {}",
+      error.hint += fmt::format("{}to work only on the other etcd, use --data-dir {}",
                                 error.hint.empty() ? "" : "; ", ShellWord(first_));
       return Fail(std::move(error));
     }
@@ -318,8 +320,9 @@ class Others {
       RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, alive));
       if (ClusterOf(other.outcome) != ClusterOf(context_.outcome)) return {};
       return Fail(ErrorKind::kRefused, "one-cluster",
-                  "plan: it is of the same cluster, of which one member may lead alone",
-                  "name the one that is meant");
+                  "both data directories belong to the same cluster, and only one member can be "
+                  "recovered as a single-member cluster",
+                  "choose one of the data directories");
     });
   }
 
@@ -360,7 +363,7 @@ Status Apply(const Context& context, Place& place, Change& change, bool anew,
                                          context.request.command, context.outcome);
   // No reason to call the rescue a failure: it is done.
   if (!kept) {
-    context.outcome.plan->warnings.push_back("the report could not be kept: " +
+    context.outcome.plan->warnings.push_back("the report could not be saved: " +
                                              kept.error().message);
   }
   return {};
@@ -497,7 +500,9 @@ Status Run(const Request& request, Observer& observer, Outcome& outcome) {
     Error error = ErrorFromException(exception);
     if (outcome.applied) {
       error.kind = ErrorKind::kVerificationFailed;
-      error.hint = "the change stands; look at it with verify";
+      error.hint =
+          "run `etcd-rescue verify` to check the data; the change was written and has not been "
+          "rolled back";
     }
     return Fail(std::move(error));
   }

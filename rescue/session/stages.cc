@@ -46,14 +46,14 @@ Status Context::Do(Stage stage, const std::function<Result<std::string>()>& work
 Status CheckNotCancelled(const Context& context) {
   const auto& cancelled = context.request.cancelled;
   if (!SignalsWait::AskToEnd() && (!cancelled || !cancelled())) return {};
-  return Fail(ErrorKind::kRefused, "cancelled", "go on: it was cancelled, nothing was written");
+  return Fail(ErrorKind::kRefused, "cancelled", "cancelled; nothing was written");
 }
 
 Status BeginWriting(const Context& context) {
   RETURN_IF_ERROR(CheckNotCancelled(context));
   const auto& begin = context.request.begin_writing;
   if (!begin || begin()) return {};
-  return Fail(ErrorKind::kRefused, "cancelled", "go on: it was cancelled, nothing was written");
+  return Fail(ErrorKind::kRefused, "cancelled", "cancelled; nothing was written");
 }
 
 bool RestoresBackup(const Request& request) {

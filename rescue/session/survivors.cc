@@ -78,7 +78,7 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
   survivor.amends = findings.amends;
   survivor.summary = SummaryOf(target, findings);
   std::string text =
-      fmt::format("log ends at term {}, index {}; revision {}", survivor.summary.last_term,
+      fmt::format("the WAL ends at term {}, index {}; revision {}", survivor.summary.last_term,
                   survivor.summary.last_index, survivor.summary.revision);
   open_.push_back(std::move(survivor));
   RETURN_IF_ERROR(Open(number + 1));

@@ -135,9 +135,9 @@ class OtherNode {
 
 std::string WhatToGive(const FoundDisk& found) {
   return secret::IsTalosVolume(found.partition)
-             ? "give the machine's UUID, as the hypervisor or `dmidecode -s system-uuid` shows it, "
-               "or the passphrase in its configuration: --passphrase-file FILE ('-' asks for it)"
-             : "give the disk's passphrase: --passphrase-file FILE ('-' asks for it)";
+             ? "provide the machine's UUID (see the hypervisor or `dmidecode -s system-uuid`), or "
+               "the passphrase from its configuration: --passphrase-file FILE ('-' prompts for it)"
+             : "provide the disk's passphrase: --passphrase-file FILE ('-' prompts for it)";
 }
 
 Result<Unlocked> OfOtherNode(const DiskRequest& request, const FoundDisk& found,
