@@ -28,7 +28,7 @@ class FullHistory(History):
 
     def __init__(self, bench, endpoint, version):
         super().__init__(bench, [endpoint])
-        self.may_read_compacted = versions.series(version) not in ("3.4", "3.5")
+        self.may_read_compacted = versions.series(version) not in ("3.4", "3.5", "3.6")
 
     def nested(self):
         """Whether NOSPACE rejects this depends on etcd's patch release."""
@@ -37,7 +37,8 @@ class FullHistory(History):
 
     def read_old_and_write(self):
         revision = max(1, self.revision - self.draw.randrange(20))
-        # Before 3.5.17, etcd rejects a compacted revision only on the member whose client is waiting.
+        # Before 3.7, etcd rejects a compacted revision while the client is waiting, but applies the
+        # transaction when it replays the WAL.
         if not self.may_read_compacted:
             revision = max(revision, self.compacted)
         read = {"requestRange": {"key": b64(self.keys[0]), "revision": str(revision)}}
