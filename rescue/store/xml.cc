@@ -87,6 +87,9 @@ std::optional<Element> ParseXml(std::string_view text) {
       if (empty) inside.remove_suffix(1);
       Element& element = open.back()->children.emplace_back();
       element.name = inside.substr(0, inside.find_first_of(" \t\r\n"));
+      if (element.name.empty() || element.name.find_first_of("/<") != std::string::npos) {
+        return std::nullopt;
+      }
       if (!empty) open.push_back(&element);
       skip(">");
     }

@@ -37,6 +37,15 @@ TEST_CASE("WhatIsNoXmlIsNothing") {
   CHECK_FALSE(ParseXml(deep));
 }
 
+TEST_CASE("InvalidElementNamesAreRejected") {
+  for (const char* const text :
+       {"<a/ x></a>", "<a/b/>", "<a<b/>", "<></a>", "< a/>", "<a>< /></a>"}) {
+    INFO(text);
+    CHECK_FALSE(ParseXml(text));
+  }
+  CHECK(ParseXml(R"(<s3:a x="/"><b /></s3:a>)"));
+}
+
 TEST_CASE("DamagedXmlHurtsNobody") {
   const auto parse = [](ByteView bytes) { (void)ParseXml(AsText(bytes)); };
   testing::ForEveryTruncation(AsBytes(kList), parse);
