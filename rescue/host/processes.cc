@@ -28,7 +28,7 @@ std::string ProcessName(const fs::path& process) {
 std::string Shown(const fs::path& link) {
   std::error_code error;
   const fs::path target = fs::read_symlink(link, error);
-  return error ? std::string("something") : Printable(target.string(), 100);
+  return error ? std::string("an unknown path") : Printable(target.string(), 100);
 }
 
 void ForEachProcess(const std::function<void(const fs::path&)>& look) {
