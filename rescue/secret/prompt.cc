@@ -292,6 +292,19 @@ bool IsPasteArriving(int terminal) {
   return ::ioctl(terminal, FIONREAD, &pending) != 0 || pending >= kMinPending;
 }
 
+// Reads one key press, or one paste up to its first line break. Returns no text at the end of the
+// input. A paste on a serial line arrives in pieces, so this waits briefly for more.
+TypedText ReadKeyOrPaste(int terminal) {
+  constexpr int kAfterKeyMilliseconds = 20;
+  TypedText input(kMaxAnswer);
+  int timeout = -1;
+  while (WaitForInput({terminal}, timeout) && input.Read(terminal) > 0 &&
+         !input.text().contains('\n')) {
+    timeout = input.size() > kLongestCharacter ? kQuietMilliseconds : kAfterKeyMilliseconds;
+  }
+  return input;
+}
+
 }  // namespace
 
 std::span<std::byte> TypedText::Room() {
@@ -418,6 +431,24 @@ bool IsTyped(std::string_view question, const std::vector<std::string>& words) {
   ReadLines(true);
   Say(terminal, "\r\n");
   return is_entered && wrong == 0 && std::ranges::contains(words, right);
+}
+
+void AskKeyByKey(std::string_view question, const KeyHandler& handle) {
+  const auto terminals = SilenceThese({"/proc/self/fd/0"});
+  if (terminals.empty()) return;
+  const int terminal = terminals.front();
+  const Question asking(/*brackets=*/false);
+  ReadLines(/*whole=*/false, /*signals=*/false);  // who stops here is told that nothing was written
+  Say(terminal, question);
+  for (bool wants_more = true; wants_more;) {
+    const TypedText input = ReadKeyOrPaste(terminal);
+    if (input.empty()) break;
+    std::string echo;
+    wants_more = handle(input.text(), echo);
+    Say(terminal, echo);
+  }
+  ReadLines(true);
+  Say(terminal, "\r\n");
 }
 
 void SilenceTerminal(const std::string& device) { (void)Silence(device); }

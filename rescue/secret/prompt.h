@@ -5,6 +5,8 @@
 
 #include <termios.h>
 
+#include <functional>
+
 #include "rescue/base/base.h"
 #include "rescue/base/secret_bytes.h"
 
@@ -73,6 +75,12 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
 // Asks on standard input's terminal. Returns true if one of the words was entered. Typed text is
 // echoed. Pasted text that matches no word is echoed as '*', because it may be a secret.
 bool IsTyped(std::string_view question, const std::vector<std::string>& words);
+
+// Gets one key press or one paste, and sets the text to echo. Returns false to end the question.
+using KeyHandler = std::function<bool(std::string_view input, std::string& echo)>;
+
+// Asks on standard input's terminal, which itself echoes nothing. Ctrl-C is passed on as a key.
+void AskKeyByKey(std::string_view question, const KeyHandler& handle);
 
 // From now on it echoes nothing. Without a question what was typed stays there for the shell.
 void SilenceTerminal(const std::string& device);
