@@ -202,7 +202,7 @@ constexpr NodeKind kKops = {
     .places = kKopsVolume,
     .names_current = "/mnt/*/state"};
 
-// The first that fits counts. tests/README.md names each row's source, or the case that ran it.
+// The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
 constexpr NodeKind kKinds[] = {
     With(kPod,
          {.name = "constellation",
@@ -246,7 +246,8 @@ constexpr NodeKind kKinds[] = {
      .stop = "pcs resource disable etcd",
      .is_stopped = "pcs status lists it as stopped",
      .start = "pcs resource enable etcd",
-     .others = "there: pcs cluster start (the node joins automatically)",
+     .others = "there: pcs cluster start\n"
+               "the node then joins automatically",
      .refused =
          "Pacemaker manages this etcd, and forces a new cluster once the other node is fenced; pcs "
          "status shows what it is waiting for, and pcs resource cleanup etcd makes it retry"},
@@ -549,8 +550,8 @@ constexpr NodeKind kKinds[] = {
                   "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
          .others = "empty the volumes of the lost members, and create the directory server/db/etcd "
                    "in the volume of pod 0, which would otherwise start a new cluster\n"
-                   "kubectl -n k3k-system scale deployment k3k --replicas=1 (the controller starts "
-                   "the pods, and they join)",
+                   "kubectl -n k3k-system scale deployment k3k --replicas=1\n"
+                   "the controller then starts the pods, and they join",
          .undone_by = "k3k's controller reverts changes to the StatefulSet",
          .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
          .tombstone = "tombstone"}),
