@@ -1,5 +1,7 @@
 #include "rescue/etcd/mvcc/replay.h"
 
+#include "rescue/base/proto.h"
+
 namespace rescue::etcd {
 
 // What a request would leave, while it is tried.
@@ -82,6 +84,13 @@ std::optional<bool> Compares(const Condition& comparison, const KeyState& state)
 bool IsAlike(const WrittenRecord& written, const HeldRecord& held) {
   if (written.key != held.key || written.deletes() != (held.state.created == 0)) return false;
   return written.state.value == held.state.value && written.state.lease == held.state.lease;
+}
+
+// Returns the encoded transaction without the header that identifies its sender, or an empty view.
+ByteView TransactionOf(const KeyRequest& request) {
+  ByteView transaction;
+  const auto read = ReadMessage(request.encoded, "request", Field{kTransactionField, transaction});
+  return read ? transaction : ByteView();
 }
 
 }  // namespace
@@ -382,8 +391,12 @@ KeyReplay::Fit KeyReplay::FitOf(const KeyRequest& request, const Effect& effect)
 
 // An equal request before it was taken for the one that wrote, as when a client retries after it has
 // logged in. The effect then lacks the deletions that the replay has made already.
-bool KeyReplay::MadeTheNewest(const Effect& effect) const {
+// A retried transaction can have any effect, because it compares keys that the replay has changed.
+bool KeyReplay::MadeTheNewest(const KeyRequest& request, const Effect& effect) const {
   if (doubtful_ == 0) return false;
+  if (!doubtful_transaction_.empty() && Equal(doubtful_transaction_, TransactionOf(request))) {
+    return true;
+  }
   const auto held = held_.Of(revision_);
   auto written = effect.records.begin();
   for (const HeldRecord& record : held) {
@@ -422,7 +435,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
   const Fit fit = FitOf(request, *did);
   applied.differs = fit == Fit::kDiffers;
   // In a run of equal requests, the surplus ones show only at the end of the run.
-  const bool repeats_newest = MadeTheNewest(*did);
+  const bool repeats_newest = MadeTheNewest(request, *did);
   if (repeats_newest && fit == Fit::kNotThere) {
     // This is the surplus one, or its revision was compacted.
     is_lost_ = true;
@@ -450,6 +463,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
   }
   space_.Take(request, *did);
   doubtful_ = (repeats_newest ? doubtful_ : 0) + (is_certain ? 0 : 1);
+  doubtful_transaction_ = doubtful_ > 0 ? ToBytes(TransactionOf(request)) : Bytes();
   applied.records = std::move(did->records);
   return applied;
 }

@@ -156,13 +156,14 @@ class KeyReplay {
  private:
   enum class Fit { kSame, kDiffers, kNotThere };
   Fit FitOf(const KeyRequest& request, const Effect& effect) const;
-  bool MadeTheNewest(const Effect& effect) const;
+  bool MadeTheNewest(const KeyRequest& request, const Effect& effect) const;
 
   KeySpace space_;
   std::uint64_t revision_;
   const HeldRecords& held_;
   // In the run of equal requests up to the newest revision, so many may have been rejected.
   std::uint64_t doubtful_ = 0;
+  Bytes doubtful_transaction_;  // the newest of that run, encoded; empty if it is not a transaction
   bool is_lost_ = false;
 };
 

@@ -2,6 +2,7 @@
 #include "rescue/etcd/mvcc/replay.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/base/proto.h"
 #include "rescue/etcd/inspect/findings.h"
@@ -192,6 +193,41 @@ TEST_CASE("TheDatabaseDecidesAboutANestedPutUnderNoSpace") {
   Log without_database;
   without_database.Apply(Text(kFull));
   CHECK(without_database.Apply(nested).outcome == Applied::Outcome::kUnknown);
+}
+
+TEST_CASE("ARetryAfterALoginIsRecognizedEvenIfItsComparisonNowFails") {
+  const Text put_b = Field(2, Put("b", "1"));
+  const auto transaction = [](const Text& otherwise) {
+    return Field(1, ChangedAt(2)) + Field(2, Field(2, Put("a", "1"))) + Field(3, otherwise);
+  };
+  const Text retried =
+      GENERATE_COPY(transaction(put_b), transaction(Field(3, Field(1, Text("a")))),
+                    transaction(Field(2, Field(1, Text("a")) + Field(5, 1))),  // ignore_value
+                    Field(2, Field(4, transaction(put_b))));
+  const bool has_later_write = GENERATE(false, true);
+  HeldRecords held{{Version("a", 2, 2), Version("a", 2, 3)}, [](std::uint64_t) { return false; }};
+  if (has_later_write) held.records.push_back(Version("z", 4, 4));
+  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
+  const auto apply = [&](const Text& request) {
+    return replay.Apply(DecodeKeyRequest(AsBytes(request)).value());
+  };
+  const Text as_root = Field(kHeaderField, Field(2, Text("root")) + Field(3, 5));
+  apply(Field(4, Put("a", "1")));
+  apply(Field(kAuthEnableField, Text()));
+  apply(Field(6, retried));  // etcd rejected it, but that cannot be known yet
+
+  SECTION("the same transaction") {
+    CHECK_FALSE(apply(as_root + Field(6, retried)).differs);
+    CHECK(replay.revision() == 3);
+    if (has_later_write) CHECK_FALSE(apply(as_root + Field(4, Put("z", "1"))).differs);
+  }
+  SECTION("only one of them can have been rejected") {
+    apply(as_root + Field(6, retried));
+    CHECK(apply(as_root + Field(6, retried)).differs);
+  }
+  SECTION("another transaction") {
+    CHECK(apply(as_root + Field(6, transaction(Field(2, Put("c", "1"))))).differs);
+  }
 }
 
 TEST_CASE("ARangeDeletionIncludesKeysThatItsTransactionHasPut") {
