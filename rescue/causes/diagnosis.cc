@@ -40,7 +40,7 @@ Diagnosis Diagnose(const Observations& observations) {
   const Situation situation(observations);
   Diagnosis diagnosis{.causes = {},
                       .member = situation.name,
-                      .cluster = DescribeCluster(situation),
+                      .cluster = {},
                       .serves = situation.serves,
                       .checked = observations.checked,
                       .unchecked = observations.unchecked};
@@ -52,9 +52,8 @@ Diagnosis Diagnose(const Observations& observations) {
     diagnosis.causes.push_back(*std::move(cause));
   }
   std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
-  if (diagnosis.first().cure == Cure::kRejoin && !situation.leading.empty()) {
-    diagnosis.cluster += ", so no data is at risk";
-  }
+  const bool is_data_safe = diagnosis.first().cure == Cure::kRejoin;
+  diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
   return diagnosis;
 }
 

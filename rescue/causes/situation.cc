@@ -143,13 +143,14 @@ std::string Release(unsigned version) {
   return fmt::format("etcd {}.{}", version / 1000, version % 1000);
 }
 
-std::string DescribeCluster(const Situation& situation) {
+std::string DescribeCluster(const Situation& situation, std::string_view after_leading) {
   std::vector<std::string> parts;
   const auto add = [&](const Members& members, std::string_view singular, std::string_view plural) {
     if (members.empty()) return;
     parts.push_back(fmt::format("{} {}", NamesOf(members), Verb(members, singular, plural)));
   };
   add(situation.leading, "is running and has a leader", "are running and have a leader");
+  if (!parts.empty()) parts.back() += after_leading;
   Members leaderless;
   Members undetermined;
   for (const MemberState& other : situation.others) {

@@ -61,7 +61,7 @@ std::string_view Verb(const Members& members, std::string_view singular, std::st
 // "etcd 3.5" for 3005.
 std::string Release(unsigned version);
 
-// Describes the other members in one line.
-std::string DescribeCluster(const Situation& situation);
+// Describes the other members in one line. `after_leading` follows those that have a leader.
+std::string DescribeCluster(const Situation& situation, std::string_view after_leading);
 
 }  // namespace rescue::causes
