@@ -11,7 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-option(RESCUE_STATIC "one file that needs no libraries, for data directories and backups only" OFF)
+option(RESCUE_STATIC "a static binary, for data directories and backups only" OFF)
 option(RESCUE_TESTS "unit tests and fuzz targets, under sanitizers (clang++; needs Catch2 v3)" OFF)
 option(CMAKE_UNITY_BUILD "compile each library as one file, which takes a third of the time" ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
@@ -51,9 +51,13 @@ function(share_headers target first)
   endif()
 endfunction()
 
-# Under sanitizers, optimizing a library takes four times as long as compiling it. That pays only for the libraries
-# that loop over every page or WAL entry.
-set(optimized_in_tests base edit bolt raftlog mvcc inspect backup)
+# Optimizing a library for speed takes twice as long as compiling it, and four times as long under sanitizers. That pays
+# only for the libraries that loop over every page, key or WAL entry. The presets give all others a lower level.
+set(RESCUE_COLD_OPTIMIZATION "" CACHE STRING "optimization flag for the libraries whose speed does not matter")
+set(hot_libraries base edit bolt raftlog mvcc inspect backup)
+if(NOT RESCUE_TESTS)
+  list(APPEND hot_libraries plan kubernetes undelete)
+endif()
 
 # rescue_library(NAME DEPENDS library... [TEST_DEPENDS library...]): everything in this folder is one static library, lib_NAME.
 # Files named *_test.cc are its unit tests. They may also use tests/support and the libraries after TEST_DEPENDS.
@@ -68,10 +72,10 @@ function(rescue_library name)
   target_link_libraries(lib_${name} PUBLIC ${LIB_DEPENDS})
   # A precompiled header only fits code with the same optimization level.
   set(first lib_base)
-  if(RESCUE_TESTS AND NOT name IN_LIST optimized_in_tests)
-    target_compile_options(lib_${name} PRIVATE -O0)
+  if(RESCUE_COLD_OPTIMIZATION AND NOT name IN_LIST hot_libraries)
+    target_compile_options(lib_${name} PRIVATE ${RESCUE_COLD_OPTIMIZATION})
     set(first lib_host)
-  elseif(RESCUE_TESTS)
+  elseif(RESCUE_COLD_OPTIMIZATION)
     # Of a template that several objects instantiate, the linker takes the first copy. That should be an optimized one.
     target_link_options(lib_${name} INTERFACE "LINKER:--whole-archive,$<TARGET_FILE:lib_${name}>,--no-whole-archive")
   endif()

@@ -16,7 +16,7 @@ if(RESCUE_TESTS)
     add_executable(${name} ${source})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${name} PRIVATE lib_rpc test_support)
-    target_compile_options(${name} PRIVATE -fPIC -O0)  # as the headers of a library were compiled
+    target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the headers of a library were compiled
     share_headers(${name} lib_host)
   endforeach()
 endif()
