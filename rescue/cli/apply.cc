@@ -35,8 +35,10 @@ Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
       places.disks.empty() ? places.request.data_directory : "--disk=" + places.disks.front());
   words.yes = true;
   if (!places.request.change.confirmed_plan.empty()) return {};
-  return Fail(ErrorKind::kUsage, "no-plan", fmt::format("apply {}: it names no plan", file),
-              "`etcd-rescue plan --out FILE` writes one; a job is for `etcd-rescue run`");
+  return Fail(ErrorKind::kUsage, "no-plan",
+              fmt::format("cannot apply {}: the file does not contain a plan fingerprint", file),
+              "create a plan file with `etcd-rescue plan --out FILE`, or run a job file with "
+              "`etcd-rescue run`");
 }
 
 struct ApplyCommand {
@@ -44,9 +46,9 @@ struct ApplyCommand {
 
   void Declare(CLI::App& command) {
     words.Declare(command, kPlanOptions | session::Option::kApproval);
-    words.AddYes(
-        command,
-        "write without asking; at worst, to a directory or disk that was not meant, until undo");
+    words.AddYes(command,
+                 "do not ask for confirmation; at worst, the wrong directory or disk is changed "
+                 "and you must run undo");
   }
   int Run(Typed typed) const {
     RescueWords complete = words;
@@ -58,7 +60,7 @@ struct ApplyCommand {
 }  // namespace
 
 const Command kApplyCommand = {.name = "apply",
-                               .help = "plan, rehearse, write behind an undo journal, verify",
+                               .help = "recover a single-member cluster, with an undo journal",
                                .examples = R"(
   etcd-rescue apply /var/lib/etcd
   etcd-rescue apply plan.json

@@ -44,7 +44,7 @@ Result<bool> TookPowerKey(int device) {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return FailErrno("read", "an input device", errno);
     if (got != sizeof(event)) {
-      return Fail(ErrorKind::kOther, "io", "read an input device: it has ended");
+      return Fail(ErrorKind::kOther, "io", "cannot read an input device: unexpected end of file");
     }
     pressed = pressed || (event.type == EV_KEY && event.code == KEY_POWER && event.value == 1);
   }
@@ -53,8 +53,8 @@ Result<bool> TookPowerKey(int device) {
 Status CheckIsAppliance(const std::string& os_release) {
   if (host::IsAppliance(os_release)) return {};
   return Fail(ErrorKind::kRefused, "not-the-appliance",
-              "work for the appliance: this machine is another one",
-              "on any other machine use its own systemctl poweroff");
+              "this command works only in the rescue image",
+              "to power off any other machine, run `systemctl poweroff`");
 }
 
 Status PowerOff() {

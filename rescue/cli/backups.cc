@@ -10,7 +10,8 @@ struct BackupsCommand {
     places.Add(command, session::Option::kBackupPlace);
     command.get_option("--from")->required();
     Group(command, "Backups");
-    command.add_flag("--quick", places.request.quick, "names and sizes only: read no object");
+    command.add_flag("--quick", places.request.quick,
+                     "list only names and sizes, without reading the backups");
     places.Declare(command);
   }
   int Run(const Typed&) const {
@@ -28,7 +29,7 @@ struct BackupsCommand {
       const auto look = [&](const datadir::Target& target) -> Result<std::string> {
         ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
         listing.survivor = report::RevisionsOf(findings);
-        return fmt::format("the survivor's backend is at revision {}", listing.survivor->backend);
+        return fmt::format("the survivor's database is at revision {}", listing.survivor->backend);
       };
       RETURN_IF_ERROR(looking.Into(places, look));
     }
@@ -41,16 +42,15 @@ struct BackupsCommand {
 
 }  // namespace
 
-const Command kBackupsCommand = {
-    .name = "backups",
-    .help = "list snapshots and deltas, gaps and damage, and who has more",
-    .examples = R"(
+const Command kBackupsCommand = {.name = "backups",
+                                 .help = "list backups, and check them for gaps and corruption",
+                                 .examples = R"(
   etcd-rescue backups --from /mnt/backups/etcd-main
   etcd-rescue backups --from LABEL=BACKUP:/etcd-main --disk auto --secret master-secret.json
   etcd-rescue backups --from s3://backups/etcd-main --store-secret /etc/etcd-backup
   etcd-rescue backups --from snapshot.db --json
-Reads every object and proves it; exit code 6 when the newest set cannot be restored to its end.
-With --data-dir or --disk it says who has more, the backup or the survivor.)",
-    .declare = Own<BackupsCommand>};
+Reads and verifies every backup. The exit code is 6 if the latest backup cannot be fully restored.
+With --data-dir or --disk, it also shows whether the backup or the survivor has the newer data.)",
+                                 .declare = Own<BackupsCommand>};
 
 }  // namespace rescue::cli

@@ -21,15 +21,15 @@ struct CheckCommand {
   void Declare(CLI::App& command) {
     places.Add(command, session::Option::kBackupPlace);
     places.Declare(command);
-    Group(command, "What to work on");
+    Group(command, "Target");
     command.add_flag("--no-probe", no_probe, "do not connect to any etcd member");
     Group(command, "Output");
     command
         .add_option("--textfile", textfile,
-                    "write the figures for node_exporter's textfile collector, too")
+                    "also write metrics to this file, for node_exporter's textfile collector")
         ->type_name("FILE");
     command.add_flag("--print-unit", print_unit,
-                     "print a service and a timer for systemd that do this every night");
+                     "print systemd units that run this check every night");
   }
 
   int Run(const Typed& typed) const {
@@ -91,13 +91,13 @@ struct CheckCommand {
 }  // namespace
 
 const Command kCheckCommand = {.name = "check",
-                               .help = "on a healthy node: whether it could be rescued today",
+                               .help = "check whether a healthy node could be recovered",
                                .examples = R"(
   etcd-rescue check --from /backup
   etcd-rescue check --disk /dev/vda3 --secret master-secret.json
   etcd-rescue check --from /backup --print-unit
-Runs the diagnosis, and checks backups, certificates and free space ahead of time. It reads at the
-lowest priority while etcd runs. Exit code 1 when something is to be done.)",
+Runs the diagnosis, and checks backups, certificates and free space before an outage. It reads at
+the lowest priority while etcd is running. The exit code is 1 if something needs attention.)",
                                .declare = Own<CheckCommand>};
 
 }  // namespace rescue::cli

@@ -67,7 +67,7 @@ std::string CheckUnits(const Typed& typed) {
   }
   return fmt::format(R"(# /etc/systemd/system/etcd-rescue-check.service
 [Unit]
-Description=whether this node's etcd could be rescued today
+Description=Check whether this node's etcd could be recovered
 
 [Service]
 Type=oneshot
@@ -76,7 +76,7 @@ ExecStart={} $OPTIONS
 
 # /etc/systemd/system/etcd-rescue-check.timer
 [Unit]
-Description=every night: whether this node's etcd could be rescued
+Description=Nightly check whether this node's etcd could be recovered
 
 [Timer]
 OnCalendar=daily

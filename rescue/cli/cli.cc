@@ -8,39 +8,53 @@
 #include "rescue/base/json.h"
 #include "rescue/base/text_encoding.h"
 #include "rescue/cli/output.h"
+#include "rescue/cli/suggestions.h"
 #include "rescue/cli/words.h"
 #include "rescue/report/report.h"
 
 namespace rescue::cli {
 namespace {
 
-constexpr std::string_view kFirstWords =
-    R"(etcd-rescue makes the last survivor of an etcd cluster its only member.
-
-  etcd-rescue plan /var/lib/etcd     what would be done; nothing is written
-  etcd-rescue apply /var/lib/etcd    does it, after asking; undo takes it back
-  etcd-rescue wizard                 the whole way, screen by screen
-  etcd-rescue help                   everything else)";
-
 constexpr const char* kFooter = R"(
-`etcd-rescue help COMMAND` says more, with examples.
+Run `etcd-rescue help COMMAND` for a command's options and examples.
 
 Exit codes:
-  0 done, or nothing to do       6 data damaged beyond the chosen strategy
-  1 anything else                7 refused: in use, no space, not confirmed
-  2 usage                        8 apply failed and was rolled back
-  3 no unambiguous state disk    9 unfinished journal found
-  4 cannot unlock               10 verification failed after apply
-  5 header or volume refused)";
+  0 success, or nothing to do    6 data too corrupt for the chosen strategy
+  1 other error                  7 refused: in use, no space, not confirmed
+  2 usage error                  8 apply failed and was rolled back
+  3 disk not found or ambiguous  9 unfinished undo journal found
+  4 cannot unlock the disk      10 verification failed after apply
+  5 LUKS header or volume rejected)";
 
-// Nothing when there is such a command; else what was probably meant, or "".
-std::optional<std::string> InsteadOf(const CLI::App& app, const std::string& word) {
+// Returns the first help screen: the diagnosis, then the commands that repair.
+std::string Overview() {
+  const auto line = [](const Command& command) {
+    return fmt::format("  etcd-rescue {:<9} {}\n", command.name, command.help);
+  };
+  std::string text = "Start here:\n" + line(kDiagnoseCommand) + "\nThen repair:\n";
+  for (const Command& command : {kPlanCommand, kApplyCommand, kUndoCommand, kNextCommand,
+                                 kRejoinCommand, kDeletedCommand, kWizardCommand}) {
+    text += line(command);
+  }
+  return text +
+         "\nRun `etcd-rescue help COMMAND` for a command's options and examples.\n"
+         "Run `etcd-rescue --help-all` for all commands and the exit codes.";
+}
+
+// Returns the error message if the arguments do not begin with a command or an option.
+std::optional<std::vector<std::string>> UnknownCommand(const CLI::App& app,
+                                                       const std::vector<std::string>& arguments) {
+  if (auto suggestion = SuggestCommands(arguments); !suggestion.empty()) return suggestion;
   std::vector<std::string> names;
   for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
     names.push_back(command->get_name());
   }
-  const std::string closest = Closest(word, names);
-  return closest == word ? std::nullopt : std::optional(closest);
+  const std::string& name = arguments.front();
+  if (name.starts_with('-') || std::ranges::contains(names, name)) return std::nullopt;
+  const std::string closest = Closest(name, names);
+  return std::vector{fmt::format("error: unknown command \"{}\"; {}", Printable(name, 40),
+                                 closest.empty() ? "run `etcd-rescue help` to list the commands"
+                                                 : fmt::format("did you mean {}?", closest))};
 }
 
 // --peer-url takes several, and would take the directory behind them, too.
@@ -70,7 +84,7 @@ std::vector<std::string> ReadWords(int argc, const char* const* argv) {
   for (const auto& option : session::kFormerOptions) {
     if (std::erase(typed, option.name) == 0) continue;
     Console(STDERR_FILENO)
-        .Line(fmt::format("note: {} changes nothing any more: {}", option.name, option.why));
+        .Line(fmt::format("note: {} no longer has any effect: {}", option.name, option.why));
   }
   NameDirectoryAfterUrls(typed);
   return typed;
@@ -95,26 +109,21 @@ class Help final : public CLI::Formatter {
   std::string make_help(const CLI::App* app, std::string name,
                         CLI::AppFormatMode mode) const override {
     if (all_) return Formatter::make_help(app, std::move(name), mode);
-    const bool is_command = app->get_parent() != nullptr;
-    std::string lines = app->get_description() + (is_command ? "\n\n" : "\n");
+    if (app->get_parent() == nullptr) return Overview() + "\n";
+    std::string lines = app->get_description() + "\n\n";
     std::string output;  // how it is said comes last
     for (const CLI::Option* const option : app->get_options()) {
       if (option->get_group().empty() || option->get_group().starts_with(kForExperts) ||
-          option == app->get_help_ptr() || !is_command) {
+          option == app->get_help_ptr()) {
         continue;
       }
       (option->get_group() == kOutput ? output : lines) +=
           make_option(option, option->get_positional());
     }
-    std::string group;
     for (const CLI::App* const command : app->get_subcommands({})) {
-      if (command->get_group().empty()) continue;
-      const bool is_new = group != command->get_group();
-      group = command->get_group();
-      lines += Described(fmt::format("{:<10} {}", is_new ? group : "", command->get_name()),
-                         command->get_description(), 25);
+      lines += Described(command->get_name(), command->get_description(), 22);
     }
-    if (is_command) output += Described("--help-all", "every option, in full", 22);
+    output += Described("--help-all", "show all options with their full descriptions", 22);
     // The examples, and not what stands below them.
     std::string footer = app->get_footer();
     const std::size_t last = footer.rfind("\n  ");
@@ -128,7 +137,8 @@ class Help final : public CLI::Formatter {
     value.resize(std::min(value.find(':'), value.size()));  // how it is checked
     std::string name = make_option_name(option, is_positional);
     if (!is_positional && option->get_items_expected_max() > 0) name += " " + value;
-    return Described(name, option->get_description() + (option->get_required() ? " (needed)" : ""),
+    return Described(name,
+                     option->get_description() + (option->get_required() ? " (required)" : ""),
                      all_ ? 30 : 22);
   }
   std::string make_subcommand(const CLI::App* command) const override {
@@ -155,14 +165,14 @@ class Help final : public CLI::Formatter {
 // The table as CLI11 has it; `chosen` is set by a parse. `all`: options for experts are shown, too.
 void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) {
   app.formatter(std::make_shared<Help>(all));
-  app.footer(all ? kFooter : "etcd-rescue help COMMAND has examples; --help-all is complete.");
+  app.footer(kFooter);
   app.require_subcommand(1);
   const std::pair<const char*, std::vector<Command>> groups[] = {
-      {"Rescue",
+      {"Recovery",
        {kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
         kUndoCommand}},
-      {"Afterwards", {kRejoinCommand, kNextCommand, kReportCommand}},
-      {"Look",
+      {"After a recovery", {kRejoinCommand, kNextCommand, kReportCommand}},
+      {"Inspection",
        {kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
         kCompareCommand}},
       {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
@@ -174,14 +184,13 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
       std::string name = command.name;
       CLI::App* parent = &app;
       if (const std::size_t space = name.find(' '); space != std::string::npos) {
-        parent = app.add_subcommand(name.substr(0, space), "snapshot files from a stopped survivor")
+        parent = app.add_subcommand(name.substr(0, space), "save a snapshot of a stopped member")
                      ->require_subcommand(1)
                      ->group(group);
         name.erase(0, space + 1);
       }
       CLI::App* const added = parent->add_subcommand(name, command.help);
-      if (parent == &app)
-        added->group(*command.help == '\0' || (command.for_experts && !all) ? "" : group);
+      if (parent == &app) added->group(group);
       if (*command.examples != '\0') added->footer(std::string("\nExamples:") + command.examples);
       added->callback([&chosen, run = command.declare(*added)] { chosen = run; });
       if (!all) continue;
@@ -205,10 +214,10 @@ Status RefuseStandIns(const CLI::App& app) {
           typed, [](const std::string& each) { return each.contains("://BUCKET"); });
       if (names_bucket) word = "BUCKET";
       if (word.empty() || (!names_bucket && !std::ranges::contains(typed, word))) continue;
-      return Fail(
-          ErrorKind::kUsage, "stand-in",
-          fmt::format("{} {}: {} stands for one of your own", option->get_name(), word, word),
-          fmt::format("{}: {}", option->get_name(), option->get_description()));
+      return Fail(ErrorKind::kUsage, "stand-in",
+                  fmt::format("{} {}: {} is a placeholder; replace it with your own value",
+                              option->get_name(), word, word),
+                  fmt::format("{}: {}", option->get_name(), option->get_description()));
     }
   }
   return {};
@@ -221,12 +230,12 @@ std::string Complaint(const CLI::App* command, const CLI::Error& error) {
     command = command->get_subcommands().front();
     name += " " + command->get_name();
   }
-  std::string hint = fmt::format("etcd-rescue help{} says what there is", name);
+  std::string hint = fmt::format("run `etcd-rescue help{}` for usage", name);
   const std::string examples = command->get_footer();
   const std::size_t first = examples.find("\n  etcd-rescue ");
   if (error.get_name() == "RequiredError" && first != std::string::npos) {
     const std::size_t begin = first + 3;
-    hint = "as in: " + examples.substr(begin, examples.find('\n', begin) - begin);
+    hint = "follow this example: " + examples.substr(begin, examples.find('\n', begin) - begin);
   }
   return fmt::format("error: {}\n  what next: {}\n", error.what(), hint);
 }
@@ -239,25 +248,21 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
   const bool all = std::ranges::contains(typed, "--help-all");
   std::ranges::replace(typed, "--help-all", "--help");
   if (typed.empty()) {
-    Console(STDERR_FILENO).Line(kFirstWords);
+    Console(STDERR_FILENO).Line(Overview());
     return static_cast<int>(ErrorKind::kUsage);
   }
-  CLI::App app{"Rescues etcd from the last survivor of a cluster that lost its quorum.",
-               "etcd-rescue"};
+  CLI::App app{"Finds out why etcd is down, and repairs it.", "etcd-rescue"};
   app.set_version_flag(
-      "--version", fmt::format("etcd-rescue {}{}\nfor data directories and backups{}",
+      "--version", fmt::format("etcd-rescue {}{}\n"
+                               "supports data directories and backups{}",
                                RESCUE_VERSION, commit.empty() ? "" : fmt::format(" ({})", commit),
                                kIsOneFile ? "" : ", encrypted disks and TPMs"));
   app.failure_message(Complaint);
   std::function<int(const Typed&)> chosen;
   Declare(app, all, chosen);
   const std::string& first = typed.front();
-  const auto instead = InsteadOf(app, first);
-  if (!first.starts_with('-') && instead) {
-    Console(STDERR_FILENO)
-        .Line(fmt::format("error: there is no command {}{}", Printable(first, 40),
-                          instead->empty() ? "; etcd-rescue help lists them"
-                                           : fmt::format("; did you mean {}?", *instead)));
+  if (const auto unknown = UnknownCommand(app, typed)) {
+    Console(STDERR_FILENO).Lines(*unknown);
     return static_cast<int>(ErrorKind::kUsage);
   }
   const bool as_json = std::ranges::contains(typed, "--json");
@@ -267,7 +272,7 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
     if (error.get_exit_code() != 0 && as_json) {
       Console(STDOUT_FILENO)
           .Line(JsonText(report::FrameJson(first, Fail(ErrorKind::kUsage, "usage", error.what(),
-                                                       "etcd-rescue help says what there is"))));
+                                                       "run `etcd-rescue help` for usage"))));
       return static_cast<int>(ErrorKind::kUsage);
     }
     if (app.exit(error) != 0) return static_cast<int>(ErrorKind::kUsage);

@@ -23,9 +23,11 @@ Result<etcd::SurvivorSummary> ReadInspected(const std::string& path,
       document->is_object() ? document->value("survivor", nlohmann::json()) : nlohmann::json());
   if (!summary) {
     const std::size_t line = LineOfField(AsText(*text), "survivor." + summary.error().message);
-    return Fail(ErrorKind::kUsage, summary.error().code,
-                fmt::format("read {}: {}this is not what `inspect --json` of this version prints",
-                            path, line == 0 ? "" : fmt::format("line {}: ", line)));
+    return Fail(
+        ErrorKind::kUsage, summary.error().code,
+        fmt::format(
+            "cannot read {}: {}not valid `inspect --json` output of this etcd-rescue version", path,
+            line == 0 ? "" : fmt::format("line {}: ", line)));
   }
   summary->label = path;
   static const nlohmann::json::json_pointer kStop("/taken_over/stop");
@@ -54,7 +56,8 @@ void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Fo
     return survivor.hash || !survivor.has_backend;
   });
   if (all || !comparison.common) return;
-  found.lines.push_back("the data itself was not compared; for that, run on each machine");
+  found.lines.push_back(
+      "The keys and values were not compared. To compare them, run this on each machine:");
   found.lines.push_back(fmt::format("  etcd-rescue inspect --json --hash-at {}:{}",
                                     revision != 0 ? revision : comparison.common->revision,
                                     comparison.common->compact_revision));
@@ -76,9 +79,9 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
   ASSIGN_OR_RETURN(const auto requests, MakeRequests(here));
   if (requests.size() + inspected.size() < 2) {
     return Fail(ErrorKind::kUsage, "no-target",
-                "choose what to compare: at least two survivors are needed",
-                "name the data directory (--data-dir), the disk (--disk), or what `inspect "
-                "--json` printed, of each");
+                "cannot compare: at least two survivors are required",
+                "for each survivor, give its data directory (--data-dir), its disk (--disk), or a "
+                "file with its `inspect --json` output");
   }
   ASSIGN_OR_RETURN(auto comparison,
                    session::CompareSurvivors(requests, looking.observer, looking.outcomes));
@@ -119,8 +122,8 @@ struct CompareCommand {
     command.get_option("--data-dir")->allow_extra_args();
     command
         .add_option("--hash-at", revision,
-                    "of survivors on other machines: the revision at which their data is to be "
-                    "compared; default: the newest that all have")
+                    "revision at which to compare survivors on other machines; default: the latest "
+                    "revision that all of them have")
         ->type_name("REVISION");
     places.Add(command, session::Option::kReading);
   }
@@ -133,14 +136,13 @@ struct CompareCommand {
 
 }  // namespace
 
-const Command kCompareCommand = {
-    .name = "compare",
-    .help = "which of several survivors is ahead, and do they hold the same data",
-    .examples = R"(
+const Command kCompareCommand = {.name = "compare",
+                                 .help = "find out which of several survivors has the newest data",
+                                 .examples = R"(
   etcd-rescue compare node-a/etcd node-b/etcd
   etcd-rescue compare --disk /dev/vdb --disk /dev/vdc --secret master-secret.json
   ssh node-b etcd-rescue inspect --json | etcd-rescue compare /var/lib/etcd -
-Exit code 6 when the survivors hold different data, 7 when they are of different clusters.)",
-    .declare = Own<CompareCommand>};
+The exit code is 6 if the survivors have different data, and 7 if they are from different clusters.)",
+                                 .declare = Own<CompareCommand>};
 
 }  // namespace rescue::cli

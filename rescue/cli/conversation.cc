@@ -7,6 +7,7 @@
 #include "rescue/base/command.h"
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
+#include "rescue/cli/confirmation.h"
 #include "rescue/cli/new_machine.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/whole_command.h"
@@ -14,7 +15,6 @@
 #include "rescue/observe/observe.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/report.h"
-#include "rescue/secret/prompt.h"
 
 namespace rescue::cli {
 namespace {
@@ -61,10 +61,11 @@ Status AskForWord(const session::Request& request, const session::Outcome& outco
   const std::vector<std::string> words =
       outcome.plan ? report::ConfirmingWords(*outcome.plan) : std::vector<std::string>{"undo"};
   const std::string& place = request.disk ? request.disk->name : request.data_directory;
-  const std::string question =
-      fmt::format("\r\nType {} to write to {}, anything else to leave: ", words.front(),
-                  place.empty() ? "this disk" : place);
-  if (secret::IsTyped(question, words)) return {};
+  const std::string question = fmt::format(
+      "\r\n"
+      "Type {} to write to {}, or anything else to cancel: ",
+      words.front(), place.empty() ? "this disk" : place);
+  if (Confirm(question, words, /*uses_secret=*/request.disk.has_value())) return {};
   return Fail(ErrorKind::kRefused, kDeclined, "Nothing was written");
 }
 
@@ -111,8 +112,9 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
   if (!words.plan_file) return Fail(words.plan_file.error());
   // A script may run on another machine than it was meant for.
   if (words.is_guess && words.yes) {
-    return Fail(ErrorKind::kUsage, "no-target", "write without asking: nobody has said where",
-                "with --yes, name the data directory");
+    return Fail(ErrorKind::kUsage, "no-target",
+                "--yes requires an explicit target, and none was given",
+                "specify the data directory on the command line");
   }
   auto made = MakeRequest(words.places);
   // The error would suggest a restore, which is wrong if only this member's data is gone.
@@ -129,13 +131,13 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
     at.revision = std::strtoull(words.hash_at.c_str(), &end, 10);
     if (*end == ':') at.compact_revision = std::strtoull(end + 1, &end, 10);
     if (*end != '\0') {
-      return Fail(ErrorKind::kUsage, "usage", "--hash-at: not a revision: " + words.hash_at);
+      return Fail(ErrorKind::kUsage, "usage", "--hash-at: invalid revision: " + words.hash_at);
     }
   }
   if (!request.change.backup.from.empty()) {
     if (words.has_strategy && request.change.options.strategy != etcd::Strategy::kRestore) {
       return Fail(ErrorKind::kUsage, "not-for-strategy",
-                  "restore from a backup: --from belongs to --strategy restore");
+                  "--from can only be used with --strategy restore");
     }
     request.change.options.strategy = etcd::Strategy::kRestore;
   }
@@ -171,7 +173,8 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
   // Scripts run the command behind `next`, so an override of a safety check has another label.
   std::string label = std::ranges::any_of(commands, &WholeCommand::overrides) ? "override" : "next";
   if (commands.size() > 1) {
-    lines.push_back({std::exchange(label, ""), "with the name that etcd has on this node:"});
+    lines.push_back({std::exchange(label, ""),
+                     "run the command that has the name of this node's etcd member:"});
   }
   for (const WholeCommand& command : commands) {
     lines.push_back({std::exchange(label, ""),
@@ -258,8 +261,9 @@ Status Conversation::Work() {
   if (request_->before_undo) RETURN_IF_ERROR(report::CheckUndo(outcome_));
   if (!only_shows_ || outcome_.nothing_to_do()) return {};
   return Fail(ErrorKind::kRefused, "not-confirmed",
-              json_ ? "nothing was written" : "nothing was written: there is no terminal to ask on",
-              "add --yes to write without being asked");
+              json_ ? "nothing was written"
+                    : "nothing was written: there is no terminal to ask for confirmation",
+              "add --yes to write without confirmation");
 }
 
 // Where it ends for want of a name, once more with that of this machine.
@@ -334,7 +338,7 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
   std::vector<report::AnswerLine> lines = {{"", "The cluster is healthy and needs no rescue."}};
   if (!diagnosis.is_healthy()) {
     lines = report::CauseLines(diagnosis);
-    lines.push_back({"plan", "none: " + refusal.message});
+    lines.push_back({"plan", "not needed: " + refusal.message});
     report::SayCure(diagnosis.first(), lines);
   }
   (void)Finish({}, /*has_written=*/false, [&](Console& out) { out.Lines(report::ToText(lines)); });
@@ -350,8 +354,8 @@ void Conversation::Say(const Status& status, Console& out) const {
     auto answer = report::Answer(command_, outcome_, words_.next);
     if (own_) {
       answer.insert(answer.begin() + 1,
-                    {"member", fmt::format("{}, at {}: this machine's name and address", own_->name,
-                                           own_->peer_url)});
+                    {"member", fmt::format("{} at {} (this machine's host name and address)",
+                                           own_->name, own_->peer_url)});
     }
     if (!words_.out.empty()) {
       answer.push_back({"next",

@@ -26,7 +26,7 @@ struct RescueWords {
     places.Add(command, session::Option::kJournal | kinds);
   }
   void AddYes(CLI::App& command, const char* help) {
-    Group(command, "What to change");
+    Group(command, "Changes");
     command.add_flag("--yes", yes, help);
   }
 };

@@ -72,51 +72,66 @@ struct DeletedCommand {
     places.Declare(app);
     // The positional arguments are object names here, so declare --data-dir as a flag only.
     app.remove_option(app.get_option("--data-dir"));
-    Group(app, "What to work on");
+    Group(app, "Target");
     app.add_option("--data-dir", places.directories, "etcd's data directory, or a snapshot file")
         ->allow_extra_args(false)
         ->type_name("DIR");
     app.add_option("--etcd-prefix", etcd_prefix,
                    "the API server's --etcd-prefix; default: detected")
         ->type_name("PREFIX");
-    Group(app, "What to bring back");
+    Group(app, "Selection");
     app.add_option("NAME", selector.names,
-                   "a namespace, a CRD (widgets.example.com), or an object (vault/db)");
+                   "a namespace, a CRD, or an object such as vault/db; a CRD is named like "
+                   "widgets.example.com");
     const std::array filters = {
-        app.add_option("--incident", selector.incidents, "an incident, by its number in the list")
+        app.add_option("--incident", selector.incidents,
+                       "select an incident by its number in the list")
             ->allow_extra_args(false)
             ->type_name("NUMBER"),
-        app.add_option("--kind", selector.kinds, "only these kinds, such as secret,pvc")
+        app.add_option("--kind", selector.kinds, "select only these kinds, such as secret,pvc")
             ->allow_extra_args(false)
             ->delimiter(',')
             ->type_name("KIND"),
         app.add_option("--since", since,
-                       "everything deleted since then: 10m, 14:05, 2026-12-26T14:05Z")
+                       "select what was deleted since this time; for example 10m, 14:05 or "
+                       "2026-12-26T14:05Z")
             ->type_name("TIME"),
-        app.add_option("--until", until, "everything deleted until then")->type_name("TIME"),
-        app.add_flag("--all", selector.all, "all incidents, not only the newest")};
-    app.add_flag("--list", only_lists, "list the selection instead of printing its documents");
+        app.add_option("--until", until, "select what was deleted up to this time")
+            ->type_name("TIME"),
+        app.add_flag("--all", selector.all, "select all incidents, not only the latest")};
+    app.add_flag("--list", only_lists, "list the selected objects instead of printing manifests");
     places.Add(app, session::Option::kBackupPlace);
-    Group(app, "What to bring back");
-    app.add_flag("--older", older,
-                 "list an object's earlier versions; restore values not proven to be the last");
-    app.add_option("--at", version, "print this version from the list of --older")
+    Group(app, "Selection");
+    app.add_flag(
+        "--older", older,
+        "list the earlier versions of an object; also restore values that may not be the latest");
+    app.add_option("--at", version, "print this version, as listed by --older")
         ->type_name("VERSION");
     app.add_option("--encryption-config", encryption,
-                   "the API server's EncryptionConfiguration; default: what its manifest names")
+                   "the API server's EncryptionConfiguration; default: the file named in the API "
+                   "server's manifest")
         ->type_name("FILE");
-    app.add_flag("--show-secrets", show_secrets, "print Secrets on a terminal, too");
+    app.add_flag("--show-secrets", show_secrets, "print Secrets even if the output is a terminal");
     Group(app, "Without Kubernetes");
     auto* const keys =
-        app.add_option("--prefix", prefix, "list keys that start with this")->type_name("KEY");
+        app.add_option("--prefix", prefix, "list deleted etcd keys that start with this prefix")
+            ->type_name("KEY");
     for (CLI::Option* const filter : filters) filter->excludes(keys);
     auto* const value =
-        app.add_flag("--value", show_value, "print the value of the only key as it is")
+        app.add_flag("--value", show_value, "print the raw value; exactly one key must match")
             ->needs(keys);
-    app.add_option("--to", folder, "write the values into files there, each with its command")
+    app.add_option(
+           "--to", folder,
+           "write each value to a file in this directory, and print the commands that restore them")
         ->needs(keys)
         ->excludes(value)
         ->type_name("DIR");
+    // The short help must fit on a screen. The command prints most of these when they are needed.
+    for (const char* const name : {"--etcd-prefix", "--until", "--all", "--at",
+                                   "--encryption-config", "--show-secrets", "--value", "--to"}) {
+      CLI::Option* const option = app.get_option(name);
+      option->group(std::string(kForExperts) + option->get_group());
+    }
   }
 
   int Run(const Typed&) const {
@@ -155,8 +170,8 @@ struct DeletedCommand {
     }
     if (!version.empty() && (places.json || (!prefix && selector.names.size() != 1))) {
       return Fail(ErrorKind::kUsage, "not-one-key",
-                  "--at needs the name of one object, and excludes --json",
-                  "etcd-rescue deleted NAMESPACE/NAME --older lists its versions");
+                  "--at requires the name of exactly one object, and cannot be used with --json",
+                  "list an object's versions with `etcd-rescue deleted NAMESPACE/NAME --older`");
     }
     return {};
   }
@@ -249,15 +264,16 @@ struct DeletedCommand {
       report::Row(lines, "bring back", "{} --incident {}{} | kubectl create -f -", command,
                   plan.incident, older ? " --older" : "");
       if (!plan.waiting.empty()) {
-        report::Row(lines, "", "and repeat that for {} objects that need a CRD or an owner first",
+        report::Row(lines, "",
+                    "then run it again for {} objects whose CRD or owner must exist first",
                     plan.waiting.size());
       }
     }
     report::TextLines then = plan.missing.then;
     if (then.size() > kMaxListedCommands && !places.verbose) {
       then.resize(kMaxListedCommands);
-      then.push_back(
-          fmt::format("and {} more: -v lists them", plan.missing.then.size() - kMaxListedCommands));
+      then.push_back(fmt::format("and {} more (use -v to list them)",
+                                 plan.missing.then.size() - kMaxListedCommands));
     }
     report::List(lines, "then", then);
     return lines;
@@ -298,13 +314,14 @@ struct DeletedCommand {
 
   Status NothingMatches(const undelete::Missing& missing) const {
     const std::string names = Printable(fmt::format("{}", fmt::join(selector.names, " ")));
-    return Fail(ErrorKind::kUsage, "nothing-deleted",
-                fmt::format("no deletion below {} matches {}", Printable(missing.scope.prefix),
-                            names.empty() ? "this selection" : names),
-                !missing.gaps.empty() ? missing.gaps.front()
-                                      : "etcd-rescue deleted lists the known deletions; --from "
-                                        "searches a snapshot, too; --older "
-                                        "lists the earlier versions of an object that exists");
+    return Fail(
+        ErrorKind::kUsage, "nothing-deleted",
+        fmt::format("no deleted object under {} matches {}", Printable(missing.scope.prefix),
+                    names.empty() ? "this selection" : names),
+        !missing.gaps.empty()
+            ? missing.gaps.front()
+            : "run `etcd-rescue deleted` to list the known deletions; add --from to search a "
+              "snapshot too, or --older to list the earlier versions of an existing object");
   }
 
   // Standard output has only the documents for kubectl. Everything else goes to standard error.
@@ -340,14 +357,18 @@ struct DeletedCommand {
     }
     if (hidden == 0) return;
     Console(STDERR_FILENO)
-        .Line(fmt::format("{} Secrets are not shown on a terminal: --show-secrets", hidden));
+        .Line(fmt::format("{} Secrets were not printed to the terminal. Redirect the output, or "
+                          "add --show-secrets.",
+                          hidden));
   }
 
   int PrintValue(std::string_view key, ByteView value) const {
     return Finish({}, /*has_written=*/false, [&](Console& out) {
       if (!HidesSecrets() || !undelete::IsStoredSecret(key, value)) return out.Raw(AsText(value));
       Console(STDERR_FILENO)
-          .Line("A Secret is not shown on a terminal: redirect it, or add --show-secrets");
+          .Line(
+              "The Secret was not printed to the terminal. Redirect the output, or add "
+              "--show-secrets.");
     });
   }
 
@@ -384,9 +405,10 @@ struct DeletedCommand {
   std::string PutCommand(const OpenedData& data, const undelete::MissingObject& key,
                          const std::string& file, bool is_empty) const {
     // etcdctl rejects empty input.
-    return fmt::format("{} put -- {} {}{}", data.Etcdctl(), ShellWord(key.key),
-                       is_empty ? "''" : "< " + ShellWord((fs::path(folder) / file).string()),
-                       key.had_lease ? "  # it had a lease, and will no longer expire" : "");
+    return fmt::format(
+        "{} put -- {} {}{}", data.Etcdctl(), ShellWord(key.key),
+        is_empty ? "''" : "< " + ShellWord((fs::path(folder) / file).string()),
+        key.had_lease ? "  # this key had a lease; the restored key will not expire" : "");
   }
 
   int RunKeys() const {
@@ -418,12 +440,11 @@ struct DeletedCommand {
         versions = found->List(nullptr);
       }
       if (!show_value || values.size() == 1) return {};
-      return Fail(
-          ErrorKind::kUsage, "not-one-key",
-          fmt::format("print a value: {} deleted keys start with {}", values.size(),
-                      Printable(*prefix)),
-          "name one key in full with --prefix; --to DIR writes them all; for a key that exists, "
-          "--older without --value lists its versions");
+      return Fail(ErrorKind::kUsage, "not-one-key",
+                  fmt::format("--value requires exactly one key, but {} deleted keys start with {}",
+                              values.size(), Printable(*prefix)),
+                  "give the full key with --prefix, or write all values with --to DIR; to list the "
+                  "versions of an existing key, use --older without --value");
     });
     if (status && show_value) return PrintValue(values.begin()->first, values.begin()->second);
     if (status && !commands.empty()) {
@@ -454,8 +475,7 @@ const Command kDeletedCommand = {.name = "deleted",
   etcd-rescue deleted --kind clusterrolebinding --since 10m | kubectl create -f -
   etcd-rescue deleted vault/db --from snapshot.db | kubectl create -f -
   etcd-rescue deleted vault/db --older
-  etcd-rescue deleted --prefix /service/
-etcd may be running. This command changes nothing: it prints documents for kubectl.)",
+etcd may be running. This command does not change etcd: it prints manifests for kubectl.)",
                                  .declare = Own<DeletedCommand>};
 
 }  // namespace rescue::cli

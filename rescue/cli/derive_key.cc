@@ -18,8 +18,9 @@ Status CheckGoesToAPipe() {
     return {};
   }
   return Fail(ErrorKind::kRefused, "not-a-pipe",
-              "print the disk's key: standard output is no pipe, the key would be shown or kept",
-              "pipe it into the program that needs it, or insist with --force");
+              "refusing to print the disk key: standard output is not a pipe, so the key would be "
+              "displayed or stored",
+              "pipe the output into the program that needs the key, or add --force");
 }
 
 Status PrintKey(const secret::Secret& secret, const std::string& luks_uuid) {
@@ -44,11 +45,11 @@ struct KeyCommand {
   PlaceWords words;  // of the secret
 
   void Declare(CLI::App& command) {
-    Group(command, "The key");
+    Group(command, "Key");
     command.add_option("--luks-uuid", luks_uuid, "the disk's LUKS UUID")
         ->required()
         ->type_name("UUID");
-    command.add_flag("--force", force, "also where it would be shown or kept: no pipe");
+    command.add_flag("--force", force, "print the key even if standard output is not a pipe");
     words.Add(command, session::Option::kSecret);
     command.get_option("--secret")->required();
   }
@@ -68,10 +69,9 @@ struct KeyCommand {
 
 const Command kDeriveKeyCommand = {
     .name = "derive-key",
-    .help = "print a disk's key, derived from the master secret, in hexadecimal",
+    .help = "derive a disk key from the master secret, and print it in hexadecimal",
     .examples = R"(
   etcd-rescue derive-key --luks-uuid UUID --secret master-secret.json | cryptsetup open ...)",
-    .declare = Own<KeyCommand>,
-    .for_experts = true};
+    .declare = Own<KeyCommand>};
 
 }  // namespace rescue::cli

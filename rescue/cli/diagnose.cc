@@ -53,13 +53,13 @@ struct DiagnoseCommand {
 }  // namespace
 
 const Command kDiagnoseCommand = {.name = "diagnose",
-                                  .help = "say why etcd is down, and what to type next",
+                                  .help = "show why etcd is down, and what to run next",
                                   .examples = R"(
   etcd-rescue diagnose
   etcd-rescue diagnose /var/lib/etcd --json
   etcd-rescue diagnose --disk /dev/vdb
-Nothing is written, and etcd may be running, crash-looping or stopped. The exit code is 0 if etcd is
-healthy, and 1 if something is to be done.)",
+This command is read-only. etcd may be running, crash-looping or stopped. The exit code is 0 if etcd
+is healthy, and 1 if something needs attention.)",
                                   .declare = Own<DiagnoseCommand>};
 
 }  // namespace rescue::cli

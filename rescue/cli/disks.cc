@@ -11,9 +11,7 @@ namespace {
 struct DisksCommand {
   bool json = false;
 
-  void Declare(CLI::App& command) {
-    command.add_flag("--json", json, "one JSON document on standard output");
-  }
+  void Declare(CLI::App& command) { command.add_flag("--json", json, "print the result as JSON"); }
   int Run(const Typed&) const {
     const auto disks = session::FindDisks();
     const Status status = disks ? Status() : Fail(disks.error());
@@ -34,10 +32,11 @@ struct DisksCommand {
 
 }  // namespace
 
-const Command kDisksCommand = {.name = "disks",
-                               .help = "list disks, what lies on them, and where an etcd is",
-                               .examples = R"(
+const Command kDisksCommand = {
+    .name = "disks",
+    .help = "list disks and their contents, and show which ones hold etcd data",
+    .examples = R"(
   etcd-rescue disks --json)",
-                               .declare = Own<DisksCommand>};
+    .declare = Own<DisksCommand>};
 
 }  // namespace rescue::cli

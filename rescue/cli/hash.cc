@@ -25,12 +25,11 @@ struct HashCommand {
 
 const Command kHashCommand = {
     .name = "hash",
-    .help = "hash of the key space at a revision, to compare with other members",
+    .help = "hash the key space at a revision, to compare it with other members",
     .examples = R"(
   etcd-rescue hash /var/lib/etcd --rev 81234
   etcd-rescue hash snapshot.db
-The number that `etcdctl endpoint hashkv --rev N` and `etcdutl hashkv --rev N` print.)",
-    .declare = Own<HashCommand>,
-    .for_experts = true};
+Prints the same hash as `etcdctl endpoint hashkv --rev N` and `etcdutl hashkv --rev N`.)",
+    .declare = Own<HashCommand>};
 
 }  // namespace rescue::cli

@@ -15,18 +15,20 @@ struct InitializeCommand {
     places.Declare(command);
     command
         .add_option("--validation", validation,
-                    "sanity (structure, revision) or full (and every page, the log)")
+                    "sanity checks the structure and the revision; full also checks every database "
+                    "page and the WAL")
         ->check(CLI::IsMember({"sanity", "full"}));
     command
         .add_option("--owner", owner,
-                    "what safe_guard beside the data directory must say (etcdbrctl puts the "
-                    "pod's namespace there)")
+                    "expected content of the safe_guard file; etcdbrctl writes the pod's namespace "
+                    "to this file, next to the data directory")
         ->type_name("TEXT");
     places.Add(command, session::Option::kForInitialize);
-    Group(command, "What to change");
+    Group(command, "Changes");
     command
         .add_flag("--yes", yes,
-                  "really restore; at worst, an older state takes the member's place, until undo")
+                  "restore if necessary; at worst, older data replaces the member's data and you "
+                  "must run undo")
         ->needs(command.get_option("--from"));
     places.Add(command, session::Option::kJournal);
   }
@@ -50,18 +52,19 @@ struct InitializeCommand {
 
 }  // namespace
 
-const Command kInitializeCommand = {.name = "initialize",
-                                    .help = "leave a valid data directory alone, restore any other",
-                                    .examples = R"(
+const Command kInitializeCommand = {
+    .name = "initialize",
+    .help = "validate a data directory, and restore it from a backup if it is invalid",
+    .examples = R"(
   etcd-rescue initialize --data-dir /var/etcd/data/new.etcd --validation full
   etcd-rescue initialize --data-dir /var/etcd/data/new.etcd --from /backups/etcd-main \
     --owner shoot--a --name etcd-main-0 --peer-url https://etcd-main-0:2380 --yes
-For automation, before etcd starts. Verdicts are those of etcdbrctl's initialize: a valid directory
-is left alone; one that is not valid is restored from --from as `apply` does it, with journal,
-verification and undo; a wrong volume is refused. Without --yes it says what it would do.
-Exit code 0: valid, or restored; 6: to be restored, and there is no --yes or no backup; 7: refused
-(wrong volume, in use); 9: an earlier restore was interrupted, undo takes it back. Others as apply.)",
-                                    .declare = Own<InitializeCommand>,
-                                    .for_experts = true};
+Run this from automation before etcd starts. Like `etcdbrctl initialize`, it leaves a valid data
+directory unchanged, restores an invalid one from --from, and refuses to work on the wrong volume.
+A restore works as in `apply`, with verification and an undo journal. Without --yes, the command
+only shows what it would do.
+Exit codes: 0 valid or restored; 6 a restore is needed, but --yes or a backup is missing; 7 refused
+(wrong volume, or in use); 9 an earlier restore was interrupted (run undo). Others are as in apply.)",
+    .declare = Own<InitializeCommand>};
 
 }  // namespace rescue::cli

@@ -10,7 +10,7 @@ struct InspectCommand {
     words.Declare(command, session::Option::kReading);
     command
         .add_option("--hash-at", words.hash_at,
-                    "also hash the data at this revision, as `compare` asks for it")
+                    "also hash the data at this revision, for `compare`")
         ->type_name("REVISION");
   }
   int Run(const Typed& typed) const { return Converse(session::Command::kInspect, words, typed); }
@@ -19,7 +19,7 @@ struct InspectCommand {
 }  // namespace
 
 const Command kInspectCommand = {.name = "inspect",
-                                 .help = "say what is there; nothing is written",
+                                 .help = "show the state of a member's data (read-only)",
                                  .examples = R"(
   etcd-rescue inspect /var/lib/etcd
   etcd-rescue inspect --disk /dev/vdb --secret master-secret.json)",

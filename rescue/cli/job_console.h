@@ -39,7 +39,7 @@ struct ConsoleWords {
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", appliance,
-                     "the machine is there for this only: it may be powered off and rebooted");
+                     "run as the rescue image; allows powering off and rebooting the machine");
   }
 };
 

@@ -18,19 +18,21 @@ struct KeysCommand {
 
   void Declare(CLI::App& command) {
     places.Declare(command, /*with_file=*/true);
-    AddRevision(command, revision, "as they were at this revision; default: the latest");
-    command.add_option("--prefix", prefix, "keys that start with this")->type_name("KEY");
-    command.add_option("--from", from, "keys from this one on")->type_name("KEY");
+    AddRevision(command, revision, "show the keys as of this revision; default: the latest");
+    command.add_option("--prefix", prefix, "show only keys that start with this prefix")
+        ->type_name("KEY");
+    command.add_option("--from", from, "start the list at this key")->type_name("KEY");
     command
-        .add_option("--limit", limit,
-                    "at most so many keys; 0: all; default: 20 on a terminal, else all")
+        .add_option(
+            "--limit", limit,
+            "show at most this many keys, or all with 0; default: 20 on a terminal, otherwise all")
         ->check(CLI::NonNegativeNumber)
         ->type_name("N");
-    command.add_flag("--values", values, "show the values, too");
+    command.add_flag("--values", values, "also show the values");
     command
         .add_flag("--usage", usage,
-                  "show what fills the database: keys and bytes for each prefix, or for each "
-                  "directory below --prefix; also works while etcd runs")
+                  "show what uses space in the database; counts keys and bytes for each prefix, or "
+                  "for each directory under --prefix, and works while etcd is running")
         ->excludes("--values", "--rev", "--from");
   }
   int Run(const Typed&) const {
@@ -65,13 +67,13 @@ struct KeysCommand {
 }  // namespace
 
 const Command kKeysCommand = {.name = "keys",
-                              .help = "list keys with revisions, lease and size",
+                              .help = "list keys with their revisions, lease and size",
                               .examples = R"(
   etcd-rescue keys /var/lib/etcd --prefix /registry/pods/ --limit 20
   etcd-rescue keys /var/lib/etcd --prefix /registry/secrets/ --rev 81234
   etcd-rescue keys snapshot.db --from /registry/m --values --json
   etcd-rescue keys /var/lib/etcd --usage
-Keys and values are shown with \xNN for what is not text; --json has them in base64.)",
+Bytes that are not printable are shown as \xNN. With --json, keys and values are base64-encoded.)",
                               .declare = Own<KeysCommand>};
 
 }  // namespace rescue::cli

@@ -96,20 +96,21 @@ int LookAtBackend(const PlaceWords& words, const char* name,
 
 int ShowAfterwards(const PlaceWords& words, const char* name,
                    Result<std::string> (*take)(const datadir::Target&, Found&)) {
-  return ShowFound(
-      words, name, /*has_written=*/false, [&](Looking& looking, Found& found) -> Status {
-        PlaceWords here = words;
-        if (here.directories.empty() && here.disks.empty()) {
-          ASSIGN_OR_RETURN(here.directories, datadir::LocalDataDirectories());
-          if (here.directories.empty()) {
-            return Fail(ErrorKind::kUsage, "no-target", "no etcd has data on this machine",
-                        "on the node of a member that votes, `etcd-rescue next` says how this one "
-                        "comes back");
-          }
-        }
-        return looking.Beside(here,
-                              [&](const datadir::Target& target) { return take(target, found); });
-      });
+  return ShowFound(words, name, /*has_written=*/false,
+                   [&](Looking& looking, Found& found) -> Status {
+                     PlaceWords here = words;
+                     if (here.directories.empty() && here.disks.empty()) {
+                       ASSIGN_OR_RETURN(here.directories, datadir::LocalDataDirectories());
+                       if (here.directories.empty()) {
+                         return Fail(ErrorKind::kUsage, "no-target",
+                                     "no etcd data directory was found on this machine",
+                                     "run `etcd-rescue next` on the node of a voting member to see "
+                                     "how to add this node again");
+                       }
+                     }
+                     return looking.Beside(
+                         here, [&](const datadir::Target& target) { return take(target, found); });
+                   });
 }
 
 std::string OnlyFile(const PlaceWords& words) {
@@ -120,7 +121,7 @@ std::string OnlyFile(const PlaceWords& words) {
 }
 
 void AddRevision(CLI::App& command, std::uint64_t& revision, const char* help) {
-  Group(command, "What to show");
+  Group(command, "Selection");
   command.add_option("--rev", revision, help)->check(CLI::NonNegativeNumber)->type_name("REVISION");
 }
 

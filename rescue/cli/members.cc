@@ -14,7 +14,7 @@ struct MembersCommand {
         const auto audit = etcd::AuditMembership(findings);
         found.Take(audit);
         if (!places.verbose) found.lines = report::Brief(audit);
-        return fmt::format("{} members in {} places, {} differences", audit.rows.size(),
+        return fmt::format("{} members in {} membership sources, {} differences", audit.rows.size(),
                            audit.places.size(), audit.differences.size());
       });
     });
@@ -25,7 +25,7 @@ struct MembersCommand {
 
 const Command kMembersCommand = {
     .name = "members",
-    .help = "who is in the cluster, according to every place that says so",
+    .help = "list the members recorded in the WAL, the database and the .snap file",
     .examples = R"(
   etcd-rescue members /var/lib/etcd
   etcd-rescue members --disk /dev/vdb --secret master-secret.json)",

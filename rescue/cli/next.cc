@@ -33,9 +33,10 @@ Status FindProgressHere(PlaceWords words, Progress& progress) {
     progress.diagnosis = observe::DiagnoseMissingDirectory();
     ASSIGN_OR_RETURN(words.directories, datadir::LocalDataDirectories());
     if (words.directories.empty()) {
-      return Fail(ErrorKind::kUsage, "no-target", "no etcd has data on this machine",
-                  "on the node of a member that votes, `etcd-rescue next` says how this one "
-                  "comes back");
+      return Fail(ErrorKind::kUsage, "no-target",
+                  "no etcd data directory was found on this machine",
+                  "run `etcd-rescue next` on the node of a voting member to see how to add this "
+                  "node again");
     }
   }
   ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
@@ -88,14 +89,13 @@ struct NextCommand {
 
 }  // namespace
 
-const Command kNextCommand = {
-    .name = "next",
-    .help = "how far it is to three members that vote, and what to type next",
-    .examples = R"(
+const Command kNextCommand = {.name = "next",
+                              .help = "show the next step back to three voting members",
+                              .examples = R"(
   etcd-rescue next
   etcd-rescue next /var/lib/etcd --json
-On any node with a member, at any time after a rescue. Nothing is written, and an etcd that runs is
-not disturbed.)",
-    .declare = Own<NextCommand>};
+Run it on any member's node, at any time after a recovery. It is read-only and does not disturb a
+running etcd.)",
+                              .declare = Own<NextCommand>};
 
 }  // namespace rescue::cli

@@ -126,10 +126,10 @@ void StageLines::Progress(session::Stage stage, std::uint64_t done, std::uint64_
 void StageLines::HearSignals(session::Stage stage) {
   if (heard_ || !SignalsWait::HasCome()) return;
   heard_ = true;
-  console_.Line(fmt::format("{:<9} {}", report::Name(stage),
-                            SignalsWait::AskToEnd()
-                                ? "ends after this stage: the disk is closed first"
-                                : "goes on to its end; undo takes it back"));
+  console_.Line(fmt::format(
+      "{:<9} {}", report::Name(stage),
+      SignalsWait::AskToEnd() ? "interrupted: stopping after this stage, once the disk is closed"
+                              : "cannot be interrupted and will finish; use undo to roll it back"));
 }
 
 void StageLines::Working(session::Stage stage, std::string_view object, std::uint64_t done,
@@ -144,8 +144,8 @@ void StageLines::Working(session::Stage stage, std::string_view object, std::uin
   const auto rate =
       took > 0.2 ? static_cast<std::uint64_t>(static_cast<double>(done - first_) / took) : 0;
   if (rate > 0) {
-    line += fmt::format(", {} a second, {} s left", FormatSize(rate),
-                        (total - std::min(done, total)) / rate);
+    line +=
+        fmt::format(", {}/s, {} s left", FormatSize(rate), (total - std::min(done, total)) / rate);
   }
   console_.Line(line);
 }
@@ -162,9 +162,10 @@ int Finish(const Status& status, bool has_written, const std::function<void(Cons
   }
   Status end = status;
   if (!lost.empty()) {
-    lost = "write to standard output: " + lost;
+    lost = "cannot write to standard output: " + lost;
     if (status && !has_written) {
-      end = Fail(ErrorKind::kOther, "output-lost", lost, "write it to another place");
+      end = Fail(ErrorKind::kOther, "output-lost", lost,
+                 "redirect the output to another destination");
     } else {
       talk.Line("warning: " + lost);
     }
@@ -212,8 +213,8 @@ std::vector<std::string> SwapWarnings(std::string_view swaps, bool all_locked) {
   const auto lines = std::count(swaps.begin(), swaps.end(), '\n');
   if (all_locked || lines < 2) return {};
   return {
-      "warning: secrets could not be locked in memory (RLIMIT_MEMLOCK) and swap is on: they may "
-      "have reached the swap device; run this as root, or without swap"};
+      "warning: secrets may have been written to swap, because they could not be locked in memory "
+      "(RLIMIT_MEMLOCK); run etcd-rescue as root, or turn swap off"};
 }
 
 std::vector<std::string> SwapWarnings() {

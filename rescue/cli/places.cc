@@ -13,10 +13,10 @@ namespace {
 
 std::string HeadingOf(const session::Option& option) {
   using enum session::Option::Kind;
-  if (option.Is(kPlace | kJournal)) return "What to work on";
+  if (option.Is(kPlace | kJournal)) return "Target";
   if (option.Is(kSecret | kUnlocking)) return "Secrets";
   if (option.Is(kReading)) return kOutput;
-  return option.Is(kBackup) ? "Backups" : "What to change";
+  return option.Is(kBackup) ? "Backups" : "Changes";
 }
 
 // Declares the option that a slot of this type needs.
@@ -50,16 +50,18 @@ Result<std::string> OfferPlaces(const std::string& backup) {
   const auto found = datadir::LocalDataDirectories();
   if (!found && found.error().code == "permission") return Fail(found.error());
   if ((!found || found->empty()) && !backup.empty()) {
-    return fmt::format("say where its data is to be: {}", session::PlanBackup(ShellWord(backup)));
+    return fmt::format("specify the data directory to restore into: {}",
+                       session::PlanBackup(ShellWord(backup)));
   }
   if (!found) return NoTarget(found.error().message, session::OfferBackup());
   if (found->empty()) return session::OfferBackup();
   if (found->size() == 1) {
-    return fmt::format("there is a data directory on this machine: {}", found->front());
+    return fmt::format("specify the data directory; this machine has one at {}", found->front());
   }
   std::vector<std::string> plans;
   for (const std::string& path : *found) plans.push_back("etcd-rescue plan " + ShellWord(path));
-  return fmt::format("there are several on this machine: {}", fmt::join(plans, ", or "));
+  return fmt::format("choose one of the data directories on this machine: {}",
+                     fmt::join(plans, ", or "));
 }
 
 Result<SecretBytes> ReadBytes(const std::string& path) {
@@ -84,8 +86,10 @@ Result<secret::Secret> ReadPassphrase(const std::string& path) {
   ASSIGN_OR_RETURN(SecretBytes bytes, ReadBytes(path));
   bytes = secret::FirstLine(std::move(bytes));
   if (bytes.empty()) {
-    return Fail(ErrorKind::kCannotUnlock, "no-secret", "read the passphrase: its line is empty",
-                "a passphrase is the first line of its file; for raw bytes use --key-file");
+    return Fail(
+        ErrorKind::kCannotUnlock, "no-secret",
+        "cannot read the passphrase: the first line is empty",
+        "put the passphrase on the first line of the file, or use --key-file for a binary key");
   }
   return secret::Secret(secret::Passphrase{std::move(bytes)});
 }
@@ -157,14 +161,16 @@ void PlaceWords::Declare(CLI::App& command, bool with_file) {
   if (with_file) {
     command.get_option("--data-dir")
         ->type_name("PATH")
-        ->description("etcd's data directory, a snapshot file, or a backend (member/snap/db)");
+        ->description(
+            "etcd's data directory, a snapshot or a database file; the database file is "
+            "member/snap/db");
   }
   for (const char* const other : {"--passphrase-file", "--token"}) {
     command.get_option(other)->excludes(command.get_option("--key-file"));
   }
   Group(command, kOutput);
-  command.add_flag("--json", json, "one JSON document on standard output");
-  command.add_flag("-v,--verbose", verbose, "say everything that is known");
+  command.add_flag("--json", json, "print the result as JSON");
+  command.add_flag("-v,--verbose", verbose, "show all details");
   AddProgress(command);
   Group(command, kOutput);
 }
@@ -173,7 +179,7 @@ void PlaceWords::AddProgress(CLI::App& command) {
   Group(command, kOutput, /*for_experts=*/true);
   command
       .add_option("--progress", progress,
-                  "json: each stage and how far it is, as lines of JSON on standard error")
+                  "report the progress of each stage as JSON lines on standard error")
       ->check(CLI::IsMember({"json"}));
 }
 
@@ -191,8 +197,9 @@ std::function<Result<secret::Secret>()> SecretFrom(std::string option,
     if (!option.empty()) return secret::Obtain(option, sources);
     if (!sources.credentials.empty()) return secret::Obtain("credential", sources);
     if (::isatty(STDIN_FILENO) == 1) return secret::Obtain("prompt", sources);
-    return Fail(ErrorKind::kCannotUnlock, "no-secret", "read the secret: none was given",
-                "name a file with --secret, pass '-' and pipe it in, or use --secret tpm");
+    return Fail(ErrorKind::kCannotUnlock, "no-secret",
+                "a secret is required to unlock the disk, but none was given",
+                "use --secret FILE, --secret - to read standard input, or --secret tpm");
   };
 }
 
@@ -201,8 +208,8 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
   if (!words.disks.empty() || !words.request.change.backup.from.empty()) GuardSecrets();
   const std::vector<std::string>& secrets = words.secrets;
   if (secrets.size() > 1 && secrets.size() != words.disks.size()) {
-    return NoTarget("choose the secrets: neither one for all disks nor one for each",
-                    "give --secret once, or once for every --disk");
+    return NoTarget("the number of --secret options does not match the number of disks",
+                    "give --secret once for all disks, or once for each --disk");
   }
   session::Request common = words.request;
   for (const std::string& accepted : words.accept) {
@@ -213,10 +220,11 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
   for (const auto& directory : words.directories) {
     std::error_code error;
     if (std::filesystem::is_regular_file(directory, error)) {
-      return NoTarget(directory + " is a file",
-                      fmt::format("when it is a backup: {}; of a member, name the directory that "
-                                  "holds member/",
-                                  session::PlanBackup(ShellWord(directory))));
+      return NoTarget(
+          directory + " is a file, not a data directory",
+          fmt::format(
+              "specify the directory that contains member/; if the file is a backup, run: {}",
+              session::PlanBackup(ShellWord(directory))));
     }
     requests.push_back(common);
     requests.back().data_directory = directory;
@@ -233,8 +241,9 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
     requests.back().disk = disk;
   }
   if (!words.log_directories.empty() && words.log_directories.size() != requests.size()) {
-    return NoTarget("choose the logs: not one for each data directory and disk",
-                    "give --wal-dir once for every --data-dir and --disk, or not at all");
+    return NoTarget(
+        "the number of --wal-dir options does not match the number of data directories and disks",
+        "give --wal-dir once for each --data-dir and --disk, or omit it");
   }
   for (std::size_t i = 0; i < words.log_directories.size(); ++i) {
     requests[i].log_directory = words.log_directories[i];
@@ -267,10 +276,11 @@ Result<session::Request> MakeRequest(const PlaceWords& words) {
   }
   if (requests.empty()) {
     ASSIGN_OR_RETURN(const std::string offer, OfferPlaces(words.request.change.backup.from));
-    return NoTarget("choose what to work on: nothing was named", offer);
+    return NoTarget("no data directory or disk was specified", offer);
   }
-  return NoTarget(fmt::format("choose what to work on: {} places were named", requests.size()),
-                  "name one");
+  return NoTarget(
+      fmt::format("this command takes one target, but {} were specified", requests.size()),
+      "specify only one data directory or disk");
 }
 
 }  // namespace rescue::cli

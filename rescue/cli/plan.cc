@@ -11,7 +11,7 @@ struct PlanCommand {
     Group(command, kOutput);
     command
         .add_option("--out", words.out,
-                    "also write the plan to this file: `apply FILE` does it, and nothing else")
+                    "also save the plan to this file; `apply FILE` then applies exactly this plan")
         ->type_name("FILE");
   }
   int Run(const Typed& typed) const { return Converse(session::Command::kPlan, words, typed); }
@@ -20,7 +20,7 @@ struct PlanCommand {
 }  // namespace
 
 const Command kPlanCommand = {.name = "plan",
-                              .help = "compute and rehearse the changes; nothing is written",
+                              .help = "show what apply would change and lose (read-only)",
                               .examples = R"(
   etcd-rescue plan /var/lib/etcd
   etcd-rescue plan --disk auto --secret master-secret.json --strategy restore

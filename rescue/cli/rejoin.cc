@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "rescue/base/json.h"
+#include "rescue/cli/confirmation.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/words.h"
 #include "rescue/rejoin/answer.h"
@@ -16,9 +17,10 @@ namespace {
 Result<SecretBytes> ReadEtcdPassword(const std::string& user, const std::string& file) {
   if (user.empty()) return SecretBytes();
   if (user.contains(':')) {
-    return Fail(ErrorKind::kUsage, "password-in-arguments",
-                "--user contains a password, which every user of this machine can see",
-                "give only the name: the password is asked for, or read from --password-file");
+    return Fail(
+        ErrorKind::kUsage, "password-in-arguments",
+        "--user contains a password, which every user of this machine can see",
+        "give only the user name, and type the password at the prompt or use --password-file");
   }
   GuardSecrets();
   const bool is_stdin = file.empty() || file == "-";
@@ -29,10 +31,11 @@ Result<SecretBytes> ReadEtcdPassword(const std::string& user, const std::string&
                       : secret::ReadSecretFd(STDIN_FILENO, "standard input");
   if (password) password = secret::FirstLine(*std::move(password));
   if (password && !password->empty()) return password;
-  return Fail(ErrorKind::kUsage, "no-password",
-              fmt::format("read the password of {}: {}", Printable(user, 40),
-                          password ? "it is empty" : password.error().message),
-              "put it in the first line of a file, and name that with --password-file");
+  return Fail(
+      ErrorKind::kUsage, "no-password",
+      fmt::format("cannot read the password of {}: {}", Printable(user, 40),
+                  password ? "it is empty" : password.error().message),
+      "put the password on the first line of a file, and pass the file with --password-file");
 }
 
 struct RejoinCommand {
@@ -64,57 +67,64 @@ void RejoinCommand::Declare(CLI::App& command) {
   };
   Group(command, "This member");
   add("--data-dir,DIRECTORY", request.data_directory, "DIR", "etcd's data directory");
-  add("--name", request.name, "NAME", "etcd's --name, if nothing here says it");
-  add_urls("--peer-url", request.peer_urls, "etcd's --initial-advertise-peer-urls, likewise");
+  add("--name", request.name, "NAME", "etcd's --name; default: detected on this node");
+  add_urls("--peer-url", request.peer_urls,
+           "etcd's --initial-advertise-peer-urls; default: detected on this node");
   Group(command, "This member", /*for_experts=*/true);
-  add("--wal-dir", request.wal_directory, "DIR", "etcd's --wal-dir, if nothing here says it");
-  Group(command, "The cluster");
+  add("--wal-dir", request.wal_directory, "DIR",
+      "etcd's --wal-dir; default: detected on this node");
+  Group(command, "Cluster");
   add_urls("--endpoints", request.endpoints, "client URLs of running members");
-  add("--cacert", request.tls.cacert, "FILE", "the CA of the members' certificates");
-  CLI::Option* const cert = add("--cert", request.tls.cert, "FILE", "a client certificate");
-  add("--key", request.tls.key, "FILE", "its private key")->needs(cert);
+  add("--cacert", request.tls.cacert, "FILE",
+      "CA certificate that signed the members' certificates");
+  CLI::Option* const cert = add("--cert", request.tls.cert, "FILE", "client certificate");
+  add("--key", request.tls.key, "FILE", "private key of the client certificate")->needs(cert);
   cert->needs("--key");
   CLI::Option* const user =
-      add("--user", request.user, "NAME", "a user with the root role; asks for the password");
-  Group(command, "The cluster", /*for_experts=*/true);
-  add("--password-file", password_file, "FILE", "read the password from its first line")
+      add("--user", request.user, "NAME", "etcd user with the root role; prompts for the password");
+  Group(command, "Cluster", /*for_experts=*/true);
+  add("--password-file", password_file, "FILE",
+      "read the password from the first line of this file")
       ->needs(user);
   command.add_flag("--insecure-skip-tls-verify", request.tls.insecure_skip_tls_verify,
                    "accept any server certificate; at worst, an impostor gets the password");
-  add("--timeout", timeout, "SECONDS", "give up after this long without progress (600)");
-  Group(command, "What to change");
-  command.add_flag("--dry-run", dry_run, "show the plan, and change nothing");
+  add("--timeout", timeout, "SECONDS",
+      "time out after this many seconds without progress; default: 600");
+  Group(command, "Changes");
+  command.add_flag("--dry-run", dry_run, "show the plan without changing anything");
   command.add_flag("--accept-loss", accept_loss,
-                   "go on although the cluster lacks some writes; at worst, they exist only in "
-                   "the old data");
+                   "continue if this member has writes that the cluster lacks; at worst, those "
+                   "writes remain only in the old data");
   command.add_flag("--yes", yes,
-                   "do not ask; at worst, a member that was only stopped copies all data again");
+                   "do not ask for confirmation; at worst, a member that was only stopped has to "
+                   "copy all data again");
   Group(command, kOutput);
-  command.add_flag("--json", json, "one JSON document on standard output");
+  command.add_flag("--json", json, "print the result as JSON");
 }
 
 Status RejoinCommand::Confirm(const rejoin::Plan& plan) const {
   if (plan.lost.any() && !accept_loss) {
     return Fail(ErrorKind::kRefused, "would-lose-writes",
-                "rejoin: " + rejoin::DescribeLoss(plan.lost),
-                "make sure that this is the member to replace, and copy what you need with "
-                "`etcd-rescue keys`. Then add --accept-loss; the old data is kept");
+                "cannot rejoin: " + rejoin::DescribeLoss(plan.lost),
+                "check that this is the member to replace, copy the keys you need with "
+                "`etcd-rescue keys`, then add --accept-loss (the old data is kept)");
   }
   if (yes) return {};
   if (!asks()) {
-    return Fail(
-        ErrorKind::kRefused, "not-confirmed",
-        json ? "nothing was changed" : "nothing was changed: there is no terminal to ask on",
-        "add --yes to rejoin without being asked");
+    return Fail(ErrorKind::kRefused, "not-confirmed",
+                json ? "nothing was changed"
+                     : "nothing was changed: there is no terminal to ask for confirmation",
+                "add --yes to rejoin without confirmation");
   }
   std::vector<std::string> words = {"rejoin"};
   if (!plan.name.empty() && plan.name == Printable(plan.name, 64)) {
     words.insert(words.begin(), plan.name);
   }
   const std::string question = fmt::format(
-      "\r\nType {} to write to the cluster and the data directory, anything else to leave: ",
+      "\r\n"
+      "Type {} to write to the cluster and the data directory, or anything else to cancel: ",
       words.front());
-  if (secret::IsTyped(question, words)) return {};
+  if (cli::Confirm(question, words, /*uses_secret=*/!request.user.empty())) return {};
   return Fail(ErrorKind::kRefused, "declined", "nothing was changed");
 }
 
@@ -176,12 +186,12 @@ int RejoinCommand::Run(const Typed& typed) const {
 }  // namespace
 
 const Command kRejoinCommand = {.name = "rejoin",
-                                .help = "make this machine a healthy member of its cluster again",
+                                .help = "replace this member while the others have quorum",
                                 .examples = R"(
   etcd-rescue rejoin
   etcd-rescue rejoin /var/lib/etcd --endpoints https://10.0.0.1:2379 --dry-run
-Run it on the broken member while the others have a leader. The old data is kept,
-and etcd needs no other flags. After an interruption, run the same command again.)",
+Run it on the broken member while the other members have a leader. The old data is kept, and etcd's
+flags do not need to change. If it is interrupted, run the same command again.)",
                                 .declare = Own<RejoinCommand>};
 
 }  // namespace rescue::cli

@@ -17,18 +17,23 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   }
   std::string page = kept ? report::Page(*kept, way && way->runs) : "";
   if (page.empty()) {
-    return Fail(ErrorKind::kRefused, "no-report",
-                fmt::format("no rescue of {} is reported here", target.name),
-                "--journal names another place of the undo journal and its report");
+    return Fail(
+        ErrorKind::kRefused, "no-report",
+        fmt::format("no recovery report was found for {}", target.name),
+        "if the undo journal and its report are in another directory, specify it with --journal");
   }
   while (page.ends_with("\n\n")) page.pop_back();
   if (way) {
-    page += fmt::format("\n## How far this is now\n\n```\n{}\n```\n",
-                        fmt::join(report::ToText(report::Answer(*way)), "\n"));
+    page += fmt::format(
+        "\n"
+        "## Current status\n"
+        "\n"
+        "```\n{}\n```\n",
+        fmt::join(report::ToText(report::Answer(*way)), "\n"));
   }
   found.document = {{"page", page}};
   found.lines = {page.substr(0, page.size() - 1)};
-  return "the last one";
+  return "read the latest report";
 }
 
 struct ReportCommand {
@@ -45,7 +50,7 @@ struct ReportCommand {
 
 const Command kReportCommand = {
     .name = "report",
-    .help = "the last rescue on one page: what was lost, changed, and is left to do",
+    .help = "print the report of the last recovery: losses, changes and remaining steps",
     .examples = R"(
   etcd-rescue report /var/lib/etcd
   etcd-rescue report /var/lib/etcd > report.md)",

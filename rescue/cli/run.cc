@@ -27,8 +27,8 @@ Status CheckSpelling(std::string_view text, const unattended::Job& job) {
   const bool is_yaml = !Trimmed(text).starts_with('{');  // which they do not take at all
   if (uuid.empty() || is_plain || is_yaml) return {};
   return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("check the job: consent.luks-uuid: other releases do not find this disk: "
-                          "write {}, and nothing around it",
+              fmt::format("invalid job: consent.luks-uuid: older releases do not accept this UUID "
+                          "format; write exactly {}",
                           uuid));
 }
 
@@ -59,16 +59,17 @@ Result<unattended::Job> ReadJob(const std::vector<std::string>& jobs, bool check
     return job;
   }
   return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("read the job: {}", text ? Printable(path) + ": there is no such file"
-                                                   : text.error().message),
-              "name a readable job document of at most 1 MiB");
+              fmt::format("cannot read the job: {}",
+                          text ? Printable(path) + ": no such file" : text.error().message),
+              "specify a readable job file of at most 1 MiB");
 }
 
 std::string DescribeJob(const unattended::Job& job) {
   if (job.seal) return "seals the secret to the machine's TPM";
   const session::DiskRequest& disk = *job.request.disk;
-  return fmt::format("{} of {}, if its UUID is {}", etcd::Name(job.request.change.options.strategy),
-                     disk.name.empty() ? "the only state disk" : Printable(disk.name, 80),
+  return fmt::format("strategy {} on {}, if its UUID is {}",
+                     etcd::Name(job.request.change.options.strategy),
+                     disk.name.empty() ? "the only disk with etcd data" : Printable(disk.name, 80),
                      Printable(disk.consent_uuid, 60));
 }
 
@@ -80,11 +81,11 @@ struct RunCommand {
   PlaceWords words;  // of the secret
 
   void Declare(CLI::App& command) {
-    Group(command, "The job");
+    Group(command, "Job");
     command
         .add_option("--job", jobs,
-                    "the job document (see --schema), or '-' for standard input; of several, the "
-                    "first that exists")
+                    "the job file, or '-' for standard input; if repeated, the first file that "
+                    "exists is used (see also --schema)")
         ->required()
         ->allow_extra_args(false)
         ->type_name("FILE");
@@ -94,18 +95,16 @@ struct RunCommand {
           std::cout << unattended::JobSchema().dump(2) << "\n";
           throw CLI::Success();
         },
-        "print what a job can say, as a JSON schema, and end");
-    command.add_flag("--check", check,
-                     "only say whether the job is one, and which field is wrong; nothing is done");
+        "print the JSON schema of job files, and exit");
+    command.add_flag("--check", check, "validate the job file without running it");
     command
         .add_option("--wait-for-disk", wait_for_disk,
-                    "wait so many seconds for a disk that is not there yet (default: 0)")
+                    "wait this many seconds for the disk to appear; default: 0")
         ->type_name("SECONDS");
     terminals.Declare(command);
     words.Add(command, session::Option::kSecret);
     Group(command, kOutput);
-    command.add_flag("--json", words.json,
-                     "one JSON document on standard output, instead of lines for people");
+    command.add_flag("--json", words.json, "print the result as JSON instead of text");
     words.AddProgress(command);
   }
 
@@ -119,14 +118,14 @@ struct RunCommand {
                       [&](Console& out) { out.Line(JsonText(report::FrameJson("run", status))); });
       }
       if (!job) return Finish(Fail(job.error()));
-      Console(STDOUT_FILENO).Line("the job is good: " + DescribeJob(*job));
+      Console(STDOUT_FILENO).Line("the job is valid: " + DescribeJob(*job));
       Console(STDERR_FILENO).Lines(job->notes, "note: ");
       return 0;
     }
     GuardSecrets();
     Console console(words.json ? -1 : STDOUT_FILENO);
     for (const auto& device : terminals.consoles) console.Add(device);
-    console.Line("etcd-rescue " RESCUE_VERSION ": one job, unattended");
+    console.Line("etcd-rescue " RESCUE_VERSION ": running an unattended job");
     if (const auto mark = host::ImageMark(); !mark.empty()) console.Line(mark);
     unattended::JobEnd end;
     if (job) {
@@ -167,7 +166,8 @@ struct RunCommand {
     disk.secret = [this, read]() -> Result<secret::Secret> {
       auto given = read();
       if (!given && given.error().code == "no-secret" && terminals.appliance) {
-        given.error().hint = "give the machine the credential etcd-rescue.master-secret";
+        given.error().hint =
+            "pass the secret to the machine as the systemd credential etcd-rescue.master-secret";
       }
       return given;
     };
@@ -179,7 +179,7 @@ struct RunCommand {
 }  // namespace
 
 const Command kRunCommand = {.name = "run",
-                             .help = "do a whole job unattended",
+                             .help = "run a recovery job unattended",
                              .examples = R"(
   etcd-rescue run --job job.json --secret master-secret.json
   etcd-rescue run --job job.json --check)",

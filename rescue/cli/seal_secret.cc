@@ -31,8 +31,9 @@ Result<std::string> Keep(const secret::Tpm& tpm, ByteView blob, const SealJob& j
   const auto esp = secret::FindEsp();
   if (!esp) {
     return Fail(ErrorKind::kRefused, "no-esp",
-                "write the sealed secret: the ESP that this was booted from is not known",
-                "boot the image by UEFI, or seal to nv or console");
+                "cannot write the sealed secret: the EFI system partition (ESP) that this system "
+                "booted from is unknown",
+                "boot the rescue image with UEFI, or seal to nv or console instead");
   }
   RETURN_IF_ERROR(secret::WriteToEsp(*esp, blob, job.replace));
   return fmt::format("{} on the ESP", secret::kBlobOnEsp);
@@ -41,10 +42,12 @@ Result<std::string> Keep(const secret::Tpm& tpm, ByteView blob, const SealJob& j
 Result<SecretBytes> NewPin(const secret::SecretSources& sources) {
   ASSIGN_OR_RETURN(SecretBytes pin, secret::ReadPin(sources, "\r\nNew PIN: "));
   if (!sources.pin_file.empty()) return pin;
-  ASSIGN_OR_RETURN(const SecretBytes again, secret::ReadPin(sources, "\r\nThe same PIN again: "));
+  ASSIGN_OR_RETURN(const SecretBytes again, secret::ReadPin(sources,
+                                                            "\r\n"
+                                                            "Repeat the PIN: "));
   if (Equal(std::as_const(pin).Reveal(), again.Reveal())) return pin;
-  return Fail(ErrorKind::kUsage, "bad-pin", "read the new PIN: the two are not the same",
-              "start again");
+  return Fail(ErrorKind::kUsage, "bad-pin", "the two PINs do not match",
+              "run the command again, and type the same PIN twice");
 }
 
 Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSources& sources) {
@@ -55,10 +58,10 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
   seal.storage_key = sources.storage_key;
   if (!seal.secure_boot && !job.pin && !job.any_system) {
     return Fail(ErrorKind::kRefused, "any-system",
-                "seal the secret: without Secure Boot and without a PIN, whoever starts another "
-                "system on this machine gets it out of the TPM",
-                "seal it in the booted image with Secure Boot on, or with a PIN (--with-pin); "
-                "--any-system accepts that (in a job: \"any-system\": true)");
+                "refusing to seal the secret: without Secure Boot or a PIN, anyone who boots "
+                "another system on this machine can read it from the TPM",
+                "seal it in the rescue image with Secure Boot on, or add a PIN (--with-pin); to "
+                "accept the risk, add --any-system (in a job: \"any-system\": true)");
   }
   if (seal.here) {
     ASSIGN_OR_RETURN(seal.signatures, secret::ReadPcrSignatures(sources.image_signature));
@@ -70,10 +73,10 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
 }
 
 std::string BoundText(const secret::SealOptions& seal) {
-  return fmt::format("opens only in images signed with key {}, PCR 12{} as {}{}",
+  return fmt::format("it can be unsealed only by images signed with key {}, with PCR 12{} as {}{}",
                      ToHex(seal.key.fingerprint).substr(0, 16), seal.secure_boot ? " and 7" : "",
-                     seal.here ? "now" : "in a boot without additions",
-                     seal.pin.empty() ? "" : ", with the PIN");
+                     seal.here ? "now" : "in a boot with an unmodified command line",
+                     seal.pin.empty() ? "" : ", and with the PIN");
 }
 
 struct SealCommand {
@@ -83,7 +86,7 @@ struct SealCommand {
   PlaceWords words;  // of the secret
 
   void Declare(CLI::App& command) {
-    Group(command, "What to seal");
+    Group(command, "Sealing");
     command
         .add_option("--disk-key", seal.disk_key,
                     "seal only the key of the disk with this LUKS UUID")
@@ -93,14 +96,15 @@ struct SealCommand {
     AddChoice(command, "--to",
               session::Choice(seal.to, {unattended::SealJob::To::kNv, unattended::SealJob::To::kEsp,
                                         unattended::SealJob::To::kConsole}),
-              "or keep it in: nv (the TPM), esp (beside the image), console (as text; default)")
+              "where to store the sealed secret instead of a file; nv is the TPM, esp is the EFI "
+              "system partition, and console (default) prints it as text")
         ->excludes(file);
     command.add_flag("--any-system", seal.any_system,
-                     "seal without Secure Boot and without a PIN; at worst, whoever starts another "
-                     "system on this machine gets the secret");
-    command.add_flag("--with-pin", seal.pin, "also ask for a PIN (see --pin)");
-    command.add_flag("--replace", seal.replace, "replace what is there");
-    command.add_flag("--remove-nv", remove_nv, "take the sealed secret out of the TPM again");
+                     "seal without Secure Boot and without a PIN; at worst, anyone who boots "
+                     "another system on this machine can read the secret");
+    command.add_flag("--with-pin", seal.pin, "also require a PIN to unseal the secret (see --pin)");
+    command.add_flag("--replace", seal.replace, "replace an existing sealed secret");
+    command.add_flag("--remove-nv", remove_nv, "remove the sealed secret from the TPM");
     words.Add(command, session::Option::kSecret);
   }
 
@@ -109,7 +113,7 @@ struct SealCommand {
     const secret::SecretSources sources = SourcesFrom(words);
     const auto done = [&]() -> Result<Sealed> {
       if (!remove_nv) return Seal(seal, out, SecretFrom(OnlySecret(words), sources), sources);
-      if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+      if (kIsOneFile) return NeedsFullProgram("use a TPM");
       ASSIGN_OR_RETURN(const auto tpm, secret::Tpm::Open(sources.tpm));
       RETURN_IF_ERROR(secret::RemoveFromNv(tpm));
       return Sealed{"removed the sealed secret from the TPM", {}};
@@ -125,20 +129,20 @@ struct SealCommand {
 
 const Command kSealSecretCommand = {
     .name = "seal-secret",
-    .help = "bind the master secret, or one disk's key, to this machine's TPM",
+    .help = "seal the master secret, or one disk's key, to this machine's TPM",
     .examples = R"(
   etcd-rescue seal-secret --secret prompt --to nv
   etcd-rescue seal-secret --secret master-secret.json --image-key image.pem --out tpm-secret
   etcd-rescue inspect --disk auto --secret tpm:tpm-secret
-In the booted image the key is the image's own, and what was sealed is unsealed at once to see that
-it can be. On another system name the image's key: --image-key image.crt's public key in PEM; the
-secret then opens in a boot of that image with nothing added to its command line.)",
+In the booted rescue image, the secret is bound to that image's key and unsealed once as a test. On
+another system, pass the public key from image.crt, in PEM format, with --image-key. The secret can
+then be unsealed when that image boots with an unmodified kernel command line.)",
     .declare = Own<SealCommand>};
 
 Result<Sealed> Seal(const SealJob& job, const std::string& out,
                     const std::function<Result<secret::Secret>()>& read,
                     const secret::SecretSources& sources) {
-  if (kIsOneFile) return NeedsFullProgram("talk to a TPM");
+  if (kIsOneFile) return NeedsFullProgram("use a TPM");
   ASSIGN_OR_RETURN(const secret::Tpm tpm, secret::Tpm::Open(sources.tpm));
   ASSIGN_OR_RETURN(secret::SealOptions seal, Prepare(job, sources));
   ASSIGN_OR_RETURN(secret::Secret secret, read());

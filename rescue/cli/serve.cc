@@ -22,9 +22,9 @@ Result<secret::Secret> SecretWithoutPeople(const unattended::Job& job, const Pla
   const bool asks = from == "prompt";
   if (asks || (from.empty() && sources.credentials.empty())) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                asks ? "read the secret: over JSON-RPC nobody is asked for it"
-                     : "read the secret: none was given",
-                "give it with the call, or as a credential");
+                asks ? "cannot prompt for the secret over JSON-RPC"
+                     : "a secret is required to unlock the disk, but none was given",
+                "pass the secret in the call, or as a systemd credential");
   }
   return SecretFrom(from.empty() ? "credential" : from, sources)();
 }
@@ -35,12 +35,12 @@ struct ServeCommand {
   PlaceWords words;  // of the secret
 
   void Declare(CLI::App& command) {
-    Group(command, "The line");
+    Group(command, "Connection");
     command
-        .add_option("--port", port,
-                    "speak on this device; 'auto': the virtio-serial port org.etcd-rescue.0, or a "
-                    "serial line if etcd-rescue.console=rpc asks for it; default: standard input "
-                    "and output")
+        .add_option(
+            "--port", port,
+            "the device to serve on; 'auto' selects the virtio-serial port org.etcd-rescue.0, or a "
+            "serial port if etcd-rescue.console=rpc is set; default: standard input and output")
         ->type_name("DEVICE");
     terminals.Declare(command);
     words.Add(command, session::Option::kSecret);
@@ -91,13 +91,13 @@ struct ServeCommand {
 }  // namespace
 
 const Command kServeCommand = {.name = "serve",
-                               .help = "do what a program asks for by JSON-RPC",
+                               .help = "serve JSON-RPC requests from another program",
                                .examples = R"(
   etcd-rescue serve
   etcd-rescue serve --port /dev/virtio-ports/org.etcd-rescue.0
   etcd-rescue serve --port auto --appliance --console /dev/tty1
-It speaks JSON-RPC 2.0 in RFC 7464 records; the methods are in rescue/rpc/PROTOCOL.md, and
-image/rescue-client speaks them from the host.)",
+The protocol is JSON-RPC 2.0 in RFC 7464 records. rescue/rpc/PROTOCOL.md describes the methods, and
+image/rescue-client is a client for the host.)",
                                .declare = Own<ServeCommand>};
 
 }  // namespace rescue::cli

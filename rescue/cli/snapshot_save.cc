@@ -11,9 +11,10 @@ struct SaveCommand {
   void Declare(CLI::App& command) {
     places.Declare(command);
     Group(command, "Backups");
-    command.add_option("--out", out, "the new file")->required()->type_name("FILE");
-    command.add_flag("--with-tail", with_tail,
-                     "refuse when entries are only in the log, which no snapshot can hold");
+    command.add_option("--out", out, "the snapshot file to create")->required()->type_name("FILE");
+    command.add_flag(
+        "--with-tail", with_tail,
+        "fail if the WAL has entries that the database lacks; a snapshot cannot include them");
     places.Add(command, session::Option::kReading);
     command.get_option("--quick")->group("Backups");
   }
@@ -35,12 +36,13 @@ struct SaveCommand {
 
 }  // namespace
 
-const Command kSnapshotSaveCommand = {.name = "snapshot save",
-                                      .help = "write the backend as etcdctl does, with its SHA-256",
-                                      .examples = R"(
+const Command kSnapshotSaveCommand = {
+    .name = "snapshot save",
+    .help = "save a stopped member's database as a snapshot file, with its SHA-256",
+    .examples = R"(
   etcd-rescue snapshot save /var/lib/etcd --out before.db
   etcd-rescue snapshot save --disk auto --secret master-secret.json --out before.db
-What `etcdctl snapshot save` would have written, from a survivor that is stopped.)",
-                                      .declare = Own<SaveCommand>};
+Writes the same file as `etcdctl snapshot save`, but does not need a running etcd.)",
+    .declare = Own<SaveCommand>};
 
 }  // namespace rescue::cli

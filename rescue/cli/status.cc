@@ -20,13 +20,13 @@ Status ShowStatus(bool check, const ReadableFile& file, Found& found) {
   RETURN_IF_ERROR(read);
   if (verdict == backup::Verdict::kTrailerZero) {
     return Fail(ErrorKind::kDataDamaged, "snapshot-hash-zero",
-                "verify the snapshot: its SHA-256 is 32 zero bytes",
-                "fetch the file again, or use another snapshot");
+                "cannot verify the snapshot: its stored SHA-256 checksum is all zeros",
+                "download or copy the file again, or use another snapshot");
   }
   if (verdict != backup::Verdict::kTrailerDiffers) return {};
   return Fail(ErrorKind::kDataDamaged, "snapshot-hash-mismatch",
-              "verify the snapshot: its SHA-256 is not the one at its end",
-              "fetch the file again, or use another snapshot");
+              "the snapshot is corrupt: its content does not match its stored SHA-256 checksum",
+              "download or copy the file again, or use another snapshot");
 }
 
 Status ShowDelta(const std::string& path, const backup::ObjectName& name, Found& found) {
@@ -49,10 +49,11 @@ Status ShowDelta(const std::string& path, const backup::ObjectName& name, Found&
   if (!status) object.problem = status.error();
   found.document = backup::ToJson(object);
   found.lines = {
-      fmt::format("{:<12} revisions {} to {}, made {}", "delta", name.start, name.last,
+      fmt::format("{:<12} revisions {} to {}, created {}", "delta", name.start, name.last,
                   backup::TimeText(name.created)),
-      fmt::format("{:<12} {}, {} of them deletions", "events", object.events, object.deletions),
-      fmt::format("{:<12} {}", "verdict", status ? "whole: its SHA-256 matches" : "DAMAGED")};
+      fmt::format("{:<12} {}, including {} deletions", "events", object.events, object.deletions),
+      fmt::format("{:<12} {}", "verdict",
+                  status ? "intact: the SHA-256 checksum matches" : "CORRUPT")};
   return status;
 }
 
@@ -80,13 +81,13 @@ struct StatusCommand {
 
 const Command kStatusCommand = {
     .name = "status",
-    .help = "hash, revision, keys, size of a snapshot or a backend; what a delta holds",
+    .help = "show the hash, revision, key count and size of a snapshot or database",
     .examples = R"(
   etcd-rescue status snapshot.db
   etcd-rescue status Full-00000000-00081234-1795252080.gz
   etcd-rescue status /var/lib/etcd --json
-The numbers of `etcdutl snapshot status`, after a check of every page.)",
-    .declare = Own<StatusCommand>,
-    .for_experts = true};
+Checks every page, then prints the same figures as `etcdutl snapshot status`. For a delta snapshot,
+it prints the revisions and the number of events.)",
+    .declare = Own<StatusCommand>};
 
 }  // namespace rescue::cli

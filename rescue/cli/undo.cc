@@ -8,7 +8,8 @@ struct UndoCommand {
 
   void Declare(CLI::App& command) {
     words.Declare(command, 0);
-    words.AddYes(command, "write without asking; it refuses where newer writes would be lost");
+    words.AddYes(command,
+                 "do not ask for confirmation; undo still refuses if newer writes would be lost");
   }
   int Run(const Typed& typed) const { return Converse(session::Command::kUndo, words, typed); }
 };
@@ -16,7 +17,7 @@ struct UndoCommand {
 }  // namespace
 
 const Command kUndoCommand = {.name = "undo",
-                              .help = "take the last apply back, to the byte",
+                              .help = "roll back the last apply, byte for byte",
                               .examples = R"(
   etcd-rescue undo /var/lib/etcd)",
                               .declare = Own<UndoCommand>};

@@ -13,7 +13,7 @@ struct VerifyCommand {
 }  // namespace
 
 const Command kVerifyCommand = {.name = "verify",
-                                .help = "check that the survivor would start and lead alone",
+                                .help = "check that etcd would start as a single-member cluster",
                                 .examples = R"(
   etcd-rescue verify /var/lib/etcd)",
                                 .declare = Own<VerifyCommand>};

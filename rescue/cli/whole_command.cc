@@ -109,7 +109,7 @@ void AcceptHeader(const std::string& code, Attempt& attempt) {
   disk.use_token = false;
   disk.unlocked = nullptr;
   disk.secret = []() -> Result<secret::Secret> {
-    return Fail(ErrorKind::kCannotUnlock, kNotUnlocked, "the disk stays locked");
+    return Fail(ErrorKind::kCannotUnlock, kNotUnlocked, "the disk was not unlocked");
   };
   attempt.Add("--accept header:" + code);
 }

@@ -13,7 +13,7 @@ struct WizardCommand {
 
   void Declare(CLI::App& command) {
     tui::Setup& setup = options.setup;
-    Group(command, "What to work on");
+    Group(command, "Target");
     auto* directory =
         command
             .add_option("--data-dir,DIRECTORY", setup.data_directories,
@@ -21,34 +21,37 @@ struct WizardCommand {
             ->allow_extra_args(false)
             ->type_name("DIR");
     command
-        .add_option("--disk", setup.disks,
-                    "only this disk or image file; may be repeated; default: whatever is found")
+        .add_option(
+            "--disk", setup.disks,
+            "use only this disk or image file; may be repeated; default: all disks that are found")
         ->excludes(directory)
         ->allow_extra_args(false)
         ->type_name("DISK");
     command
-        .add_option("--secret", setup.secret_file, "file with the secret, offered beside typing it")
+        .add_option(
+            "--secret", setup.secret_file,
+            "file with the secret that unlocks the disk; you can still type the secret instead")
         ->type_name("FILE");
     command
         .add_option("--journal", options.journal_directory,
-                    "where the undo journal lies; default: beside the data directory")
+                    "directory of the undo journal; default: next to the data directory")
         ->type_name("DIR");
     Group(command, kOutput);
     command
         .add_option("--ui", ui,
-                    "screen, line (numbered questions, one at a time), or auto: line on terminals "
-                    "that can do no more")
+                    "screen is full-screen, line asks one question at a time; auto (default) uses "
+                    "line on limited terminals")
         ->check(CLI::IsMember({"auto", "screen", "line"}));
-    command.add_flag("--mono", options.mono, "no colours; so does NO_COLOR in the environment");
+    command.add_flag("--mono", options.mono,
+                     "disable colors; setting NO_COLOR has the same effect");
     command
-        .add_option(
-            "--console", options.consoles,
-            "use this terminal; may be repeated: the first key takes the wizard, the others "
-            "watch")
+        .add_option("--console", options.consoles,
+                    "use this terminal; if repeated, the first terminal with a key press controls "
+                    "the wizard and the others mirror it")
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", setup.appliance,
-                     "the machine is there for this only: offers power-off and reboot");
+                     "run as the rescue image; offers power-off and reboot");
     // The appliance's own; nobody types it, so no help lists it.
     command.add_option("--after", setup.after)->group("");
   }
@@ -67,7 +70,7 @@ struct WizardCommand {
 }  // namespace
 
 const Command kWizardCommand = {.name = "wizard",
-                                .help = "the whole way, screen by screen or question by question",
+                                .help = "recover step by step in an interactive wizard",
                                 .examples = R"(
   etcd-rescue wizard
   etcd-rescue wizard /var/lib/etcd

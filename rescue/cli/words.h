@@ -20,7 +20,6 @@ struct Command {
   const char* examples;  // below the options
   // Declares the options; what it gives runs the command with them, for its exit code.
   std::function<int(const Typed&)> (*declare)(CLI::App& command);
-  bool for_experts = false;  // only --help-all lists it
 };
 
 // For a struct with `void Declare(CLI::App&)` and `int Run(const Typed&) const`.
