@@ -18,10 +18,6 @@ namespace {
 constexpr std::string_view kPasteStarts = "\x1b[200~";
 constexpr std::string_view kPasteEnds = "\x1b[201~";
 
-constexpr char kControlC = 3;
-constexpr char kControlD = 4;
-constexpr char kDelete = 127;
-
 constexpr std::size_t kMostTerminals = 8;
 constexpr std::array kEndingSignals = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGPIPE,
                                        SIGALRM, SIGTSTP, SIGABRT, SIGSEGV};
@@ -282,16 +278,6 @@ std::optional<std::size_t> WaitForInput(const std::vector<int>& terminals, int t
   }
 }
 
-// Returns true if more input follows the last character faster than a person can type. The delay
-// lets a paste on a serial line, which arrives byte by byte, fill the input queue.
-bool IsPasteArriving(int terminal) {
-  constexpr int kDelayMilliseconds = 20;
-  constexpr int kMinPending = 4;
-  (void)::poll(nullptr, 0, kDelayMilliseconds);
-  int pending = 0;
-  return ::ioctl(terminal, FIONREAD, &pending) != 0 || pending >= kMinPending;
-}
-
 // Reads one key press, or one paste up to its first line break. Returns no text at the end of the
 // input. A paste on a serial line arrives in pieces, so this waits briefly for more.
 TypedText ReadKeyOrPaste(int terminal) {
@@ -393,44 +379,6 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
     }
     maybe = state == Answer::State::kMaybeComplete ? std::optional(which) : std::nullopt;
   }
-}
-
-bool IsTyped(std::string_view question, const std::vector<std::string>& words) {
-  const auto terminals = SilenceThese({"/proc/self/fd/0"});
-  if (terminals.empty()) return false;
-  const int terminal = terminals.front();
-  const Question asking(/*brackets=*/false);
-  ReadLines(/*whole=*/false, /*signals=*/false);  // who stops here is told that nothing was written
-  Say(terminal, question);
-  std::string right;      // the start of one of the words
-  std::size_t wrong = 0;  // characters after it, which are not stored
-  bool is_pasted = false;
-  bool is_entered = false;
-  while (WaitForInput(terminals, -1)) {
-    char c = 0;
-    if (::read(terminal, &c, 1) != 1 || c == kControlD || c == kControlC) break;
-    is_entered = c == '\n';
-    if (is_entered) break;
-    if (c == '\b' || c == kDelete) {
-      if (wrong == 0 && right.empty()) continue;
-      wrong > 0 ? void(--wrong) : right.pop_back();
-      Say(terminal, "\b \b");
-      continue;
-    }
-    const auto goes_on = [&](const auto& word) { return word.starts_with(right + c); };
-    if (wrong > 0 || std::ranges::none_of(words, goes_on)) {
-      is_pasted = (is_pasted && wrong > 0) || IsPasteArriving(terminal);
-      ++wrong;
-      const char shown = is_pasted ? '*' : c >= ' ' && c <= '~' ? c : '?';
-      Say(terminal, {&shown, 1});
-    } else {
-      right += c;
-      Say(terminal, {&c, 1});
-    }
-  }
-  ReadLines(true);
-  Say(terminal, "\r\n");
-  return is_entered && wrong == 0 && std::ranges::contains(words, right);
 }
 
 void AskKeyByKey(std::string_view question, const KeyHandler& handle) {

@@ -72,10 +72,6 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
                                    std::string_view question, AnswerForm form);
 
-// Asks on standard input's terminal. Returns true if one of the words was entered. Typed text is
-// echoed. Pasted text that matches no word is echoed as '*', because it may be a secret.
-bool IsTyped(std::string_view question, const std::vector<std::string>& words);
-
 // Gets one key press or one paste, and sets the text to echo. Returns false to end the question.
 using KeyHandler = std::function<bool(std::string_view input, std::string& echo)>;
 
