@@ -1,9 +1,9 @@
-<!-- The appliance beside a node's state disk. For "virsh create": it leaves nothing behind. -->
+<!-- A VM that boots the rescue image with a node's disk. "virsh create" makes it transient. -->
 <domain type='kvm'>
   <name>etcd-rescue</name>
   <memory unit='MiB'>2048</memory>
   <vcpu>2</vcpu>
-  <!-- Unattended: take this out of the comment.
+  <!-- For an unattended rescue, uncomment this element.
   <sysinfo type='fwcfg'>
     <entry name='opt/io.systemd.credentials/etcd-rescue.job' file='/var/lib/libvirt/images/job.json'/>
     <entry name='opt/io.systemd.credentials/etcd-rescue.master-secret' file='/var/lib/libvirt/images/master-secret.json'/>
@@ -11,7 +11,7 @@
   -->
   <os firmware='efi'>
     <type arch='x86_64' machine='q35'>hvm</type>
-    <!-- The first firmware that fits may know Microsoft's keys only. -->
+    <!-- Otherwise libvirt may choose a firmware that trusts only Microsoft's keys. -->
     <firmware>
       <feature enabled='no' name='secure-boot'/>
     </firmware>

@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc", "grep", "image/boot", "image/export",
-            "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh"}
+            "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh", "virt-fw-vars"}
 # {a command: what an account needs before it}
 NEEDS = {"aws ec2 import-snapshot": "aws iam get-role --role-name vmimport",
          "aws ec2-instance-connect send-serial-console-ssh-public-key": "aws ec2 enable-serial-console-access"}
@@ -31,7 +31,7 @@ FORBIDDEN = {"abandon-instances": "the load balancer reaches only members of the
 RECOVER_GUIDES = {"aws.md", "azure.md", "constellation.md", "gcp.md", "libvirt.md", "openstack.md"}
 RECOVER_STEP = ("constellation recover", "Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
                 "constellation-conf.yaml", "constellation-state.yaml")
-SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "README.md")
+SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "NODES.md")
 # It replaces the container's whole command, the program too.
 TALOS_WITHOUT_PROGRAM = re.compile(r"talosctl .* debug .* --args (?!/etcd-rescue,)")
 DRAWING = re.compile("[├└│]")
@@ -82,8 +82,8 @@ def check_statements(path: str, text: str) -> list[str]:
     if name == "constellation.md":
         with open(SOURCES, encoding="utf-8") as file:
             table = file.read().partition("\n## Constellation")[2].partition("\n## ")[0]
-        problems += [f"{path}: tests/README.md lists no source for step {step}"
-                     for step in re.findall(r"^## (\d+)\. ", text, re.MULTILINE) if f"\n| {step}. " not in table]
+        problems += [f"{path}: tests/NODES.md lists no source for step {step}"
+                     for step in re.findall(r"^## (\d+)\. ", text, re.MULTILINE) if f"\n{step}. " not in table]
     return problems
 
 
