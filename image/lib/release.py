@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Parts of image/release that are documents with a format of their own.
 
-usage: release.py oci PROGRAM ARCHITECTURE VERSION ARCHIVE
+usage: release.py oci VERSION ARCHIVE ARCHITECTURE=PROGRAM...
        release.py sbom VERSION DPKG-INFO IMAGE-MANIFEST DOCUMENT
 """
 import datetime
@@ -14,6 +14,7 @@ import re
 import subprocess
 import sys
 import tarfile
+from collections.abc import Callable
 from typing import Any
 
 TIME = int(os.environ["SOURCE_DATE_EPOCH"])
@@ -32,10 +33,10 @@ def archive(files: dict[str, tuple[int, bytes]]) -> bytes:
         return out.getvalue()
 
 
-def oci(program: str, architecture: str, version: str, path: str) -> None:
-    """An image of one layer with one file, as an OCI layout (opencontainers/image-spec, image-layout.md)."""
-    with open(program, "rb") as file:
-        layer = archive({"etcd-rescue": (0o755, file.read())})
+def oci(version: str, path: str, *programs: str) -> None:
+    """Writes a container image as an OCI layout (opencontainers/image-spec, image-layout.md).
+
+    Each of `programs` is ARCHITECTURE=PATH and becomes one layer with one file. Several make a multi-architecture image."""
     blobs: dict[str, tuple[int, bytes]] = {}
 
     def blob(kind: str, content: bytes | dict[str, Any]) -> dict[str, Any]:
@@ -44,13 +45,20 @@ def oci(program: str, architecture: str, version: str, path: str) -> None:
         blobs["blobs/sha256/" + digest] = (0o644, content)
         return {"mediaType": "application/vnd.oci.image." + kind, "digest": "sha256:" + digest, "size": len(content)}
 
-    tar = blob("layer.v1.tar", layer)
-    config = blob("config.v1+json", {"created": UTC, "architecture": architecture, "os": "linux",
-                                     "config": {"Entrypoint": ["/etcd-rescue"]},
-                                     "rootfs": {"type": "layers", "diff_ids": [tar["digest"]]}})
-    manifest = blob("manifest.v1+json", {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-                                         "config": config, "layers": [tar]})
-    manifest["platform"] = {"architecture": architecture, "os": "linux"}
+    def image(architecture: str, program: str) -> dict[str, Any]:
+        with open(program, "rb") as file:
+            layer = blob("layer.v1.tar", archive({"etcd-rescue": (0o755, file.read())}))
+        platform = {"architecture": architecture, "os": "linux"}
+        config = blob("config.v1+json", {"created": UTC, **platform, "config": {"Entrypoint": ["/etcd-rescue"]},
+                                         "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
+        content = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": [layer]}
+        return {**blob("manifest.v1+json", content), "platform": platform}
+
+    images = [image(*program.split("=", 1)) for program in programs]
+    if len(images) == 1:
+        manifest = images[0]
+    else:
+        manifest = blob("index.v1+json", {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": images})
     manifest["annotations"] = {"io.containerd.image.name": "localhost/etcd-rescue:" + version, "org.opencontainers.image.ref.name": version}
     index = json.dumps({"schemaVersion": 2, "manifests": [manifest]}).encode()
     with open(path, "wb") as out:
@@ -118,7 +126,7 @@ def sbom(version: str, dpkg_info: str, manifest: str, path: str) -> None:
         is_runtime = re.match(r"lib(gcc|stdc\+\+)-?", name)
         packages.append({"name": name, "SPDXID": reference, "versionInfo": number, "downloadLocation": "NOASSERTION", "filesAnalyzed": False,
                          "licenseDeclared": "GPL-3.0-or-later WITH GCC-exception-3.1" if is_runtime else spdx_licence(licence),
-                         "licenseComments": f"Debian's copyright file: {licence or 'see it'}",
+                         "licenseComments": f"Debian's copyright file: {licence or 'not machine-readable'}",
                          "externalRefs": [{"referenceCategory": "PACKAGE-MANAGER", "referenceType": "purl",
                                            "referenceLocator": f"pkg:deb/debian/{name}@{number}"}]})
         relations += [{"spdxElementId": ours["SPDXID"], "relationshipType": kind, "relatedSpdxElement": reference}
@@ -132,4 +140,5 @@ def sbom(version: str, dpkg_info: str, manifest: str, path: str) -> None:
 
 
 if __name__ == "__main__":
-    {"oci": oci, "sbom": sbom}[sys.argv[1]](*sys.argv[2:])
+    commands: dict[str, Callable[..., None]] = {"oci": oci, "sbom": sbom}
+    commands[sys.argv[1]](*sys.argv[2:])

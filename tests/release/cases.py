@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 
+import publishing
 from etcdlab import check, folder, network, tier
 from terminals import Pty
 
@@ -18,6 +19,7 @@ REPOSITORY = tier.REPOSITORY
 SURVIVOR = os.path.join(REPOSITORY, "tests/fixtures/survivors/3516-leader.tar.xz")
 LARGEST = 15 * 10**6   # bytes of the program that is one file; 6 MB of it are OpenSSL, to ask the other members
 MACHINE = {"amd64": (), "arm64": ("/qemu-aarch64",)}
+ARCHIVE = {"amd64": "etcd-rescue-x86_64.tar.gz", "arm64": "etcd-rescue-aarch64.tar.gz"}
 PATIENCE = 60
 CHROOT = "/usr/sbin/chroot"   # also where there is no PATH
 # No file system but the initial one: no /proc, no /dev, and busybox for a shell.
@@ -62,7 +64,7 @@ class Bench(tier.Bench):
 
     def place(self, root, architecture):
         """The program, and a survivor, in a tree. Nothing is fetched any more."""
-        self.run(["tar", "-xf", self.artefact("etcd-rescue-*-%s.tar.gz" % architecture), "-C", self.path()])
+        self.run(["tar", "-xf", self.artefact(ARCHIVE[architecture]), "-C", self.path()])
         network.leave()
         program = self.path("bin/etcd-rescue")
         check(os.path.getsize(program) < LARGEST, "it has %d bytes" % os.path.getsize(program))
@@ -111,7 +113,7 @@ def in_a_tree(bench, suite, architecture):
     bench.run(["unshare", "--mount", "sh", "-c", read_only, root, *machine, "/etcd-rescue", "apply", "/data/etcd", "--yes"])
     for words in (["plan", "--disk", "/dev/vda"], ["seal-secret", "--remove-nv"]):
         refused = bench.run([CHROOT, root, *machine, "/etcd-rescue", *words], accept=(2,))
-        check("one file" in refused, "%s: %s" % (words[0], refused))
+        check("static binary" in refused, "%s: %s" % (words[0], refused))
     return "%s, %s" % (suite or "an empty tree", bench.run([CHROOT, root, *machine, "/etcd-rescue", "--version"]).split("\n")[0])
 
 
@@ -194,6 +196,20 @@ def container(bench):
     return name
 
 
+def install(bench):
+    """The README's commands install and verify the real static binary."""
+    release = os.path.dirname(bench.artefact("SHA256SUMS"))
+    network.leave()
+    return bench.run([sys.executable, os.path.join(REPOSITORY, "tests/release/install_test.py"), "--release", release]).strip()
+
+
+def publish(bench):
+    """image/publish pushes one image for both architectures, and attaches every file."""
+    release = os.path.dirname(bench.artefact("SHA256SUMS"))
+    network.leave()
+    return publishing.check_publishing(release, bench.path())
+
+
 def sums(bench):
     """Signature, sums, the list of what is in it; a second release has the same bytes."""
     release = os.path.dirname(bench.artefact("SHA256SUMS"))
@@ -209,7 +225,7 @@ def sums(bench):
     check(all({relation["spdxElementId"], relation["relatedSpdxElement"]} <= known for relation in document["relationships"]), "a relation to nothing")
     with open(os.path.join(release, "SHA256SUMS"), encoding="utf-8") as file:
         first = file.read()
-    version = re.search(r"etcd-rescue-(\S+)-amd64.tar.gz", first)[1]
+    version = re.search(r"etcd-rescue-(\S+)-amd64.oci.tar", first)[1]
     bench.run([os.path.join(REPOSITORY, "image/release"), version])
     with open(os.path.join(REPOSITORY, "mkosi.output/release/SHA256SUMS"), encoding="utf-8") as file:
         check(file.read() == first, "a second release differs")
@@ -224,5 +240,7 @@ ALL = {
     "initramfs": in_an_initramfs,
     "package": package,
     "container": container,
+    "install": install,
+    "publish": publish,
     "sums": sums,
 }
