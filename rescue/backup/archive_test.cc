@@ -133,10 +133,11 @@ TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
   CHECK(folder.Refusal("a.xz").hint.ends_with("xz -dk /b/a.xz"));
   CHECK(folder.Refusal("a b.db").hint.ends_with("zstd -dk '/b/a b.db'"));
   CHECK(folder.Refusal("a.gpg").hint.ends_with("gpg -o snapshot.db -d /b/a.gpg"));
-  CHECK(folder.Refusal("login.html").message.ends_with("it is a text, and no backend"));
+  CHECK(
+      folder.Refusal("login.html").message.ends_with("this is a text file, not an etcd database"));
   CHECK(folder.Refusal("locked.zip").message.find("a password") != std::string::npos);
   CHECK(folder.Refusal("state.db").code == "not-etcd");
-  CHECK(folder.Refusal("member.tar.gz").hint.ends_with("then etcd-rescue plan etcd"));
+  CHECK(folder.Refusal("member.tar.gz").hint.ends_with("then run etcd-rescue plan etcd"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   folder.Add("copy/member/snap/db", full);
   CHECK(folder.Refusal("copy").hint.starts_with("etcd-rescue plan /b/copy"));
@@ -180,7 +181,7 @@ TEST_CASE("SnapshotsOfTwoClustersInOneFolderAreNamed") {
     const auto source = OpenSource(**view, "", "/b", {});
     CHECK(source.has_value() != is_other);
     if (!is_other) continue;
-    CHECK(source.error().message.contains("of another cluster than etcd-main-2026-12-20.db"));
+    CHECK(source.error().message.contains("from a different cluster than etcd-main-2026-12-20.db"));
     CHECK(source.error().hint.contains("--from /b/etcd-main-2026-12-20.db"));
   }
 }

@@ -272,7 +272,8 @@ TEST_CASE("OfSnapshotsOfOnePastTheHighestRevisionCountsWhateverTheirTimes") {
   REQUIRE(chain);
   CHECK(chain->reachable == 90);
   REQUIRE(chain->warnings.size() == 1);
-  CHECK(chain->warnings.front().starts_with("etcd-snapshot-server-3-1797818400 is newer by time"));
+  CHECK(chain->warnings.front().starts_with(
+      "skipped etcd-snapshot-server-3-1797818400, which has a later timestamp"));
 }
 
 TEST_CASE("WhoSavedTwoClustersIntoOneFolderIsAskedWhichIsMeant") {
@@ -289,14 +290,14 @@ TEST_CASE("WhoSavedTwoClustersIntoOneFolderIsAskedWhichIsMeant") {
   const auto chain = folder.Chosen();
   REQUIRE_FALSE(chain);
   CHECK(chain.error().code == "several-clusters");
-  CHECK(chain.error().hint.contains(
-      "--from /b/main/2026-12-20T08:00:00Z-000001/etcd.backup.gz, or "));
+  CHECK(
+      chain.error().hint.contains("--from /b/main/2026-12-20T08:00:00Z-000001/etcd.backup.gz or "));
 }
 
 TEST_CASE("AnEmptySnapshotIsPassedOverAndSaid") {
   const BackupFolder folder;
   folder.files.File("on-demand-server-1-1797804000", {});
-  CHECK(folder.Chosen().error().message.contains("it is empty"));
+  CHECK(folder.Chosen().error().message.contains("the file is empty"));
   folder.files.File("on-demand-server-1-1797760800",
                     testing::FullContent(testing::SampleHistory(20), 21));
   const auto catalogue = ListStore(*folder.view, "");

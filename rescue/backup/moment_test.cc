@@ -12,7 +12,7 @@ TEST_CASE("ABackupIsNamedAsPeopleSpeakOfIt") {
   CHECK(Describe({kMade, false, 0}, kMade + 5 * kHour) ==
         "backup of 21 November 08:55 UTC, 5 hours old");
   CHECK(Describe({kMade, true, 7}, kMade + 9000 * kHour) ==
-        "backup of 21 November 2026 08:55 UTC (by the file's time), revision 7, 375 days old");
+        "backup of 21 November 2026 08:55 UTC (file modification time), revision 7, 375 days old");
   CHECK(Describe({kMade, false, 7}, kMade - kHour) ==
         "backup of 21 November 08:55 UTC, revision 7");
   CHECK(Describe({0, false, 7}, kMade) == "backup, revision 7");

@@ -183,7 +183,8 @@ TEST_CASE("Deltas that only their names join are of two pasts, and refused") {
   for (int i = 0; since.revision() < 900; ++i) since.Put("/since/" + std::to_string(i % 50), "x");
   store.Delta(since, 701, 900, 1020);
   const Directory directory;
-  CheckRefused(Restore(*directory.data, store.path(), {}), "changes what was not there before");
+  CheckRefused(Restore(*directory.data, store.path(), {}),
+               "changes a key that does not match the earlier backups");
 }
 
 TEST_CASE("A point in time ends there, in the middle of a delta or at its end") {
@@ -289,7 +290,8 @@ TEST_CASE("A delta that says otherwise than the full is refused") {
   store.Full(history, 395, 1000, 400);
   store.Delta(other, 396, 500, 1010);
   const Directory directory;
-  CheckRefused(Restore(*directory.data, store.path(), {}), "is another one than in the full");
+  CheckRefused(Restore(*directory.data, store.path(), {}),
+               "differs from the same revision in the full snapshot");
 }
 
 TEST_CASE("A snapshot file is judged by its digest, and one without is walked") {

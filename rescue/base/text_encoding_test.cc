@@ -77,13 +77,13 @@ TEST_CASE("AUuidHasTwoByteOrders") {
 }  // namespace
 TEST_CASE("What keeps a text from being JSON is said, with its line") {
   const std::pair<std::string_view, std::string_view> why[] = {
-      {" \n", "it is empty"},
-      {"{\n\"a\": 1,\n}",
-       "line 3, column 1: this is not JSON: the comma before it is one too many"},
-      {"// mine\n{}", "line 1, column 1: this is not JSON, which has no comments"},
-      {"```json\n{}\n```", "line 1, column 1: this is not JSON but Markdown around it"},
-      {"{\n\"a\": \"K\xF6ln\"}", "line 2 is not in UTF-8: save the file as that"},
-      {"{\"a\" 1}", "line 1, column 6: this is not JSON"}};
+      {" \n", "the input is empty"},
+      {"{\n\"a\": 1,\n}", "line 3, column 1: invalid JSON: trailing comma"},
+      {"// mine\n{}", "line 1, column 1: invalid JSON: comments are not allowed"},
+      {"```json\n{}\n```",
+       "line 1, column 1: invalid JSON: remove the Markdown backticks around it"},
+      {"{\n\"a\": \"K\xF6ln\"}", "line 2 is not valid UTF-8; save the file with UTF-8 encoding"},
+      {"{\"a\" 1}", "line 1, column 6: invalid JSON"}};
   for (const auto& [text, message] : why) CHECK(ParseJson(text).error().message == message);
 }
 

@@ -129,7 +129,7 @@ TEST_CASE("A page used by two parents, or by two buckets, is reported once") {
   Small small;
   small.file.SetChild(small.branch, 2, 3);
   const auto twice = MustCheck(small.file);
-  CHECK(HasOnly(twice, ProblemKind::kReference, 3, "used twice"));
+  CHECK(HasOnly(twice, ProblemKind::kReference, 3, "referenced twice"));
   CHECK(twice.problems[0].bucket == "t");
   CHECK(twice.problems[0].from == ToBytes(AsBytes(small.items[20].key)));
   CHECK(twice.problems[0].until == ToBytes(AsBytes(small.items[30].key)));
@@ -138,14 +138,14 @@ TEST_CASE("A page used by two parents, or by two buckets, is reported once") {
   const auto leaf = shared.Leaf({{"k", "v"}});
   shared.Finish(shared.Leaf({TestFile::BucketAt("a", leaf), TestFile::BucketAt("b", leaf)}));
   const auto report = MustCheck(shared);
-  CHECK(HasOnly(report, ProblemKind::kReference, leaf, "used twice"));
+  CHECK(HasOnly(report, ProblemKind::kReference, leaf, "referenced twice"));
   CHECK(report.problems[0].bucket == "b");
 }
 
 TEST_CASE("A circle is a page used twice") {
   Small small;
   small.file.SetChild(small.branch, 0, small.branch);
-  CHECK(HasOnly(MustCheck(small.file), ProblemKind::kReference, small.branch, "used twice"));
+  CHECK(HasOnly(MustCheck(small.file), ProblemKind::kReference, small.branch, "referenced twice"));
 }
 
 TEST_CASE("Children outside of the file, and the meta pages, are refused") {
@@ -163,7 +163,7 @@ TEST_CASE("A page that names another number, or no type, lists the keys it held"
   header.id = 4;
   wrong_id.file.SetHeader(3, header);
   const auto identity = MustCheck(wrong_id.file);
-  CHECK(HasOnly(identity, ProblemKind::kPage, 3, "identifies itself as page 4"));
+  CHECK(HasOnly(identity, ProblemKind::kPage, 3, "wrong page ID 4"));
   CHECK(identity.problems[0].from == ToBytes(AsBytes(wrong_id.items[10].key)));
   CHECK(identity.problems[0].until == ToBytes(AsBytes(wrong_id.items[20].key)));
 
@@ -186,30 +186,30 @@ TEST_CASE("Damage inside a page is named with its element") {
     small.file.SetLeaf(3, 4, element);
     CHECK(HasOnly(MustCheck(small.file), ProblemKind::kPage, 3, words));
   };
-  damaged([](LeafElement& e) { e.position = 0; }, "element 4: lies outside");
-  damaged([](LeafElement& e) { e.position = 0xffffffff; }, "element 4: lies outside");
-  damaged([](LeafElement& e) { e.position = e.position - 1; }, "element 4: lies outside");
+  damaged([](LeafElement& e) { e.position = 0; }, "element 4: extends outside");
+  damaged([](LeafElement& e) { e.position = 0xffffffff; }, "element 4: extends outside");
+  damaged([](LeafElement& e) { e.position = e.position - 1; }, "element 4: extends outside");
   damaged([](LeafElement& e) { e.key_size = 0; }, "element 4: key is empty");
   damaged([](LeafElement& e) { e.key_size = 32769; }, "element 4: key is empty or longer");
-  damaged([](LeafElement& e) { e.key_size = 32768; }, "element 4: lies outside");
-  damaged([](LeafElement& e) { e.value_size = 41; }, "element 5: lies outside");
-  damaged([](LeafElement& e) { e.value_size = 0x7ffffffe; }, "element 4: lies outside");
+  damaged([](LeafElement& e) { e.key_size = 32768; }, "element 4: extends outside");
+  damaged([](LeafElement& e) { e.value_size = 41; }, "element 5: extends outside");
+  damaged([](LeafElement& e) { e.value_size = 0x7ffffffe; }, "element 4: extends outside");
   damaged([](LeafElement& e) { e.value_size = 0xffffffff; }, "element 4: value is longer");
-  damaged([](LeafElement& e) { e.flags = 2; }, "element 4: is marked neither");
+  damaged([](LeafElement& e) { e.flags = 2; }, "element 4: invalid flags");
 
   Small unsorted;
   unsorted.file.KeyByte(3, 4) = std::byte{'j'};
-  CHECK(HasOnly(MustCheck(unsorted.file), ProblemKind::kPage, 3, "element 4: key is not above"));
+  CHECK(HasOnly(MustCheck(unsorted.file), ProblemKind::kPage, 3, "element 4: key is out of order"));
 
   Small equal;
   std::copy_n(&equal.file.KeyByte(3, 3), 17, &equal.file.KeyByte(3, 4));
-  CHECK(HasOnly(MustCheck(equal.file), ProblemKind::kPage, 3, "element 4: key is not above"));
+  CHECK(HasOnly(MustCheck(equal.file), ProblemKind::kPage, 3, "element 4: key is out of order"));
 
   Small too_many;
   auto header = too_many.file.Header(3);
   header.count = 0xffff;
   too_many.file.SetHeader(3, header);
-  CHECK(HasOnly(MustCheck(too_many.file), ProblemKind::kPage, 3, "counts 65535 elements"));
+  CHECK(HasOnly(MustCheck(too_many.file), ProblemKind::kPage, 3, "claims to have 65535 elements"));
 }
 
 TEST_CASE("Empty pages are fine only where a bucket starts") {
@@ -236,13 +236,14 @@ TEST_CASE("Continuation pages belong to one page only and end at the high water 
   header.overflow = 1;
   overlapping.file.SetHeader(3, header);
   const auto report = MustCheck(overlapping.file);
-  CHECK(Has(report, ProblemKind::kReference, 4, "used twice"));
+  CHECK(Has(report, ProblemKind::kReference, 4, "referenced twice"));
 
   Small beyond;
   header = beyond.file.Header(5);
   header.overflow = 0xffffffff;
   beyond.file.SetHeader(5, header);
-  CHECK(HasOnly(MustCheck(beyond.file), ProblemKind::kPage, 5, "continues for"));
+  CHECK(
+      HasOnly(MustCheck(beyond.file), ProblemKind::kPage, 5, "overflow pages, which extend past"));
 }
 
 TEST_CASE("Damage in free pages is no problem") {
@@ -278,21 +279,21 @@ TEST_CASE("Inline buckets are checked where they lie") {
   };
   const std::string intact = TestFile::InlineBucket("in", NumberedItems(4)).value;
   constexpr std::size_t kHeader = sizeof(BucketHeader);
-  damaged("short", "header has only 5 bytes");
-  damaged(intact.substr(0, kHeader + 15), "15 bytes are too few");
-  damaged(intact.substr(0, intact.size() - 1), "element 3: lies outside");
+  damaged("short", "bucket header is truncated to 5 bytes");
+  damaged(intact.substr(0, kHeader + 15), "inline page: the header is truncated to 15 bytes");
+  damaged(intact.substr(0, intact.size() - 1), "element 3: extends outside");
   const auto changed = [&](std::size_t at, char to) {
     std::string value = intact;
     value[at] = to;
     return value;
   };
-  damaged(changed(kHeader + 0, 9), "identifies itself as page 9");
-  damaged(changed(kHeader + 8, 1), "has type 0x1");
-  damaged(changed(kHeader + 10, 100), "counts 100 elements");
-  damaged(changed(kHeader + 12, 1), "continues for 1 pages");
-  damaged(changed(kHeader + 16, 1), "element 0: a bucket inside");
-  damaged(changed(kHeader + 16 + 4, 1), "element 0: lies outside");
-  damaged(changed(intact.size() - 57, 'a'), "element 3: key is not above");
+  damaged(changed(kHeader + 0, 9), "wrong page ID 9");
+  damaged(changed(kHeader + 8, 1), "has invalid type 0x1");
+  damaged(changed(kHeader + 10, 100), "claims to have 100 elements");
+  damaged(changed(kHeader + 12, 1), "has 1 overflow pages");
+  damaged(changed(kHeader + 16, 1), "element 0: unexpected nested bucket");
+  damaged(changed(kHeader + 16 + 4, 1), "element 0: extends outside");
+  damaged(changed(intact.size() - 57, 'a'), "element 3: key is out of order");
 }
 
 TEST_CASE("Buckets nested too deep end at the limit") {
@@ -305,7 +306,7 @@ TEST_CASE("Buckets nested too deep end at the limit") {
   built.Finish(page);
   const auto report = MustCheck(built);
   CHECK(report.problem_count == 1);
-  CHECK(report.problems.at(0).reason == "lies deeper than 256 levels");
+  CHECK(report.problems.at(0).reason == "is nested more than 256 levels deep");
   CHECK(report.problems.at(0).bucket.size() <= 403);
 }
 
@@ -352,11 +353,11 @@ TEST_CASE("What a freelist gets wrong is named, and blamed on the freelist") {
     CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, page == 0 ? list : page, words));
   };
   with({8}, "in the freelist twice", 8);
-  with({4}, "in the freelist, but in use", 4);
-  with({9}, "in the freelist, but in use", 9);  // the list itself
-  with({1}, "names page 1", 0);
-  with({10}, "names page 10", 0);
-  with({~std::uint64_t{0}}, "names page 18446744073709551615", 0);
+  with({4}, "in the freelist, but is also in use", 4);
+  with({9}, "in the freelist, but is also in use", 9);  // the list itself
+  with({1}, "contains page 1", 0);
+  with({10}, "contains page 10", 0);
+  with({~std::uint64_t{0}}, "contains page 18446744073709551615", 0);
 }
 
 TEST_CASE("A freelist page that is none is named") {
@@ -366,9 +367,9 @@ TEST_CASE("A freelist page that is none is named") {
     small.file.Finish(small.file.root(), page);
     CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, page, words));
   };
-  freelist_at(0, "cannot lie here");
-  freelist_at(1, "cannot lie here");
-  freelist_at(8, "cannot lie here");
+  freelist_at(0, "outside the valid page range");
+  freelist_at(1, "outside the valid page range");
+  freelist_at(8, "outside the valid page range");
   freelist_at(3, "has type 0x2");
 
   const auto changed = [](auto change, std::string_view words) {
@@ -381,14 +382,15 @@ TEST_CASE("A freelist page that is none is named") {
     small.file.SetHeader(list, header);
     CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, list, words));
   };
-  changed([](PageHeader& header) { header.id = 3; }, "identifies itself as page 3");
-  changed([](PageHeader& header) { header.overflow = 1; }, "continues for 1 pages");
-  changed([](PageHeader& header) { header.count = 511; }, "counts 511 pages");
+  changed([](PageHeader& header) { header.id = 3; }, "wrong page ID 3");
+  changed([](PageHeader& header) { header.overflow = 1; }, "has 1 overflow pages");
+  changed([](PageHeader& header) { header.count = 511; }, "claims to list 511 pages");
 
   Small huge;
   const auto list = huge.file.Freelist({}, true, std::uint64_t{1} << 60);
   huge.file.Finish(huge.file.root(), list);
-  CHECK(HasOnly(MustCheck(huge.file), ProblemKind::kFreelist, list, "counts 1152921504606846976"));
+  CHECK(HasOnly(MustCheck(huge.file), ProblemKind::kFreelist, list,
+                "claims to list 1152921504606846976"));
 
   Small over;
   const auto before = over.file.Freelist({});
@@ -397,7 +399,7 @@ TEST_CASE("A freelist page that is none is named") {
   header.overflow = 1;
   over.file.SetHeader(before, header);
   over.file.Finish(root, before);
-  CHECK(HasOnly(MustCheck(over.file), ProblemKind::kFreelist, before, "lies over page 9"));
+  CHECK(HasOnly(MustCheck(over.file), ProblemKind::kFreelist, before, "overlaps page 9"));
 }
 
 TEST_CASE("Pages that are neither used nor listed are one problem") {
@@ -406,7 +408,7 @@ TEST_CASE("Pages that are neither used nor listed are one problem") {
   const auto b = small.file.Unused();
   const auto c = small.file.Unused();
   small.file.Finish(small.file.root(), small.file.Freelist({b}));
-  CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, a, "2 pages in all"));
+  CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, a, "2 such pages in total"));
   CHECK(c > b);
 }
 
@@ -435,7 +437,7 @@ TEST_CASE("Pages are checked the same wherever the window ends") {
     CAPTURE(page, header.overflow.Get());
     TestFile damaged = built;
     damaged.KeyByte(page, 2) = std::byte{'a'};
-    CHECK(HasOnly(MustCheck(damaged), ProblemKind::kPage, page, "element 2: key is not above"));
+    CHECK(HasOnly(MustCheck(damaged), ProblemKind::kPage, page, "element 2: key is out of order"));
   }
 }
 

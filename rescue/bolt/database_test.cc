@@ -216,8 +216,7 @@ TEST_CASE("A damaged page fails only what needs it") {
   CHECK(bucket.Get(AsBytes(items[39].key)).value());
   const auto damaged = bucket.Get(AsBytes(items[15].key));
   REQUIRE_FALSE(damaged);
-  CHECK(damaged.error().message ==
-        "bbolt bucket t: page 3: element 2: key is not above the one before it");
+  CHECK(damaged.error().message == "bbolt bucket t: page 3: element 2: key is out of order");
   std::size_t seen = 0;
   const auto walk = bucket.ForEach([&](ByteView, ByteView, bool) { return ++seen > 0; });
   CHECK_FALSE(walk);

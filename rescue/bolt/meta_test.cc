@@ -116,7 +116,8 @@ TEST_CASE("Two bad meta pages are one error that names both reasons") {
   CHECK(database.error().code == "bolt-no-meta");
   CHECK(database.error().kind == ErrorKind::kDataDamaged);
   CHECK(database.error().message.find("meta page 0: checksum") != std::string::npos);
-  CHECK(database.error().message.find("meta page 1: format version 1") != std::string::npos);
+  CHECK(database.error().message.find("meta page 1: unsupported format version 1") !=
+        std::string::npos);
 }
 
 TEST_CASE("A high water mark beyond the end of the file has its own error") {

@@ -12,7 +12,7 @@ TEST_CASE("Describes every edit in one line for people") {
   attributes.uid = 998;
   attributes.gid = 997;
   CHECK(Describe(WriteRange{"member/wal/a.wal", 1234, Bytes(136)}) ==
-        "write 136 bytes at 1234 of member/wal/a.wal");
+        "write 136 bytes at offset 1234 of member/wal/a.wal");
   CHECK(Describe(Truncate{"a", 5}) == "set the size of a to 5 bytes");
   CHECK(Describe(CreateFile{"a", Bytes(3), attributes}) ==
         "create a with 3 bytes, owner 998:997, mode 0640");

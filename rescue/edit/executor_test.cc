@@ -221,7 +221,8 @@ TEST_CASE("An edit that fails is taken back, and the message says which and why"
   REQUIRE_FALSE(failed);
   CHECK(failed.error().code == "apply-rolled-back");
   CHECK(failed.error().kind == ErrorKind::kRolledBack);
-  CHECK(failed.error().message.find("edit 2 of 2 (write 40 bytes at 4992 of member/wal/1.wal)") !=
+  CHECK(failed.error().message.find(
+            "edit 2 of 2 (write 40 bytes at offset 4992 of member/wal/1.wal)") !=
         std::string::npos);
   CHECK(failed.error().message.find("No space left on device") != std::string::npos);
   CHECK(FirstDifference(TreeOf(*files), before) == kSame);
@@ -279,12 +280,12 @@ TEST_CASE("Refuses to undo when the data directory was used since") {
   // etcd went on writing after our records: same size, our bytes untouched.
   CHECK(RefusedUndo(append, [](Files& f) {
           REQUIRE(f.WriteAt("member/wal/1.wal", 6'000, testing::Pattern(10, 1)));
-        }).find("member/wal/1.wal was written to by somebody else") != std::string::npos);
+        }).find("member/wal/1.wal was modified by another process") != std::string::npos);
   CHECK(RefusedUndo(append, [](Files& f) {
           const TimeNs time = f.Stat("member/wal/1.wal")->modified;
           REQUIRE(f.WriteAt("member/wal/1.wal", 5'001, Bytes(10)));
           REQUIRE(f.SetModified("member/wal/1.wal", time));
-        }).find("other content") != std::string::npos);
+        }).find("different content") != std::string::npos);
   CHECK(RefusedUndo(append, [](Files& f) {
           REQUIRE(f.Truncate("member/wal/1.wal", 30'000));
         }).find("30000") != std::string::npos);
@@ -294,7 +295,7 @@ TEST_CASE("Refuses to undo when the data directory was used since") {
   RefusedUndo(rebuild, [](Files& f) { REQUIRE(f.CreateFile("member/wal.new", {})); });
   CHECK(RefusedUndo(rebuild, [](Files& f) {
           REQUIRE(f.CreateFile("member/wal/1.wal", {}));
-        }).find("member/wal/1.wal is new") != std::string::npos);
+        }).find("member/wal/1.wal was created after the change") != std::string::npos);
 }
 
 TEST_CASE("A built directory takes the old one's place, and undo brings that back") {
@@ -320,10 +321,10 @@ TEST_CASE("Undo does not remove a built directory that was used since") {
   const EditList edits = testing::RestorePlan({});
   CHECK(RefusedUndo(edits, [](Files& f) {
           REQUIRE(f.WriteAt("member/snap/db", 100, Bytes(10)));
-        }).find("member/snap/db has other content now") != std::string::npos);
+        }).find("member/snap/db has different content") != std::string::npos);
   CHECK(RefusedUndo(edits, [](Files& f) {
           REQUIRE(f.CreateFile("member/wal/1.wal", {}));
-        }).find("member/wal/1.wal is new") != std::string::npos);
+        }).find("member/wal/1.wal was created after the change") != std::string::npos);
   RefusedUndo(edits, [](Files& f) { REQUIRE(f.Remove("member/wal/0.wal")); });
   RefusedUndo(edits, [](Files& f) { REQUIRE(f.Rename("member.before-restore", "x")); });
 }
@@ -434,7 +435,8 @@ TEST_CASE("Notices a disk that does not give back what was written") {
   const auto failed = Apply(lossy, *files, kJournals, testing::AppendPlan(), "");
   REQUIRE_FALSE(failed);
   CHECK(failed.error().code == "apply-rolled-back");
-  CHECK(failed.error().message.find("read back member/wal/1.wal") != std::string::npos);
+  CHECK(failed.error().message.find("verify member/wal/1.wal: the data read back differs") !=
+        std::string::npos);
 }
 
 TEST_CASE("Restores extended attributes, owner and time of real files") {

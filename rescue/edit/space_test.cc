@@ -164,7 +164,7 @@ TEST_CASE("Each storage has its own room, and the journal shares one of them") {
   log_room.SetFreeSpace(each);
   const auto shared = Apply(data, data_room, "journals", edits, "");
   REQUIRE_FALSE(shared);
-  CHECK(shared.error().message.find("journal and new files") != std::string::npos);
+  CHECK(shared.error().message.find("journal and the new files") != std::string::npos);
   CHECK(Apply(data, journals, "", edits, ""));
 }
 

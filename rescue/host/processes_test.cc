@@ -63,7 +63,7 @@ TEST_CASE("ProcessesThatKeepAMountBusyAreNamed") {
   CHECK((std::any_of(holders.begin(), holders.end(),
                      [&](const std::string& line) {
                        return line.starts_with(wanted) &&
-                              line.find("works in /proc") != std::string::npos;
+                              line.find("has its working directory in /proc") != std::string::npos;
                      }) ||
          holders.size() == 9));
   CHECK(HoldersOfMount("/no/such/place").empty());
@@ -87,7 +87,7 @@ TEST_CASE("A program that writes to an image is seen without any lock") {
 TEST_CASE("ADeviceThatNobodyUsesHasNoHolders") {
   // A number that no block device has.
   CHECK(HoldersOfDevice(static_cast<dev_t>(0xfffff)).empty());
-  CHECK(HoldersText({}) == "nobody that could be found");
+  CHECK(HoldersText({}) == "the process that uses it could not be identified");
   CHECK_THAT(HoldersText({"a", "b"}), ContainsSubstring("a; b"));
 }
 

@@ -91,7 +91,7 @@ TEST_CASE("OrAsDistributionsAndConsolesWriteIt") {
   Write(path, "kind: Secret\nstringData:\n\taccessKeyID: a\n");
   const auto access = ReadAccess("s3://bucket", {path, "", ""});
   REQUIRE_FALSE(access);
-  CHECK(access.error().message.contains("line 3: there should be NAME: VALUE"));
+  CHECK(access.error().message.contains("line 3: expected NAME: VALUE"));
 }
 
 }  // namespace

@@ -183,17 +183,17 @@ def refused_by_name(bench: Any) -> str:
           "[profile machine]\ncredential_source = Ec2InstanceMetadata\n[profile program]\ncredential_process = /bin/false\n")
     external = {"type": "external_account", "token_url": "https://sts.googleapis.com/v1/token", "credential_source": {"environment_id": "aws1"}}
     cases: list[tuple[str, dict[str, Any] | None, dict[str, str], str, str]] = [
-        ("s3", None, {"AWS_PROFILE": "sso"}, "a login in a browser", "aws configure export-credentials"),
+        ("s3", None, {"AWS_PROFILE": "sso"}, "a browser login", "aws configure export-credentials"),
         ("s3", None, {"AWS_PROFILE": "machine"}, "metadata service", "aws configure export-credentials"),
-        ("s3", None, {"AWS_PROFILE": "program"}, "a program", "aws configure export-credentials"),
-        ("s3", None, {"AWS_PROFILE": "role"}, "another profile's role", "aws configure export-credentials"),
+        ("s3", None, {"AWS_PROFILE": "program"}, "an external credential program", "aws configure export-credentials"),
+        ("s3", None, {"AWS_PROFILE": "role"}, "a role assumed through another profile", "aws configure export-credentials"),
         ("s3", None, {"AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://127.0.0.1:1/"}, "metadata service", "aws configure export-credentials"),
-        ("s3", None, {}, "there is no secret", "aws configure export-credentials"),
+        ("s3", None, {}, "no credentials found", "aws configure export-credentials"),
         ("gs", external, {}, "metadata service", "gcloud auth print-access-token"),
-        ("gs", None, {}, "there is no secret", "gcloud auth print-access-token"),
+        ("gs", None, {}, "no credentials found", "gcloud auth print-access-token"),
         ("abs", None, {"AZURE_STORAGE_ACCOUNT": "a"}, "no storageKey", "az storage container generate-sas"),
         ("swift", None, {"OS_AUTH_URL": "http://127.0.0.1:1/v3", "OS_AUTH_TYPE": "v3websso"}, "v3websso", "openstack token issue"),
-        ("oss", None, {}, "there is no secret", "--store-secret")]
+        ("oss", None, {}, "no credentials found", "--store-secret")]
     for scheme, secret, environment, why, command in cases:
         run = look(bench, scheme + "://bucket", secret, **environment)
         check(run.code() == "no-store-secret" and why in run.printed and command in run.printed, f"{scheme} {environment}: {run.printed}")

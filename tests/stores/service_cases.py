@@ -76,7 +76,7 @@ def a_proxys_refusal_is_not_the_stores(bench: Any) -> str:
     stubs.alone(bench)
     with stubs.tunnel(1, status=403) as (proxy, _):
         run = look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", "https://store.test", HTTPS_PROXY=f"http://127.0.0.1:{proxy}")
-    check(run.code() == "proxy" and "the proxy 127.0.0.1" in run.printed and "the store says" not in run.printed, run.printed)
+    check(run.code() == "proxy" and "the proxy 127.0.0.1" in run.printed and "the object store returned" not in run.printed, run.printed)
     return run.answer["error"]["message"]
 
 
@@ -124,7 +124,7 @@ def names_match_in_any_case(bench: Any) -> str:
     with server:
         finds_all(look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", "https://Store.TEST", "--store-ca", ca))
         run = look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", "https://localhost", "--store-ca", ca)
-        check(run.code() == "store-certificate" and "another server's" in run.printed, run.printed)
+        check(run.code() == "store-certificate" and "hostname mismatch" in run.printed, run.printed)
     return "Store.TEST is store.test, localhost is not"
 
 
@@ -132,7 +132,7 @@ def who_speaks_no_tls_is_told_from_who_is_not_there(bench: Any) -> str:
     stubs.alone(bench)
     with stubs.serve(stubs.S3()) as port:
         run = look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", f"127.0.0.1:{port}")
-        check("does not speak TLS" in run.printed and " ".join(at(port)) in run.printed, run.printed)
+        check("does not use TLS" in run.printed and " ".join(at(port)) in run.printed, run.printed)
         finds_all(look(bench, "s3://bucket", S3_SECRET, *at(port)))
     return "what it says to type works"
 
@@ -178,7 +178,7 @@ def tags_that_cannot_be_read_hide_nothing(bench: Any) -> str:
     with stubs.serve(stubs.VersionedS3(tags=stubs.refusal(403, "AccessDenied"))) as port:
         run = look(bench, "s3://bucket", S3_SECRET, *at(port))
     finds_all(run)
-    check("were deleted" in run.printed and "may not read which of them" in run.printed, "nobody says so: " + run.printed)
+    check("were deleted" in run.printed and "not allowed to read the tags" in run.printed, "nobody says so: " + run.printed)
     return "the deleted delta is found"
 
 
@@ -195,7 +195,7 @@ def a_list_that_does_not_go_on_is_refused(bench: Any) -> str:
     for store in (stubs.S3(), stubs.VersionedS3()):
         with stubs.serve(cut_short(store)) as port:
             run = look(bench, "s3://bucket", S3_SECRET, *at(port))
-        check(run.code() == "store-refused" and "again and again" in run.printed, "it is not refused: " + run.printed)
+        check(run.code() == "store-refused" and "keeps returning the same page" in run.printed, "it is not refused: " + run.printed)
     return "with versions and without"
 
 
@@ -326,7 +326,7 @@ def alibabas_hosts(bench: Any) -> str:
             finds_all(look(bench, "oss://bucket", {**keys, "storageEndpoint": host}, "--store-ca", ca))
         finds_all(look(bench, "oss://bucket", {**keys, "storageEndpoint": "https://backups.test", "region": "cn-hangzhou"}, "--store-ca", ca))
         run = look(bench, "oss://bucket", {**keys, "storageEndpoint": "https://backups.test"}, "--store-ca", ca)
-        check(run.code() == "no-store-secret" and "has no region" in run.printed, run.printed)
+        check(run.code() == "no-store-secret" and "contain no region" in run.printed, run.printed)
     return "three kinds"
 
 

@@ -80,7 +80,7 @@ def _take_back(scene, former):
         status, said = scene.run("undo", "--yes")
         if status != 0:
             break
-    check("nothing-to-undo" in said or "there is no journal" in said or "interrupted before it began" in said,
+    check("nothing-to-undo" in said or "no undo journal found" in said or "had not modified any data yet" in said,
           "undo refuses: " + said)
     return differences(scene.tree(), former)
 
