@@ -23,6 +23,9 @@ if(RESCUE_TESTS)
   add_test(NAME "cli: what README, manual and guides name is there"
            COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/rescue/manual/pages_test.py $<TARGET_FILE:etcd-rescue>)
   set_tests_properties("cli: what README, manual and guides name is there" PROPERTIES LABELS unit TIMEOUT 300)
+  add_test(NAME "cli: the README's installation steps work"
+           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)
+  set_tests_properties("cli: the README's installation steps work" PROPERTIES LABELS unit TIMEOUT 300)
   add_test(NAME "cli: what was released keeps working"
            COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/released/check $<TARGET_FILE:etcd-rescue>)
   set_tests_properties("cli: what was released keeps working" PROPERTIES LABELS unit TIMEOUT 1500)

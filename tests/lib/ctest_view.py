@@ -10,11 +10,13 @@ import sys
 import time
 
 SLOWEST = 10
-TIERS = ("fuzz", "torture", "peers", "symptoms", "lives", "disk", "terminal", "boot", "release", "stores", "kubernetes")
+TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "disk", "terminal", "boot", "release", "stores", "kubernetes")
 WHY = re.compile(r"\w+Error: |\S+: FAILED:")   # Python's, Catch2's
 
 
 def tier_of(name):
+    if name.endswith("_test"):  # "disk" is a library as well as a tier.
+        return "unit"
     return next((tier for tier in TIERS if name.startswith(tier + "/")), "unit")
 
 
@@ -49,7 +51,7 @@ def main():
             for name in sorted(seconds, key=seconds.get, reverse=True)[:SLOWEST]:
                 show("  %7.1f s  %s\n" % (seconds[name], name))
             for tier in sorted(ended, key=ended.get):
-                show("tier %-6s %4d tests %7.1f s\n" % (tier, counts[tier], ended[tier] - started[tier]))
+                show("suite %-10s %4d tests %7.1f s\n" % (tier, counts[tier], ended[tier] - started[tier]))
             show("\n")
         if not start:
             show(line)
