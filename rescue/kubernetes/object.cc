@@ -280,7 +280,11 @@ bool MayBeTerminating(ByteView stored) {
 }
 
 Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
-  ASSIGN_OR_RETURN(json object, DecodeStored(stored, with_status));
+  Result<json> decoded = DecodeStored(stored, with_status);
+  if (!decoded && decoded.error().code != "object-unknown") {
+    return Fail(ErrorKind::kDataDamaged, "object-damaged", decoded.error().message);
+  }
+  ASSIGN_OR_RETURN(json object, std::move(decoded));
   // Everybody who gets it may rely on these.
   const auto metadata = object.find("metadata");
   if (!HasText(object, "apiVersion") || !HasText(object, "kind") || metadata == object.end() ||

@@ -87,6 +87,16 @@ TEST_CASE("TheStatusThatRulesNeedIsDecodedOnRequest") {
       AsBytes(Stored("any/v1", "Kind", Part(1, Part(9, Part(1, std::int64_t{5})))))));
 }
 
+TEST_CASE("MalformedProtobufOrJsonIsACorruptObject") {
+  const Text whole = Stored("v1", "ConfigMap", kMetadata);
+  for (const Text& stored : {whole.substr(0, whole.size() - 1), Text(R"({"kind":)")}) {
+    const auto object = DecodeObject(AsBytes(stored));
+    REQUIRE_FALSE(object);
+    CHECK(object.error().kind == ErrorKind::kDataDamaged);
+    CHECK(object.error().code == "object-damaged");
+  }
+}
+
 TEST_CASE("DamageNeverReadsBeyondTheEnd") {
   const Text whole =
       Stored("v1", "ConfigMap", kMetadata + Part(2, Part(1, Text("n")) + Part(2, Text("y"))));
