@@ -408,7 +408,7 @@ TEST_CASE("OtherContentIsNamed") {
   REQUIRE(disks->size() == 3);
   for (const FoundDisk& disk : *disks) CHECK_FALSE(disk.is_candidate);
   CHECK(disks->at(0).content == "LUKS1");
-  CHECK_THAT(disks->at(1).why, ContainsSubstring("both copies are damaged"));
+  CHECK_THAT(disks->at(1).why, ContainsSubstring("both copies of the LUKS2 header are corrupt"));
   CHECK(disks->at(2).content == "swap");
   const auto chosen = ChooseDisk(*disks);
   REQUIRE_FALSE(chosen);

@@ -60,7 +60,7 @@ TEST_CASE("WhatTheNodesStrictDecoderRefusesIsNamed") {
     const auto objections = NodeObjections(*header);
     REQUIRE(objections.size() == 1);
     CHECK_THAT(objections[0],
-               ContainsSubstring("does not know") && ContainsSubstring("stops while it boots"));
+               ContainsSubstring("unknown LUKS2 field") && ContainsSubstring("would fail to boot"));
   }
   Json json = RealJson();
   json["segments"]["0"]["sector_size"] = 512;

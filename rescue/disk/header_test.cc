@@ -112,7 +112,7 @@ TEST_CASE("AnInterruptedWriteLeavesTheFirstCopyOneAhead") {
   REQUIRE(header->findings.size() == 1);
   CHECK(header->findings[0].code == "interrupted-write");
   CHECK_THAT(header->findings[0].text,
-             ContainsSubstring("5 and 4") && ContainsSubstring("differs: tokens.0"));
+             ContainsSubstring("5 and 4") && ContainsSubstring("they differ in: tokens.0"));
 }
 
 TEST_CASE("NoInterruptionMakesTheSecondCopyNewer") {
@@ -123,7 +123,7 @@ TEST_CASE("NoInterruptionMakesTheSecondCopyNewer") {
   REQUIRE(header->findings.size() == 1);
   CHECK(header->findings[0].code == "epoch-game");
   CHECK_THAT(header->findings[0].text,
-             ContainsSubstring("so that the second one wins") && ContainsSubstring("tokens.0"));
+             ContainsSubstring("The second copy is used") && ContainsSubstring("tokens.0"));
 }
 
 TEST_CASE("AFirstCopyFarAheadIsAnEpochGameToo") {
@@ -132,7 +132,7 @@ TEST_CASE("AFirstCopyFarAheadIsAnEpochGameToo") {
   CHECK_FALSE(header->uses_secondary);
   REQUIRE(header->findings.size() == 1);
   CHECK(header->findings[0].code == "epoch-game");
-  CHECK_THAT(header->findings[0].text, ContainsSubstring("they say the same"));
+  CHECK_THAT(header->findings[0].text, ContainsSubstring("their contents are identical"));
 }
 
 TEST_CASE("CopiesThatDisagreeAreReportedFieldByField") {
@@ -144,7 +144,7 @@ TEST_CASE("CopiesThatDisagreeAreReportedFieldByField") {
   CHECK_FALSE(header->uses_secondary);
   REQUIRE(header->findings.size() == 1);
   CHECK(header->findings[0].code == "copies-differ");
-  CHECK_THAT(header->findings[0].text, ContainsSubstring("different things") &&
+  CHECK_THAT(header->findings[0].text, ContainsSubstring("different contents") &&
                                            ContainsSubstring("segments.0.encryption") &&
                                            ContainsSubstring("tokens.0.diskIsInitialized"));
 }

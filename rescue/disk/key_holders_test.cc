@@ -55,9 +55,10 @@ TEST_CASE("AnEncryptedDiskSaysWhatItAsksFor") {
     disk.inside.header = WithTokens(tokens);
     return WhatOpens(disk);
   };
-  CHECK(asks(Json::object()) == "encrypted: asks for its passphrase");
+  CHECK(asks(Json::object()) == "encrypted: needs a passphrase");
   CHECK(asks({{"0", {{"type", "systemd-tpm2"}, {"keyslots", {"0"}}}}}).contains("TPM"));
-  CHECK(asks({{"0", {{"type", "clevis"}, {"keyslots", {"0"}}}}}).contains("clevis opens it"));
+  CHECK(asks({{"0", {{"type", "clevis"}, {"keyslots", {"0"}}}}})
+            .contains("must be unlocked with clevis"));
   disk.partition = "EPHEMERAL";
   CHECK(asks(Json::object()).contains("the machine's UUID"));
 }

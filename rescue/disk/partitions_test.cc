@@ -78,18 +78,20 @@ TEST_CASE("A partition that cannot be is named, the others are there") {
     std::vector<std::string> found;
     const auto partitions = ReadParts(MakeGpt(parts));
     REQUIRE(partitions);
-    for (const auto& partition : *partitions) found.push_back(partition.fault.substr(0, 24));
+    for (const auto& partition : *partitions) found.push_back(partition.fault);
     return found;
   };
   using Faults = std::vector<std::string>;
-  CHECK(faults({{40, 8}, {100, 1 << 20}}) == Faults{"", "it reaches beyond the en"});
+  CHECK(faults({{40, 8}, {100, 1 << 20}}) == Faults{"", std::string(kBeyondTheEnd)});
   CHECK(faults({{40, 80}, {100, 8}, {200, 8}}) ==
-        Faults{"it lies over partition 2", "it lies over partition 1", ""});
-  CHECK(faults({{40, 8}, {100, 0}}) == Faults{"", "it ends before it begins"});
-  CHECK(faults({{40, 8}, {100, std::uint64_t{1} << 60}}) == Faults{"", "it ends before it begins"});
-  CHECK(faults({{0, 8}}) == Faults{"it lies over its own tab"});
-  CHECK(faults({{40, 400}, {50, 8}, {100, 8}}) ==
-        Faults{"it lies over partition 3", "it lies over partition 1", "it lies over partition 1"});
+        Faults{"the partition overlaps partition 2", "the partition overlaps partition 1", ""});
+  CHECK(faults({{40, 8}, {100, 0}}) == Faults{"", "the partition has an invalid end sector"});
+  CHECK(faults({{40, 8}, {100, std::uint64_t{1} << 60}}) ==
+        Faults{"", "the partition has an invalid end sector"});
+  CHECK(faults({{0, 8}}) == Faults{"the partition overlaps the partition table"});
+  CHECK(faults({{40, 400}, {50, 8}, {100, 8}}) == Faults{"the partition overlaps partition 3",
+                                                         "the partition overlaps partition 1",
+                                                         "the partition overlaps partition 1"});
 }
 
 TEST_CASE("A GPT that lies about its sizes is refused before anything is read for it") {

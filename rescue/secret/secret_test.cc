@@ -167,15 +167,13 @@ TEST_CASE("WhatIsWrongWithASecretIsSaidWithItsLine") {
   const std::string key = fmt::format("\"key\": \"{}\"", KeyBase64());
   const std::string salt = fmt::format("\"salt\": \"{}\"", SaltBase64());
   const std::pair<std::string, std::string> files[] = {
-      {"{\n  " + key + "\n  " + salt + "\n}\n", R"(line 3: there should be "," or "}")"},
-      {"{\n  \"key\": \"a!\",\n  " + salt + "\n}\n", R"(line 2: "key" is not base64)"},
-      {"{\n  " + key + ",\r\n  \"salt\": 7\n}\n",
-       R"(line 3: there should be ":" and a text in quotes)"},
+      {"{\n  " + key + "\n  " + salt + "\n}\n", R"(line 3: expected "," or "}")"},
+      {"{\n  \"key\": \"a!\",\n  " + salt + "\n}\n", R"(line 2: "key" is not valid base64)"},
+      {"{\n  " + key + ",\r\n  \"salt\": 7\n}\n", R"(line 3: expected ":" and a quoted string)"},
       {"# mine\n{\n  " + key + ",\n  \"salt\": \"AAAA\"\n}\n", R"(line 4: "salt" has 3 bytes)"},
-      {"{\n  " + key + ",\n  " + salt + ",\n  \"note\": \"x\"\n}",
-       "line 4: there is a field besides"},
-      {"{\n  " + key + ",\n  \"salt\n}\n", "there should be a quote at the end"},
-      {"{\"key\": \"a!\"}", R"(read the secret: "key" is not base64)"},
+      {"{\n  " + key + ",\n  " + salt + ",\n  \"note\": \"x\"\n}", "line 4: only the fields"},
+      {"{\n  " + key + ",\n  \"salt\n}\n", "expected a closing quote"},
+      {"{\"key\": \"a!\"}", R"(invalid secret: "key" is not valid base64)"},
   };
   for (const auto& [text, words] : files) {
     const auto secret = ParseSecret(Text(text));

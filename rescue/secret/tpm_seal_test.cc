@@ -233,7 +233,7 @@ TEST_CASE("AWrongPinIsToldApartAndCounted") {
   CheckRefused(machine.Unseal(blob), "tpm-pin-needed");
   const auto wrong = machine.UnsealWith(blob, "wrong");
   CheckRefused(wrong, "tpm-wrong-pin");
-  CHECK(wrong.error().message.find("3 of 4 tries are left") != std::string::npos);
+  CHECK(wrong.error().message.find("3 of 4 attempts are left") != std::string::npos);
   const auto right = machine.UnsealWith(blob, kPin);
   REQUIRE(right);
   CHECK(SameMaster(*right, SomeMaster()));

@@ -88,7 +88,7 @@ rescue undo undo --disk /dev/ubda --yes """ + FLAGS + "\n"
     steps["plan"].expect(0)
     applied = steps["apply"].expect(0).json()
     texts = {stage["stage"]: stage["text"] for stage in applied["stages"]}
-    check("its digest matches" in texts["apply"], "the snapshot's digest was not compared: %s" % texts)
+    check("checksum verified" in texts["apply"], "the snapshot's digest was not compared: %s" % texts)
     check(applied["sealed"]["header_identical"], "apply did not compare the header")
     steps["verify"].expect(0)
     steps["undo"].expect(0)
@@ -323,7 +323,7 @@ rescue auto plan --disk auto --secret "$SECRET"
 rescue disks disks --json
 rescue uuid plan --disk UUID=00000000-0000-0000-0000-000000000000 --secret "$SECRET"
 """, bench.path("plain.img"), bench.path("luks1.img"))
-    steps["auto"].expect(3, "/dev/ubda", "ext4", "the node has LABEL=data at /var/lib/etcd", "/dev/ubdb", "LUKS1", "cryptsetup open /dev/ubdb")
+    steps["auto"].expect(3, "/dev/ubda", "ext4", "the node mounts LABEL=data at /var/lib/etcd", "/dev/ubdb", "LUKS1", "cryptsetup open /dev/ubdb")
     steps["uuid"].expect(3)
     steps["disks"].expect(0, "/dev/ubda", "/dev/ubdb")
     return "ext4 and LUKS1 are told apart from it"

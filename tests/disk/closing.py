@@ -125,7 +125,7 @@ done
         ends = sorted(text.split()[-1] for text in texts)
         check(ends == ["0", "7"], "two at once ended with %s:\n%s" % (ends, "\n".join(texts)))
         loser = next(text for text in texts if text.split()[-1] == "7")
-        reasons += [reason for reason in ("in use", "no journal") if reason in loser]
+        reasons += [reason for reason in ("in use", "no undo journal") if reason in loser]
     check(len(reasons) == 3, "refused for other reasons: %s" % reasons)
     return ", ".join(reasons)
 

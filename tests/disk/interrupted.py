@@ -26,7 +26,8 @@ for again in 1 2; do step undo%s-$again "$PROGRAM" undo --yes --disk %s --secret
 def _is_as_before(bench, name, steps, what):
     """The last undo found nothing more to do, and the volume is what it was."""
     last = steps["undo%s-2" % name]
-    check("nothing-to-undo" in last.out + last.err or "there is no journal" in last.out + last.err or "before it began" in last.out,
+    check("nothing-to-undo" in last.out + last.err or "no undo journal" in last.out + last.err
+          or "had not modified any data" in last.out,
           "%s: undo ends with %s" % (what, last.describe()))
     left = differences(read_fingerprints(bench, "before"), read_fingerprints(bench, "after%s" % name))
     # Killed right after it was made, the journals' folder stays, empty.

@@ -124,7 +124,7 @@ rescue sealed plan --disk /dev/ubdd --json
     steps = bench.guest('rescue other run --job "$WORK/other"\nrescue job run --job "$WORK/job"\nrescue back undo --yes --disk /dev/ubdb\n'
                         + "".join(RESCUE % {"name": name, "disk": disk, "how": way} for name, (disk, way) in places.items()),
                         *images.values())
-    steps["other"].expect(7, "the consent is for")
+    steps["other"].expect(7, "consent is for")
     steps["job"].expect(0, "rescued")
     steps["back"].expect(0)
     for name in places:
@@ -240,7 +240,7 @@ rescue list disks
 rescue group plan --disk /dev/ubdb --passphrase-file "$WORK/words" --json
 rescue several plan --disk auto --passphrase-file "$WORK/words" --json
 """, *images)
-    steps["list"].expect(0, "encrypted: asks for its passphrase")
+    steps["list"].expect(0, "encrypted: needs a passphrase")
     check(steps["group"].expect(0).json()["disk"]["lies_on"] == ["/dev/ubdb", "/dev/ubda2"], "it lies on both")
     steps["several"].expect(3, "several-state-disks", "--disk /dev/ubdb:rhel/root", "--disk /dev/ubdc4")
     check([sha256(image) for image in images] == before, "looking changed a disk")
@@ -258,7 +258,7 @@ rescue shut plan --disk /dev/ubda --passphrase-file "$WORK/words" --json
 rescue lines plan --disk /dev/ubda --key-file "$WORK/lines" --json
 rescue passed plan --disk /dev/ubdc --passphrase-file "$WORK/words" --json
 """, *images)
-    steps["shut"].expect(4, "wrong-secret", "may be on /dev/ubdb", "a line for each disk")
+    steps["shut"].expect(4, "wrong-secret", "may be on /dev/ubdb", "one line for each disk")
     check("/dev/ubdc3" in steps["passed"].expect(0).json()["disk"]["warnings"][0], "a disk that stayed closed is not named")
     steps["lines"].expect(0)
     return "a group over two disks, partitions of their own"

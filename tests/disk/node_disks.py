@@ -257,7 +257,7 @@ def main_and_events(bench):
     steps = bench.guest("rescue list disks\nrescue plan plan --disk auto\nrescue one plan --disk auto --data-dir /var/lib/etcd-events --json\n",
                         *images)
     steps["list"].expect(0, "etcd of etcd1 (kubespray) in var/lib/etcd,", "etcd of etcd1-events (kubespray-events)")
-    check(steps["plan"].expect(0).out.count("can lead alone") == 2, "not two plans, %s" % steps["plan"].describe())
+    check(steps["plan"].expect(0).out.count("can be recovered") == 2, "not two plans, %s" % steps["plan"].describe())
     check("others" not in steps["one"].expect(0).json(), "the other one was planned, too")
     check(sha256(images[0]) == before, "looking changed the disk")
     steps = bench.guest(KEEP + keep % {"when": "before"} + """

@@ -112,7 +112,7 @@ look %(disk)s %(name)s-undone
         check(not left, "%s: undo did not give everything back: %s" % (name, "; ".join(left)))
     check(data + "/tombstone" not in read_fingerprints(bench, "tombstone-applied"), "the tombstone is still there")
     warnings = " ".join(steps["mended-apply"].json()["plan"]["warnings"])
-    check("the log holds the 4 records" in warnings, "nothing was mended: " + warnings)
+    check("restores all 4 affected records from the WAL" in warnings, "nothing was mended: " + warnings)
     applied = steps["both-apply"].json()
     check(applied["plan"]["carried_entries"] > 0 and not applied["plan"]["loss"]["unknown"], "the log was left out")
     return ", ".join(ways)
@@ -231,6 +231,6 @@ debugfs -w -R 'set_super_value blocks_count 65537' /dev/ubdb || exit 1
 rescue %s apply --yes --disk %s --secret "$SECRET" --json
 """ % (name, image) for name, image in images.items()))
     for name, image in images.items():
-        steps[name].expect(5, *(("btrfs-parts", "2 disks") if name == "part" else ("file-system-bounds", "claims")))
+        steps[name].expect(5, *(("btrfs-parts", "2 disks") if name == "part" else ("file-system-bounds", "superblock specifies")))
         check(sha256(image) == before[name], "%s: refusing changed the disk" % name)
     return "%d images" % len(images)

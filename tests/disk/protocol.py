@@ -15,7 +15,7 @@ STEPS = """
 stty -F /dev/ttyS0 raw -echo
 mkfifo /run/lines && exec 9<>/run/lines
 while read -r line; do
-  case $line in "find: asked for"*) [ -e /run/attached ] || losetup --find --show "$WORK/late.img" >/run/attached ;; esac
+  case $line in "find: requested"*) [ -e /run/attached ] || losetup --find --show "$WORK/late.img" >/run/attached ;; esac
 done <&9 &
 rescue serve serve --port /dev/ttyS0 --console /run/lines --appliance
 """

@@ -73,7 +73,7 @@ ROWS = [
     refused("the only whole copy is hostile", "null-cipher-segment", segment("encryption", "cipher_null-ecb"),
             ["damage", "first"], findings=["copy-damaged"]),
     # Epoch games.
-    opened("second copy newer", ["sequence", "second", "5"], findings=["epoch-game"], texts=["they say the same"]),
+    opened("second copy newer", ["sequence", "second", "5"], findings=["epoch-game"], texts=["their contents are identical"]),
     opened("second copy newer, token reset", ["set-in", "second", "tokens/0/diskIsInitialized", "false"],
            ["sequence", "second", "5"], findings=["epoch-game"], texts=["tokens.0.diskIsInitialized"],
            boot="no", code="disk-not-initialised"),

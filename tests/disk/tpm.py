@@ -148,7 +148,7 @@ power_off
 
 REFUSED = {
     "no-nv": ["no-tpm-blob"], "short-blob": ["bad-tpm-blob"], "changed-blob": ["bad-tpm-blob"],
-    "other-image": ["tpm-other-image"], "other-key": ["tpm-other", "somebody answers in its place"], "first-try": ["tpm-wrong-pin", "1 of 2 tries are left"],
+    "other-image": ["tpm-other-image"], "other-key": ["tpm-other", "impersonated"], "first-try": ["tpm-wrong-pin", "1 of 2 attempts are left"],
     "last-try": ["tpm-last-try"], "spent-try": ["tpm-wrong-pin"], "lockout": ["tpm-lockout"], "pcr-12": ["tpm-pcr-12"],
     "pcr-11": ["tpm-pcr-11"], "absent": ["tpm-absent"], "other-tpm": ["tpm-other"], "cleared": ["tpm-cleared"],
 }
@@ -171,7 +171,7 @@ def opens(bench):
     header = header_bytes(image)
     steps = with_tpm(bench, OPENS, image, other + ",ro")
     steps.pop("other-disk").expect(4, "none of its key slots")
-    steps.pop("key-again").expect(4, "tpm-pcr-11", "once in each boot")
+    steps.pop("key-again").expect(4, "tpm-pcr-11", "once per boot")
     for step in steps.values():
         step.expect(0)
     check(steps["blob-apply"].json()["sealed"]["header_identical"], "apply did not compare the header")
@@ -188,7 +188,7 @@ def refuses(bench):
         steps[name].expect(0)
     for name, texts in REFUSED.items():
         steps[name].expect(4, *texts)
-    steps["any-system"].expect(7, "whoever starts another system")
+    steps["any-system"].expect(7, "anyone who boots another system")
     steps["from-backup"].expect(7, "own-data-only")
     check(sha256(image) == before, "the disk was changed")
     return "refused for %d reasons" % len(REFUSED)

@@ -37,7 +37,7 @@ LVM_ROOT = "pvcreate -q {0} && vgcreate -q vg {0} && lvcreate -qy -L 44M -n root
 ACTIVATE = ("vgchange -ay vg",)
 LVM = {
     "lvm": Way("60 20", "pvcreate -q --metadatacopies 0 {0} && pvcreate -q {1} && vgcreate -q vg {0} {1} && lvcreate -qy -L 44M -n root vg {0} && "
-               "fill /dev/vg/root", "{0}", (("attach the other disks of its group", "attach b"),), "vg/root"),
+               "fill /dev/vg/root", "{0}", (("attach the other disks of its volume group", "attach b"),), "vg/root"),
     "lvm-incomplete": Way("28 28", "pvcreate -q {0} {1} && vgcreate -q vg {0} {1} && lvcreate -qy -l 100%FREE -n root vg && fill /dev/vg/root",
                           "{0}", (("attach the other disks of this volume group", "attach b"),)),
     "lvm-doubled": Way("60", LVM_ROOT + " && vgchange -qan && sync && cp --sparse=always a b", "vg/root", (("--disk DEVICE", ":"),), "{0}", "a b"),
@@ -76,7 +76,7 @@ ARRAYS = {
     "zfs": Way("80", 'zpool create -f -m /run/tank tank {0} && cp -a --sparse=always "$TREE/." /run/tank && zpool export tank', "{0}",
                (("zpool import -f POOL", "zpool import -d /dev -f tank"),), "--data-dir /run/tank/var/lib/etcd"),
 }
-OTHERS = (("`etcd-rescue disks` lists the others", '"$PROGRAM" disks | grep {1}'),)
+OTHERS = (("`etcd-rescue disks` to list the other disks", '"$PROGRAM" disks | grep {1}'),)
 FILES = {
     "suspended": Way("", "cp --sparse=always ../node.img a; printf 'S1SUSPEND\\0' | dd of=a bs=1 seek=%d conv=notrunc status=none"
                      % ((SWAP_AT << 20) + 4086), "{0}", ("mkswap -U %s {0}p2" % SWAP_UUID,)),
@@ -90,13 +90,13 @@ FILES = {
     "virtual-disk": Way("", "qemu-img convert -O qcow2 ../node.img node.qcow2", "node.qcow2", ("qemu-img convert -O raw node.qcow2 disk.img",), "disk.img"),
     "older-image": Way("", "truncate -s %dM cp-0.img; qemu-img convert -O qcow2 -B cp-0.img -F raw ../node.img cp-0.snap1" % (SWAP_AT + 3), "cp-0.img",
                        ('qemu-img convert -O raw {F}/cp-0.snap1 disk.img',), "disk.img"),
-    "proxmox-backup": Way("", "printf 'VMA\\0' >node.vma; truncate -s 20M node.vma", "node.vma", ("vma extract node.vma $FOLDER",), "$FOLDER/disk.raw",
-                          before='vma() { mkdir "$3" && cp --sparse=always ../node.img "$3/disk.raw"; }; FOLDER=out\n'),
+    "proxmox-backup": Way("", "printf 'VMA\\0' >node.vma; truncate -s 20M node.vma", "node.vma", ("vma extract node.vma $DIRECTORY",), "$DIRECTORY/disk.raw",
+                          before='vma() { mkdir "$3" && cp --sparse=always ../node.img "$3/disk.raw"; }; DIRECTORY=out\n'),
     "swap": Way("20", "mkswap -q {0}; cp --sparse=always ../node.img b", "{0}", OTHERS, "{1}", "a b"),
     "bitlocker": Way("20", "cp ../bitlocker.img a; truncate -s 20M a; cp --sparse=always ../node.img b", "{0}", OTHERS, "{1}", "a b"),
-    "vmfs": Way("20", "cp ../vmfs.img a; truncate -s 20M a; cp --sparse=always ../node.img b", "{0}", (("attach the virtual disk that lies on it", "attach b"),), "{1}"),
+    "vmfs": Way("20", "cp ../vmfs.img a; truncate -s 20M a; cp --sparse=always ../node.img b", "{0}", (("attach the virtual disk that is stored in the datastore", "attach b"),), "{1}"),
     "file-system-unsupported": Way("60", 'mkfs.vfat {0} && mount {0} /run/x && cp -r --sparse=always "$TREE/." /run/x && umount /run/x', "{0}",
-                                   (("mount others yourself", "mount {0} /run/x"),), "--data-dir /run/x/var/lib/etcd"),
+                                   (("mount the file system yourself", "mount {0} /run/x"),), "--data-dir /run/x/var/lib/etcd"),
     "btrfs-parts": Way("120 120", 'mkfs.btrfs -q -d single -m single {0} {1} && mount {0} /run/x && cp -a --sparse=always "$TREE/." /run/x && umount /run/x',
                        "{0}", ("btrfs device scan", ("mount one", "mount {0} /run/x")), "--data-dir /run/x/var/lib/etcd", "a b"),
     "file-system-bounds": Way("", "cp --sparse=always ../root.img .; truncate -s 39M root.img", "root.img",
@@ -112,12 +112,12 @@ LUKS = {
     # A libcryptsetup that adds an option of its own.
     "table-mismatch": Way("", "", "{0}", (("cryptsetup open DEVICE etcd", "cryptsetup open -d /run/key {0} etcd"),), "/dev/mapper/etcd",
                           before='LD_PRELOAD="$WORK/discards.so" '),
-    "header-changed": Way("", "", "{0}", (("end that, then run this again", "wait; SECRET=$KEPT"),),
+    "header-changed": Way("", "", "{0}", (("stop the other program that writes to this disk", "wait; SECRET=$KEPT"),),
                           before=AT_THE_SECRET % '"$TOOLS/edit-header" {0} raw 0xf00000 00112233' + "while_waiting; KEPT=$SECRET SECRET=/run/secret\n"),
     "foreign-requirement": Way("", "cryptsetup reencrypt -q --init-only -d /run/key {0}", "{0}",
                                (("cryptsetup reencrypt --resume-only DEVICE", "cryptsetup reencrypt -q --resume-only -d /run/key {0}"),)),
     "no-file-system": Way("", RESTORE[1] % ("{0}", "../other-header"), "{0}", ((RESTORE[0], RESTORE[1] % ("{0}", "../header")),)),
-    "header-truncated": Way("", "truncate -s 5000 a", "a", (("copy the disk once more", "cp --sparse=always ../state.img a"),), attached=""),
+    "header-truncated": Way("", "truncate -s 5000 a", "a", (("copy the whole disk again", "cp --sparse=always ../state.img a"),), attached=""),
 }
 # Where the way is a backup of the header, the disk is what it was afterwards, to the byte. Somebody edits it as in tampered.py.
 RESTORED = """header-damaged header-json null-cipher-keyslot null-cipher-segment foreign-keyslot foreign-segment foreign-digest foreign-flag
@@ -165,7 +165,8 @@ clean() { umount -q /run/x; dmsetup remove_all; losetup -D; }
 
 def reasons_have_their_way():
     with open(os.path.join(HERE, "../../rescue/manual/errors.md")) as file:
-        reasons = set(re.findall(r"^\| `([a-z0-9-]+)` \|", file.read().split("## What can be accepted")[0], re.M))
+        section = file.read().split("\n## Rejected disks\n")[1].split("\n## What can be accepted")[0]
+    reasons = set(re.findall(r"^- `([a-z0-9-]+)`:", section, re.M))
     followed = {*LVM, *ARRAYS, *FILES, *LUKS, *RESTORED}
     check(reasons == followed, "reasons that are on one side only: %s" % (reasons ^ followed))
 
@@ -282,7 +283,7 @@ def through_headers(bench):
                               stderr=subprocess.PIPE, check=False, text=True)
         check(done.returncode == 5 and RESTORE[0] in " ".join(done.stderr.split()), "%s: not the way that was tried: %s" % (code, done.stderr))
         if subprocess.run((RESTORE[1] % (image, header)).split(), check=False, stderr=subprocess.DEVNULL).returncode != 0:
-            check("where it refuses that, dd if=BACKUP of=DEVICE conv=notrunc" in " ".join(done.stderr.split()), "%s: no other way" % code)
+            check("if that fails, use dd if=BACKUP of=DEVICE conv=notrunc" in " ".join(done.stderr.split()), "%s: no other way" % code)
             subprocess.run(["dd", "if=" + header, "of=" + image, "conv=notrunc", "status=none"], check=True)
         check(sha256(image) == whole, "%s: the header is not what it was" % code)
     with open(bench.path("discards.c"), "w") as file:
