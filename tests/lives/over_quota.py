@@ -78,7 +78,7 @@ def live_data_exceed_the_quota(bench, version):
     member.server.start()
     member.server.wait_ready(60, EtcdClient.reads)
     text = succeeds(bench, "plan", "--compact", member.data_dir).stdout
-    check("exceed the quota (1 MiB)" in " ".join(text.split()), text)
+    check("exceeds the quota (1 MiB)" in " ".join(text.split()), text)
     raised = re.search(r"--quota-backend-bytes=\d+", text)[0]
     delete = re.search(r"etcdctl .*(del --prefix /registry/events/)$", text, re.MULTILINE)[1]
     keys = member.client.range_all()[1]
@@ -114,7 +114,7 @@ def little_free_space(bench, version):
         subprocess.run(["mount", "-o", "remount,size=%d" % (used + 8192), disk], check=True)
         before = folder.fingerprint(disk)
         done = bench.rescue.run(*words)
-        missing = re.search(r"([\d.]+) KiB are missing", " ".join(done.stderr.split()))
+        missing = re.search(r"([\d.]+) KiB missing", " ".join(done.stderr.split()))
         check(done.status == REFUSED and missing, done.describe())
         check(folder.fingerprint(disk) == before, "a refusal has written something")
         amounts.append(int(float(missing[1]) + 1))
@@ -148,7 +148,7 @@ def with_and_without_a_leader(bench, version):
     process.kill_everything()
     supervisor = Supervisor(servers[0], bench.random)
     status, text = run_beside(bench, supervisor, "apply", data_dir, options=("--compact", "--yes"))
-    check(status == 0 and "etcd runs again" in text, text)
+    check(status == 0 and "etcd is running again" in text, text)
     servers[0].wait_ready(60)
     client = EtcdClient(servers[0].endpoint)
     check(client.range_all()[1] == keys, "etcd serves other keys than before")

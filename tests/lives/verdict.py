@@ -20,7 +20,7 @@ from past import Node
 
 # How a refusal names the way that works.
 WAYS = (re.compile(r"etcd-rescue (?:apply|plan) \S+((?: --[\w-]+(?: [^-\s]\S*)?)+)"),
-        re.compile(r"this would work:((?: --[\w-]+(?: [^-(\s]\S*)?)+)"))
+        re.compile(r"\buse((?: --[\w-]+(?: (?!instead\b|with\b)[^-(\s]\S*)?)+) (?:instead|with --name)"))
 
 
 def judge_of(bench, survivor, expected, acks, data_dir, *flags):

@@ -36,15 +36,15 @@ TEST_CASE("EveryChangeThatEtcdRefusesIsRefused") {
   const auto why = [&](const MemberChange& change) { return list.WhyRefused(change, {}); };
   CHECK(why(Add(4)) == "the member was removed");
   CHECK(why(Remove(4)) == "the member was removed");
-  CHECK(why(Add(1)) == "the member exists");
+  CHECK(why(Add(1)) == "the member already exists");
   CHECK(why(Change(ConfChangeType::kAddNode, 6, 1)) == "the peer URL is in use");
-  CHECK(why(Remove(6)) == "no such member");
-  CHECK(why(Change(ConfChangeType::kUpdateNode, 6, 6)) == "no such member");
+  CHECK(why(Remove(6)) == "the member was not found");
+  CHECK(why(Change(ConfChangeType::kUpdateNode, 6, 6)) == "the member was not found");
   CHECK(why(Change(ConfChangeType::kUpdateNode, 2, 3)) == "the peer URL is in use");
   CHECK(why(Change(ConfChangeType::kUpdateNode, 2, 2)).empty());
   CHECK(why(Promote(3)) == "the member is not a learner");
-  CHECK(why(Promote(6)) == "no such member to promote");
-  CHECK(why(AddLearner(7)) == "there was a learner already");
+  CHECK(why(Promote(6)) == "the member to promote was not found");
+  CHECK(why(AddLearner(7)) == "the cluster already had a learner");
   CHECK(why(Promote(5)).empty());
   list.Apply(Promote(5));
   CHECK(why(AddLearner(7)).empty());
@@ -88,19 +88,20 @@ std::vector<std::string> Refused(Findings findings) {
 TEST_CASE("ASecondLearnerThatIsAMemberWasNotRefused") {
   Findings findings = WithChanges(1, {Add(1), AddLearner(2), AddLearner(3), AddLearner(4)});
   findings.backend->members = {Add(1).member, AddLearner(2).member, AddLearner(3).member};
-  CHECK(Refused(findings) == std::vector<std::string>{"", "", "", "there was a learner already"});
+  CHECK(Refused(findings) ==
+        std::vector<std::string>{"", "", "", "the cluster already had a learner"});
 }
 
 TEST_CASE("WhatALogWithoutItsBeginningRefusedIsSeenByWhoIsThere") {
   Findings findings = WithChanges(50, {AddLearner(2), AddLearner(3), Promote(2), AddLearner(4)});
   findings.backend->members = {Add(1).member, Add(2).member, AddLearner(4).member};
-  CHECK(Refused(findings) == std::vector<std::string>{"", "the member never came in", "", ""});
+  CHECK(Refused(findings) == std::vector<std::string>{"", "the member never joined", "", ""});
   // A .snap between them: what comes after it is replayed.
   raftlog::SnapFile snap;
   snap.metadata.index = 51;
   snap.store.members = {{1, Add(1).member}, {2, AddLearner(2).member}};
   findings.snaps = {snap};
-  CHECK(Refused(findings) == std::vector<std::string>{"", "the member never came in", "", ""});
+  CHECK(Refused(findings) == std::vector<std::string>{"", "the member never joined", "", ""});
 }
 
 }  // namespace

@@ -162,7 +162,7 @@ TEST_CASE("AMarkStandsInForALostSnap") {
   for (const auto& place : AuditMembership(findings).places) {
     if (place.place == MembershipPlace::kLog) {
       CHECK_FALSE(place.present);
-      CHECK(place.note == "no snapshot of index 7 to start from");
+      CHECK(place.note == "the snapshot at index 7 is missing");
     }
   }
 }

@@ -341,7 +341,7 @@ TEST_CASE("ASnapThatIsNewerThanAllElseTellsOfAnOlderBackup") {
   options.accept_loss = true;
   const Plan plan = MakePlan(*data, findings, options).value();
   CHECK(plan.loss.newer_data);
-  CHECK(fmt::to_string(fmt::join(plan.warnings, "\n")).contains(".snap was made at entry"));
+  CHECK(fmt::to_string(fmt::join(plan.warnings, "\n")).contains(".snap was created at entry"));
 }
 
 void ReplaceLog(FileSystem& data, const raftlog::Log& old, const raftlog::FreshLog& log) {
@@ -433,7 +433,8 @@ TEST_CASE("OfThreeMembersNobodyKnowsWhatTheOthersDid") {
   const Plan plan = MakePlan(*data, findings, {}).value();
   REQUIRE_FALSE(plan.lost.empty());
   CHECK(plan.lost.front().starts_with("nothing that reached this disk."));
-  CHECK(plan.lost.front().contains("how many is not known"));
+  CHECK(plan.lost.front().contains("their number cannot be known here"));
+  CHECK(plan.at_risk.starts_with("writes that reached only "));
 }
 
 }  // namespace

@@ -92,7 +92,7 @@ TEST_CASE("OfTwoMembersNoneCanHaveAcknowledgedMoreThanTheOther") {
   CHECK_FALSE(raised.plan.lists_again);
   CHECK_FALSE(raised.plan.misleads_clients);
   CHECK(raised.plan.lost ==
-        std::vector<std::string>{"nothing: as far back as its log goes, no write was acknowledged "
+        std::vector<std::string>{"nothing: as far back as the WAL goes, no write was acknowledged "
                                  "without this member"});
 }
 
