@@ -60,7 +60,7 @@ struct ApplyCommand {
 }  // namespace
 
 const Command kApplyCommand = {.name = "apply",
-                               .help = "recover a single-member cluster, with an undo journal",
+                               .help = "recover this node as a single-member cluster",
                                .examples = R"(
   etcd-rescue apply /var/lib/etcd
   etcd-rescue apply plan.json

@@ -60,7 +60,7 @@ TEST_CASE("AStoreIsListedWithWhatItHoldsAndWhereItLeads") {
   CHECK(backups["store"]["chain"]["deltas"].size() == 2);
   const auto text = RunProgram({"backups", "--from", folder.path().string()}).output;
   CHECK(text.find("revision 61") != std::string::npos);
-  CHECK(text.find("whole, holds 22") != std::string::npos);
+  CHECK(text.find("intact, contains revision 22") != std::string::npos);
 }
 
 TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {
@@ -72,7 +72,7 @@ TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {
   const auto [status, document] = Ask({"plan", saved + "/new", "--from", saved, "--name", "m3",
                                        "--peer-url", "http://10.0.0.3:2380"});
   CHECK(status == 2);
-  CHECK(document["error"]["hint"].get<std::string>().starts_with("etcd-rescue plan " + saved));
+  CHECK(document["error"]["hint"].get<std::string>().starts_with("run etcd-rescue plan " + saved));
 }
 
 TEST_CASE("AWebAddressIsAnsweredWithTheCommandThatFetchesIt") {

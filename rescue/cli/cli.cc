@@ -170,10 +170,10 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
   const std::pair<const char*, std::vector<Command>> groups[] = {
       {"Recovery",
        {kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
-        kUndoCommand}},
-      {"After a recovery", {kRejoinCommand, kNextCommand, kReportCommand}},
+        kUndoCommand, kRejoinCommand, kDeletedCommand}},
+      {"After a recovery", {kNextCommand, kReportCommand}},
       {"Inspection",
-       {kCheckCommand, kDeletedCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
+       {kCheckCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
         kCompareCommand}},
       {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
       {"Disks", {kWizardCommand, kDisksCommand}},

@@ -42,8 +42,7 @@ TEST_CASE("AWordThatStandsForSomethingIsNotTakenForIt") {
        {std::tuple("--journal", "DIR", "DIR"), {"--from", "s3://BUCKET/PREFIX", "BUCKET"}}) {
     const auto pasted = RunProgram({"plan", unpacked.data(), option, typed});
     CHECK(pasted.status == 2);
-    CHECK(pasted.errors.contains(
-        fmt::format("{} {}: {} stands for one of your own", option, word, word)));
+    CHECK(pasted.errors.contains(fmt::format("{} {}: {} is a placeholder", option, word, word)));
   }
 }
 

@@ -15,8 +15,8 @@ struct InitializeCommand {
     places.Declare(command);
     command
         .add_option("--validation", validation,
-                    "sanity checks the structure and the revision; full also checks every database "
-                    "page and the WAL")
+                    "how thoroughly to check the data; sanity (default) checks the structure and "
+                    "the revision, and full also checks every database page and the WAL")
         ->check(CLI::IsMember({"sanity", "full"}));
     command
         .add_option("--owner", owner,

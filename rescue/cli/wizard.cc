@@ -39,8 +39,8 @@ struct WizardCommand {
     Group(command, kOutput);
     command
         .add_option("--ui", ui,
-                    "screen is full-screen, line asks one question at a time; auto (default) uses "
-                    "line on limited terminals")
+                    "use the full screen, or ask one question at a time; auto (default) asks line "
+                    "by line on limited terminals")
         ->check(CLI::IsMember({"auto", "screen", "line"}));
     command.add_flag("--mono", options.mono,
                      "disable colors; setting NO_COLOR has the same effect");

@@ -52,7 +52,7 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   Outcome planned;
   REQUIRE(Run(request, silent, planned));
   CHECK(planned.plan->survivor.peer_urls == std::vector<std::string>{"http://10.1.1.1:2380"});
-  CHECK(fmt::to_string(fmt::join(planned.plan->warnings, "\n")).contains("as its log says"));
+  CHECK(fmt::to_string(fmt::join(planned.plan->warnings, "\n")).contains("as recorded in the WAL"));
 }
 
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
@@ -277,7 +277,7 @@ TEST_CASE("AnAlarmForSpaceIsPartOfTheVerdictAndTheWayOutIsExact") {
   CHECK(applied->plan->refuses_writes);
   const std::string said =
       fmt::format("{}", fmt::join(ToText(report::Answer(kApply, *applied)), "\n"));
-  CHECK(said.find("\nBUT ") != std::string::npos);
+  CHECK(said.find("\nWARNING ") != std::string::npos);
   // etcd compacts what is older than the raised revision by itself.
   CHECK(said.find("etcdctl compact") == std::string::npos);
   CHECK(said.find("etcdctl defrag ") != std::string::npos);

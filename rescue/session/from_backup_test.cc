@@ -126,7 +126,7 @@ TEST_CASE("ABackupOfAnotherClusterLosesAllThatTheSurvivorHolds") {
   Scene scene;
   const Unpacked old("3530-learner");
   REQUIRE(scene.Do(kPlan, old.data()));
-  CHECK(scene.outcome.plan->lost.front().starts_with("all that this survivor holds"));
+  CHECK(scene.outcome.plan->lost.front().starts_with("all data of this member"));
   CHECK(scene.outcome.plan->loss.unknown);
   REQUIRE(scene.Do(kPlan, scene.source.data()));
   CHECK(scene.outcome.plan->lost.front().starts_with("up to "));
@@ -233,7 +233,7 @@ TEST_CASE("WhatK3sAndK0sStillHaveInSqliteIsSaidOfAnEtcdThatLeadsAlone") {
     REQUIRE(scene.Do(kPlan, data));
     REQUIRE(scene.outcome.plan->warnings.size() == usual + 1);
     CHECK(scene.outcome.plan->warnings.front().contains(std::string(file) +
-                                                        " is still there, and has everything"));
+                                                        " still exists and has all the data"));
   }
 }
 
@@ -352,7 +352,7 @@ TEST_CASE("WithoutRoomForBothMembersTheOldOneStaysAndTheRefusalSaysWhatIsMissing
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "no-space");
   INFO(refused.error().message << "\n" << refused.error().hint);
-  CHECK(refused.error().message.find(" are missing") != std::string::npos);
+  CHECK(refused.error().message.find(" missing; nothing was changed") != std::string::npos);
   CHECK(refused.error().hint.find("--data-dir DIRECTORY --name ") != std::string::npos);
   CHECK(testing::TreeOf(*old.Files()) == before);
 }

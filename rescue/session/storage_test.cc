@@ -76,7 +76,7 @@ TEST_CASE("UndoWithoutTheLogSaysWhatIsMissing") {
   const auto refused = RunOn(survivor, kUndo, kRestore);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "changed-since");
-  CHECK(refused.error().message.find("there is no member/wal here") != std::string::npos);
+  CHECK(refused.error().message.find("the data directory has no member/wal") != std::string::npos);
   CHECK(refused.error().hint.find("--wal-dir") != std::string::npos);
   CHECK(survivor.All() == after);
   MustRun(survivor, kUndo, kRestore, far.string());

@@ -12,7 +12,7 @@ from terminals import Pty, check, environment, to_review, word_of
 
 UNPRIVILEGED = ["setpriv", "--reuid=65534", "--clear-groups"]
 BOLD = b"\x1b[1m"
-JOIN = "for a new machine, etcd-rescue next has kubeadm's commands"
+JOIN = "for a new machine, etcd-rescue next shows the commands for kubeadm"
 MANIFEST = """apiVersion: v1
 kind: Pod
 metadata: {name: etcd, namespace: kube-system}
@@ -34,7 +34,7 @@ def name_of(bench, data):
 def asked(bench, data, words, answer, **settings):
     """(exit status, every byte): `words` on a terminal, with this answer to its question."""
     with Pty([bench.program, *words, data], environment={**environment("xterm"), **settings}) as line:
-        line.wait("anything else to leave: ")
+        line.wait("or anything else to cancel: ")
         line.settle(0.1)
         line.send(answer)
         return line.ended(), line.record
@@ -46,9 +46,21 @@ def who_stops_is_told_that_nothing_was_written(bench):
         for answer in ("no\n", "\n", "\x03", "\x04", "cp\n"):
             status, record = asked(bench, data, words, answer)
             check(status == 7 and b"Nothing was written." in record, "%r: exit %s, %r" % (answer, status, record[-200:]))
-            check(answer != "no\n" or b"leave: ??" in record, "wrong characters leave no trace: %r" % record[-200:])
     check(not os.path.exists(data + ".etcd-rescue"), "something was written")
     return "no, Enter, Ctrl-C, Ctrl-D and half a name"
+
+
+def a_wrong_answer_is_shown_as_typed(bench):
+    """Only control characters are escaped, so that they cannot act on the terminal."""
+    data = bench.survivor()
+    answers = {"no": "no", "yes please": "yes please", "да": "да", "sí": "sí", "\x1b[2J": "\\x1b[2J"}
+    for command in ("apply", "undo"):
+        for typed, shown in answers.items():
+            status, record = asked(bench, data, [command], typed + "\n")
+            check(status == 7 and ("to cancel: %s\r" % shown).encode() in record,
+                  "%s, %r: exit %s, %r" % (command, typed, status, record[-200:]))
+        check(bench.run(command, data, "--yes").returncode == 0, command + " --yes")
+    return "%d answers, to apply and to undo" % len(answers)
 
 
 def the_survivors_name_confirms(bench):
@@ -63,7 +75,7 @@ def the_survivors_name_confirms(bench):
     for word in (digits, name):
         bench.run("undo", data, "--yes")
         status, record = asked(bench, data, ["apply"], word + "\n")
-        check(status == 0 and b"leads alone: written and verified" in record, "exit %s, %r" % (status, record[-500:]))
+        check(status == 0 and b"is now a single-member cluster" in record and b"written and verified" in record, "exit %s, %r" % (status, record[-500:]))
     again = bench.run("apply", data).stdout
     steps = again[again.index("1. "):]
     check("nothing to do" in again and steps.strip() in record.decode().replace("\r", ""), "other steps than before:\n" + again)
@@ -87,7 +99,7 @@ def the_steps_fit_the_node(bench):
     with bench.tmux("--data-dir", data, size=(60, 45)) as screen:
         screen.type(word_of(to_review(screen)))
         screen.press("Enter")
-        picture = screen.wait("Report", "written and verified", "by kubelet")
+        picture = screen.wait("Report", "written and verified", "wait for etcd to be restarted")
         check(JOIN in picture.replace("\\\n", ""), "half of a command:\n" + picture)
     check(bench.run("undo", data, "--yes").returncode == 0, "undo")
     os.rename(manifest, os.path.join(root, "root/etcd.yaml"))
@@ -124,8 +136,8 @@ def who_has_to_wait_is_told(bench):
     server.start()
     try:
         with Pty([bench.program, "apply", data], environment=environment("xterm")) as line:
-            line.wait("anything else to leave: ")
-            check(b"to be able to undo, stop it first" in line.record, "%r" % line.record)
+            line.wait("or anything else to cancel: ")
+            check(b"to keep undo possible, stop it first" in line.record, "%r" % line.record)
             check(server.process.poll() is None, "etcd is down while somebody thinks")
             line.send(name + "\n")
             line.wait("Written and verified. Waiting up to a minute for etcd to start; Ctrl-C is safe.")
@@ -212,11 +224,11 @@ def the_node_says_where_etcd_is(bench):
     node = Node(bench, bench.survivor())
     for words in (["plan"], ["next"], ["keys"], ["undo", "--yes"]):
         said = node.says(*words, status=2, before=UNPRIVILEGED)
-        check("run this as root" in said and "member/" not in said and "no etcd" not in said, "%s: %s" % (words, said))
+        check("as root" in said and "member/" not in said and "no etcd" not in said, "%s: %s" % (words, said))
     for words in (["plan"], ["inspect"], ["members"], ["keys"], ["hash"], ["status"], ["snapshot", "save", "--out", bench.path("saved.db")]):
         node.says(*words)
     said = node.says("apply", status=7)
-    check("no terminal to ask on" in said and next_command(said) == ["apply", "/var/lib/etcd", "--yes"], said)
+    check("no terminal to ask for confirmation" in said and next_command(said) == ["apply", "/var/lib/etcd", "--yes"], said)
     for verb in ("apply", "undo"):
         said = node.says(verb, "--yes", status=2)
         check(next_command(said) == [verb, "/var/lib/etcd", "--yes"], said)
@@ -237,7 +249,7 @@ def a_new_machine_knows_its_names(bench):
     os.remove(manifest)
     own = ["--name", "cp-9", "--peer-url", "https://10.9.0.12:2380"]
     plan = node.says("plan", "/var/lib/etcd", "--from", backup)
-    check("member    cp-9, at https://10.9.0.12:2380: this machine's name" in plan and next_command(plan)[4:8] == own, plan)
+    check("member    cp-9 at https://10.9.0.12:2380 (this machine's host name" in plan and next_command(plan)[4:8] == own, plan)
     said = node.says("apply", "/var/lib/etcd", "--from", backup, "--yes", status=2)
     check(next_command(said) == ["apply", "/var/lib/etcd", "--from", backup, *own, "--yes"], said)
     node.says(*next_command(said))
@@ -276,12 +288,13 @@ def what_others_have_is_compared_by_node(bench):
 
 def help_fits_on_a_screen(bench):
     """80x24 with the prompt below it; --help-all has the rest."""
-    commands = re.findall(r"^(?:  | {13})(?:[A-Z]\w+ +)?([a-z][a-z-]+) ", bench.run("help").stdout, re.MULTILINE)
+    commands = re.findall(r"^  ([a-z][a-z-]+) ", bench.run("--help-all").stdout, re.MULTILINE)
     check(len(commands) > 20, "commands: %s" % commands)
     for command in ([], *([name] for name in commands), ["snapshot", "save"]):
         short = bench.run("help", *command).stdout.splitlines()
         check(len(short) < 24, "%s: %d lines" % (command, len(short)))
-        check(all(len(line) <= 80 or "etcd-rescue" in line for line in short[:12]), "%s: wide lines" % command)
+        above_examples = short[:short.index("Examples:")] if "Examples:" in short else short
+        check(all(len(line) <= 80 for line in above_examples), "%s: wide lines" % command)
     check(len(bench.run("plan", "--help-all").stdout.splitlines()) > 100, "--help-all is short, too")
     return "%d commands" % len(commands)
 
@@ -323,6 +336,7 @@ def a_placeholder_is_no_consent(bench):
 
 ALL = {
     "command-who-stops-is-told": who_stops_is_told_that_nothing_was_written,
+    "command-wrong-answer-is-shown": a_wrong_answer_is_shown_as_typed,
     "command-name-confirms": the_survivors_name_confirms,
     "command-steps-fit-the-node": the_steps_fit_the_node,
     "command-only-a-backup": who_has_only_a_backup_is_led,

@@ -39,15 +39,15 @@ def what_was_approved_is_done(bench):
         digits = [*way, "--yes", "--plan", plan["plan"][:12]]
         if way:
             said(bench, 7, "--initial-cluster-token", "apply", data, *digits)
-        said(bench, 7, "another plan now", "apply", data, "--yes", "--plan", "0" * 12)
+        said(bench, 7, "the plan is out of date", "apply", data, "--yes", "--plan", "0" * 12)
         said(bench, 0, "written and verified", "apply", path)
         said(bench, 0, "nothing to do", "apply", path)
-        said(bench, 0, "Taken back", "undo", data, "--yes")
+        said(bench, 0, "Undone", "undo", data, "--yes")
     path, plan = planned(bench, data)
     said(bench, 0, "written and verified", "apply", data, "--yes", "--plan", plan["plan"][:12])
-    said(bench, 0, "Taken back", "undo", data, "--yes")
+    said(bench, 0, "Undone", "undo", data, "--yes")
     subprocess.run([os.path.join(os.path.dirname(os.path.realpath(__file__)), "trim-log"), os.path.join(data, "member/wal"), "3"], check=True)
-    said(bench, 7, "another plan now", "apply", path)
+    said(bench, 7, "the plan is out of date", "apply", path)
     return "three plans, each from its file and by its digits"
 
 
@@ -76,7 +76,7 @@ def programs_get_json(bench):
 def a_job_that_is_none_ends_the_machine(bench):
     """When it says so; and `run --check` finds what would fail."""
     job = {"version": 1, "consent": {"uuid": "abc"}, "at-failure": "power-off"}
-    wrong = [({"disc": {}}, "disc: unknown field"), ({"plan": "the newest"}, "plan: must be"), ({"keep-ids": True}, "keep-ids: it belongs to")]
+    wrong = [({"disc": {}}, "disc: unknown field"), ({"plan": "the newest"}, "plan: must be"), ({"keep-ids": True}, "keep-ids: requires the strategy")]
     for change, text in wrong:
         with open(bench.path("job.json"), "w") as file:
             json.dump({**job, **change}, file)
