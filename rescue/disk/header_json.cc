@@ -257,7 +257,7 @@ Status DecodeMetadata(std::string_view text, Header& header) {
   const Json* segments = nullptr;
   const Json* digests = nullptr;
   const Json* config = nullptr;
-  RETURN_IF_ERROR(ReadObject(json, "the header", header.foreign_fields, Member{"keyslots", &slots},
+  RETURN_IF_ERROR(ReadObject(json, "header", header.foreign_fields, Member{"keyslots", &slots},
                              Member{"tokens", &tokens}, Member{"segments", &segments},
                              Member{"digests", &digests}, Member{"config", &config}));
   RETURN_IF_ERROR(ForEachNumbered(*slots, "keyslots", header, DecodeKeySlot));
