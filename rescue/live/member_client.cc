@@ -33,7 +33,7 @@ Status LoadFiles(SSL_CTX* context, const TlsFiles& files) {
     ::ERR_clear_error();
     if (!status) return;
     status = Fail(ErrorKind::kUsage, "bad-certificate",
-                  fmt::format("load the {} {}: {}", what, Printable(path, 200), reason),
+                  fmt::format("cannot load the {} {}: {}", what, Printable(path, 200), reason),
                   "specify PEM files that etcdctl accepts for --cacert, --cert and --key");
   };
   ::ERR_clear_error();

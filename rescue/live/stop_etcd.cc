@@ -148,7 +148,8 @@ PeerSockets FindPeerSockets(pid_t process, const PeerPorts& ports) {
 
 std::unexpected<Error> Busy(const datadir::Target& target, std::string_view reason) {
   const node::NodeKind& kind = *target.places.kind;
-  return Fail(ErrorKind::kRefused, "in-use", fmt::format("lock the data directory: {}", reason),
+  return Fail(ErrorKind::kRefused, "in-use",
+              fmt::format("cannot lock the data directory: {}", reason),
               fmt::format("run `etcd-rescue next` to see the state of the cluster. If quorum is "
                           "lost for good, stop etcd on this node{}{}, then run this again",
                           kind.stop.empty() ? "" : ": ", kind.stop));
@@ -160,8 +161,9 @@ Status RefuseConnected(const datadir::Target& target, const StuckEtcd& etcd,
   if (!peers.listens) {
     return Fail(
         ErrorKind::kRefused, "in-use",
-        fmt::format("lock the data directory: {} holds the lock, and is not this member's etcd",
-                    etcd.name),
+        fmt::format(
+            "cannot lock the data directory: {} holds the lock, and is not this member's etcd",
+            etcd.name),
         fmt::format("wait for it to exit, or stop it with kill {}; then run this again",
                     etcd.number));
   }
@@ -296,11 +298,12 @@ bool LookBeside(const datadir::Target& target, const StuckEtcd& etcd,
 
 std::unexpected<Error> WritesTooMuch(const datadir::Target& target, const StuckEtcd& etcd) {
   const std::string_view stop = target.places.kind->stop;
-  return Fail(ErrorKind::kRefused, "etcd-writes",
-              fmt::format("read the data directory: {} writes to it continuously, so a consistent "
-                          "read is not possible",
-                          etcd.name.empty() ? "etcd" : etcd.name),
-              fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
+  return Fail(
+      ErrorKind::kRefused, "etcd-writes",
+      fmt::format("cannot read the data directory: {} writes to it continuously, so a consistent "
+                  "read is not possible",
+                  etcd.name.empty() ? "etcd" : etcd.name),
+      fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
 Result<datadir::DataLock> TakeOver(const datadir::Target& target, const StuckEtcd& etcd) {

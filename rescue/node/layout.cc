@@ -19,7 +19,7 @@ std::string Shown(std::string_view path) {
 
 Error NoDataDirectory(std::string_view where, std::string_view why = {}) {
   return {ErrorKind::kDataDamaged, "no-data-directory",
-          fmt::format("find the data directory: no member/ in {}{}", where, why),
+          fmt::format("cannot find the data directory: no member/ in {}{}", where, why),
           "if it is elsewhere on the disk, specify it with --data-dir"};
 }
 
@@ -168,7 +168,7 @@ class Search {
     if (const NodeMount* const mount = files.MountOf(row.data_directory);
         !elsewhere && row.places.empty() && places.empty() && mount != nullptr) {
       elsewhere = Error(ErrorKind::kDataDamaged, "no-data-directory",
-                        fmt::format("find the data directory: the node mounts {} at {}",
+                        fmt::format("cannot find the data directory: the node mounts {} at {}",
                                     Printable(mount->what), mount->at),
                         above_ ? fmt::format("mount it first: mount {}", mount->at)
                                : "specify that disk with --disk");
@@ -462,10 +462,9 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
   for (const Layout& layout : found) paths.push_back(layout.data_directory);
   if (search.said.empty() && found.size() > 1) {
     std::ranges::transform(paths, paths.begin(), Shown);
-    return Fail(
-        ErrorKind::kRefused, "ambiguous-data-directory",
-        fmt::format("find the data directory: more than one was found: {}", fmt::join(paths, ", ")),
-        "select the right one with --data-dir");
+    return Fail(ErrorKind::kRefused, "ambiguous-data-directory",
+                fmt::format("more than one data directory was found: {}", fmt::join(paths, ", ")),
+                "select the right one with --data-dir");
   }
   found.front().others.assign(paths.begin() + 1, paths.end());
   return std::move(found.front());

@@ -126,9 +126,8 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   TextLines lines;
   Row(lines, "hash", "{} ({:x})", status.hash, status.hash);
   Row(lines, "revision", "{}", status.revision);
-  Row(lines, "keys",
-      "{} live keys (as etcdutl 3.6 and later count); {} records in all buckets (as 3.5 counts)",
-      status.live_keys, status.total_keys);
+  Row(lines, "keys", "{} live keys, as etcdutl 3.6 and later count them", status.live_keys);
+  Row(lines, "", "{} records in all buckets, as etcdutl 3.5 counts them", status.total_keys);
   Row(lines, "size", "{} bytes in use ({}), file size {} bytes", status.total_size,
       FormatSize(status.total_size), status.file_size);
   Row(lines, "storage", "{}",
@@ -168,7 +167,7 @@ TextLines ToText(const etcd::KeyListing& range) {
       range.keys.size() == range.matching
           ? fmt::format("{} keys", range.matching)
           : fmt::format("the first {} of {} keys", range.keys.size(), range.matching);
-  lines.push_back(fmt::format("{} at revision {}; the database contains revisions {} to {}", count,
+  lines.push_back(fmt::format("{} at revision {}; history has revisions {} to {}", count,
                               range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
                               range.latest_revision));
   return lines;

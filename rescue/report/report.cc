@@ -391,7 +391,7 @@ Status SaveReport(const std::string& path, const std::string& text, const std::s
   const std::string folder(parent.empty() ? here : std::string_view(parent));
   const std::string name = LastName(path);
   if (name.empty()) {
-    return Fail(ErrorKind::kUsage, "bad-path", "save the report: the path has no file name",
+    return Fail(ErrorKind::kUsage, "bad-path", "cannot save the report: the path has no file name",
                 "specify a file name without an extension; .txt and .json are added");
   }
   ASSIGN_OR_RETURN(const auto files, RealFileSystem::OpenRoot(folder));
