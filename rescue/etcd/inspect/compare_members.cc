@@ -120,9 +120,9 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   const SurvivorSummary& worse = comparison.survivors[after];
   const SurvivorSummary& best = comparison.survivors[first];
   const TermRun& end = comparison.ends[after];
-  if (!worse.usable()) return "has neither a readable WAL nor a readable database";
+  if (!worse.usable()) return "it has neither a readable WAL nor a readable database";
   if (worse.removed && !best.removed) {
-    return "was removed from the cluster; only a restore with a new member ID could use it";
+    return "it was removed from the cluster; only a restore with a new member ID could use it";
   }
   const Survivors& all = comparison.survivors;
   const Health health = HealthOf(worse, all);
@@ -131,10 +131,11 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
     return fmt::format("its data differs from that of the majority{}",
                        HasCorruptAlarm(worse, all) ? ", and it has a CORRUPT alarm" : "");
   }
-  if (!worse.damage.empty() && best.damage.empty()) return "is corrupt: " + worse.damage.front();
+  if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
   if (end.last < worse.last_index && end != comparison.ends[first]) {
     return fmt::format(
-        "was forced to become a single-member cluster at entry {}, and is missing writes that the "
+        "it was forced to become a single-member cluster at entry {}, and is missing writes that "
+        "the "
         "other members had by then",
         end.last + 1);
   }
@@ -145,15 +146,15 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
     return fmt::format("its Raft log ends {} entries earlier ({})",
                        best.last_index - worse.last_index, LogEnd(worse));
   }
-  if (worse.learner && !best.learner) return "has the same Raft log, but is a learner";
+  if (worse.learner && !best.learner) return "it has the same Raft log, but is a learner";
   if (worse.commit < best.commit) {
-    return fmt::format("has the same Raft log, but a lower commit index ({})", worse.commit);
+    return fmt::format("it has the same Raft log, but a lower commit index ({})", worse.commit);
   }
   if (worse.consistent_index < best.consistent_index) {
-    return fmt::format("has the same Raft log, but has applied fewer entries (up to {})",
+    return fmt::format("it has the same Raft log, but has applied fewer entries (up to {})",
                        worse.consistent_index);
   }
-  return HasSameData(worse, best) == false ? "has different data" : "is equally good";
+  return HasSameData(worse, best) == false ? "it has different data" : "it is equally good";
 }
 
 std::set<std::uint64_t> ClusterIds(const Survivors& survivors) {
