@@ -1,0 +1,45 @@
+"""Compares what a command printed with what a page shows, apart from what differs in each run."""
+
+import re
+
+# rejoin prints this when it waits for kubelet. It is the only waiting message that the pages show.
+BACK_OFF = "  etcd is not running: "
+PROGRESS = re.compile(r"[a-z]+ +(\d+ s|\S+: [\d.]+ \w+ of [\d.]+ \w+.*)|  \S.*")
+
+VARIABLE = {
+    "TIME": r"(\d{4}-\d\d-\d\d |\d+ [A-Z][a-z]+ )?\d\d:\d\d(:\d\d)?",
+    "AGE": r"taken just now|\d+ minutes old",
+    "SIZE": r"[\d.]+ (bytes|[KM]iB)",
+    "REVISION": r"\b\d{10,}\b",  # after a bump, which is derived from the clock
+    "PROCESS": r"(?<=process )\d+",
+    "TERM": r"(?<=term )\d+",
+    "PAGE": r"(?<=page )[1-9]\d*|(?<=expected to be: )\d+",
+    "RECORDS": r"\d+(?= (affected )?records?\b)",  # that were on the corrupt page
+}
+MEMBER = r"cp-\d(?: \(here\))?"
+
+
+def without_progress(printed):
+    """Returns the text that a page shows: a slow machine prints more progress lines than a fast one."""
+    lines = [line.rstrip() for line in printed.replace("\r", "").splitlines()]
+    kept = [line for line in lines if not PROGRESS.fullmatch(line) or line.startswith(BACK_OFF)]
+    return "\n".join(kept).strip("\n")
+
+
+def _sort_members(match):
+    names = iter(sorted(re.findall(MEMBER, match[0])))
+    return re.sub(MEMBER, lambda _: next(names), match[0])
+
+
+def _words(text):
+    # Line breaks move with the length of a number, and members are listed by their random IDs.
+    text = " ".join(word for line in text.splitlines() if not line.startswith(BACK_OFF) for word in line.split())
+    text = re.sub(r"%s((, | and | or )%s)+" % (MEMBER, MEMBER), _sort_members, text)
+    for name, pattern in VARIABLE.items():
+        text = re.sub(pattern, name, text)
+    return text
+
+
+def is_same(printed, shown):
+    waits = [{line for line in text.splitlines() if line.startswith(BACK_OFF)} for text in (printed, shown)]
+    return _words(printed) == _words(shown) and waits[0] == waits[1]
