@@ -1,5 +1,7 @@
-// The manual's page of errors is made from the tables that the errors come from.
+// The last two sections of the manual's page of error codes are generated from the tables that the
+// errors come from. manual/pages_test.py compares the whole page with the source.
 #include <catch2/catch_test_macros.hpp>
+#include <cctype>
 #include <cstdlib>
 
 #include "rescue/disk/refusals.h"
@@ -9,53 +11,74 @@
 namespace rescue::cli {
 namespace {
 
-constexpr std::string_view kBegin = R"(# Why a disk is refused
+constexpr std::size_t kPageWidth = 100;
+constexpr std::string_view kFirstHeading = "## Rejected disks\n";
 
-**In a hurry:** a refused disk was not changed, and the error itself says what to do next. This is the same as a list, by what to do;
-the first column is `error.code` in JSON. The exit code is 5.
+constexpr std::string_view kRejectedDisks = R"(
+A rejected disk was not changed. The exit code is 5.
 
-| code | what is wrong | what to do |
-|---|---|---|
 )";
 
-constexpr std::string_view kAccepting = R"(
+constexpr std::string_view kOverrides = R"(
 ## What can be accepted
 
-Some refusals give way when you say so: `--accept CODE`, once for each. Do it only when you know why the disk is as it is.
+You can override some safety checks with `--accept CODE`, once for each code. Do that only if you
+know why the check fails. These are the overrides, each with its worst case:
 
-| `--accept` | lets through, or at worst |
-|---|---|
 )";
 
-TEST_CASE("TheManualHasEveryReasonToRefuseADisk") {
-  std::string page(kBegin);
-  std::string shared;  // advice that several reasons have in common is given once, above them
-  std::string accepting(kAccepting);
+constexpr std::string_view kHeaderOverrides = R"(
+These overrides allow a LUKS2 header that would otherwise be rejected:
+
+)";
+
+std::string Sentence(std::string_view text) {
+  std::string sentence = fmt::format("{}.", text);
+  if (!text.starts_with("etcd")) sentence[0] = static_cast<char>(std::toupper(sentence[0]));
+  return sentence;
+}
+
+std::string Item(std::string_view code, std::string_view text) {
+  const std::string item = fmt::format("`{}`: {}", code, text);
+  return fmt::format("- {}\n", fmt::join(Wrapped(item, kPageWidth - 2), "\n  "));
+}
+
+std::string MakeSections() {
+  std::string disks;
+  std::string headers;  // These share their advice, which is given once.
+  std::string header_overrides;
   for (const disk::Refusal& row : disk::kRefusals) {
-    CHECK_FALSE((row.meaning.empty() || row.next.empty()));
-    if (std::ranges::count(disk::kRefusals, row.next, &disk::Refusal::next) == 1) {
-      page += fmt::format("| `{}` | {} | {} |\n", row.code, row.meaning, row.next);
-    } else if (&row == std::ranges::find(disk::kRefusals, row.next, &disk::Refusal::next)) {
-      shared +=
-          fmt::format("\n**What to do:** {}.\n\n| code | what is wrong |\n|---|---|\n", row.next);
-      for (const disk::Refusal& same : disk::kRefusals) {
-        if (same.next == row.next) {
-          shared += fmt::format("| `{}` | {} |\n", same.code, same.meaning);
-        }
-      }
+    REQUIRE_FALSE((row.meaning.empty() || row.next.empty()));
+    if (row.next == disk::kHeaderBackup) {
+      headers += Item(row.code, Sentence(row.meaning));
+    } else {
+      disks += Item(row.code, Sentence(row.meaning) + " " + Sentence(row.next));
     }
-    if (row.acceptable.empty()) continue;
-    accepting += fmt::format("| `header:{}` | {} |\n", row.code, row.acceptable);
+    if (!row.acceptable.empty()) {
+      header_overrides +=
+          Item(fmt::format("header:{}", row.code), fmt::format("Allows {}.", row.acceptable));
+    }
   }
+  std::string overrides;
   for (const etcd::Acceptable& row : etcd::kAcceptable) {
-    accepting += fmt::format("| `{}` | {} |\n", row.code, row.worst_case);
+    overrides += Item(row.code, Sentence(row.worst_case));
   }
-  page += shared + accepting;
+  const std::string advice = fmt::format("With the following codes, {}.", disk::kHeaderBackup);
+  return fmt::format("{}{}\n{}\n\n{}{}{}{}{}", kRejectedDisks, disks,
+                     fmt::join(Wrapped(advice, kPageWidth), "\n"), headers, kOverrides, overrides,
+                     kHeaderOverrides, header_overrides);
+}
+
+TEST_CASE("TheManualHasEveryReasonToRefuseADisk") {
   const std::string path = rescue::testing::FixturePath("../../rescue/manual/errors.md").string();
+  const std::string before(AsText(rescue::testing::ReadFileBytes(path)));
+  const std::size_t heading = before.find(kFirstHeading);
+  REQUIRE(heading != std::string::npos);
+  const std::string page = before.substr(0, heading + kFirstHeading.size()) + MakeSections();
+  // ETCD_RESCUE_UPDATE_GOLDEN=1 rewrites these sections.
   if (std::getenv("ETCD_RESCUE_UPDATE_GOLDEN") != nullptr) {
     rescue::testing::WriteFileBytes(path, AsBytes(page));
   }
-  // ETCD_RESCUE_UPDATE_GOLDEN=1 writes it anew; read it then.
   CHECK(AsText(rescue::testing::ReadFileBytes(path)) == page);
 }
 
