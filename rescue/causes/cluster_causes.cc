@@ -159,9 +159,8 @@ Detected MemberDown(const Situation& s) {
   const MemberState& first = *std::ranges::find(s.others, missing.front(), &MemberState::member);
   const std::string state = first.reach == Reach::kDown       ? "is down"
                             : first.reach == Reach::kNoLeader ? "has no leader"
-                            : first.reach == Reach::kNoAnswer
-                                ? "does not respond (" + first.reason + ")"
-                                : "cannot be reached";
+                            : first.reach == Reach::kNoAnswer ? "gave " + first.reason
+                                                              : "cannot be reached";
   Cause cause{
       .severity = Severity::kDegraded,
       .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {}.",

@@ -13,11 +13,12 @@ constexpr std::size_t kPageWidth = 100;
 
 constexpr std::string_view kIntroduction = R"(# Troubleshooting by error message
 
-**In a hurry:** run `etcd-rescue diagnose` as root on the etcd node. It changes nothing, names the
-cause, and ends with the command to type next.
+Start with `etcd-rescue diagnose`, as root on the etcd node. It changes nothing, reports the cause,
+and prints the command to run next.
 
 Search this page for the message that etcd or its client printed. In the headings, `N`, `M` and
 `...` stand for any text. The [last section](#all-causes) lists the causes by their codes.
+For the errors of etcd-rescue itself, see [Error codes](errors.md).
 )";
 
 // Wraps prose, and sets commands off as code blocks.
@@ -47,12 +48,15 @@ std::string MakePage() {
     page += Section(other.message, "", other.advice);
   page += "\n## All causes\n";
   page += Paragraphs(
-      "The code is `diagnosis.cause` in the output of `--json`. Of several causes, the most severe "
-      "one is the answer, and of equally severe ones the first in this list.");
-  page += "\n| code | meaning |\n|---|---|\n";
+      "The code is `diagnosis.cause` in the output of `--json`. If there are several causes, "
+      "`diagnose` reports the most severe one first. Equally severe causes are reported in the "
+      "order of this list.");
+  page += "\n";
   for (const Row& row : AllRows()) {
-    page += fmt::format("| `{}` | {}.{}{} |\n", row.code, row.title,
-                        row.messages.empty() ? " " : "", row.messages.empty() ? row.cure : "");
+    const std::string item =
+        fmt::format("`{}`: {}.{}{}", row.code, row.title, row.messages.empty() ? " " : "",
+                    row.messages.empty() ? row.cure : "");
+    page += fmt::format("- {}\n", fmt::join(Wrapped(item, kPageWidth - 2), "\n  "));
   }
   return page;
 }

@@ -14,21 +14,21 @@ std::string Said(const Readiness& readiness) {
 TEST_CASE("WhatIsWrongComesWorstFirstWithWhatMendsIt") {
   Readiness ready;
   ready.member = "cp-1";
-  ready.fine = {"data and log whole", "room for a rescue"};
+  ready.fine = {"database and WAL intact", "enough free space"};
   CHECK(Said(ready) ==
-        "cp-1 could be rescued today.\n"
-        "fine      data and log whole, room for a rescue");
+        "cp-1 could be recovered today.\n"
+        "fine      database and WAL intact, enough free space");
   ready.concerns = {{Topic::kBackup, "the newest is 9 days old", "save one"},
                     {Topic::kCerts, "the first ends tomorrow", "kubeadm certs renew all"}};
   CHECK(Said(ready) ==
-        "cp-1 could be rescued today, but:\n"
+        "cp-1 could be recovered today, but:\n"
         "certs     the first ends tomorrow\n"
         "          kubeadm certs renew all\n"
         "backup    the newest is 9 days old\n"
         "          save one\n"
-        "fine      data and log whole, room for a rescue");
+        "fine      database and WAL intact, enough free space");
   ready.concerns.push_back({Topic::kData, "page 7 is damaged", ""});
-  CHECK(Said(ready).starts_with("cp-1 could not be rescued today without a loss:\ndata "));
+  CHECK(Said(ready).starts_with("cp-1 could not be recovered today without data loss:\ndata "));
   CHECK(ToJson(ready)["concerns"][0]["topic"] == "data");
 }
 

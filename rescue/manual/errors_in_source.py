@@ -76,7 +76,7 @@ def find_codes(repository: str) -> dict[str, str]:
     shared_functions = set(functions_with_code(headers))
     constant = r"\b(k\w+)(?:\[\])? =\s+" + CODE
     shared_constants = dict(re.findall(constant, headers))
-    codes = {}
+    codes: dict[str, str] = {}
     for name, text in sources.items():
         constants = shared_constants | dict(re.findall(constant, text))
         for expression in code_expressions(text, shared_functions | set(functions_with_code(text))):

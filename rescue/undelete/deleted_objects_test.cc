@@ -11,7 +11,7 @@ TEST_CASE("NothingMissingNamesItsPrefixAndItsStart") {
   const Missing missing = cluster.Plan().missing;
   CHECK(missing.proves_nothing_missing());
   CHECK(NothingMissing(missing).starts_with(
-      "Nothing that was deleted is missing below /registry/ since 2025-12-1"));
+      "Nothing to restore among the deletions under /registry/ since 2025-12-1"));
 }
 
 TEST_CASE("ACustomPrefixIsDetectedAndSeveralMustBeChosenFrom") {
@@ -39,7 +39,7 @@ TEST_CASE("AnObjectRecreatedWithOtherContentIsReportedWithoutItsValues") {
   cluster.Create("secrets/shop/db", "v1 Secret", R"({"data":{"key":"bmV3"}})");
   const RestorePlan plan = cluster.Plan();
   CHECK_FALSE(plan.missing.proves_nothing_missing());
-  CHECK(Printed(plan).contains("recreated with other content: data.key"));
+  CHECK(Printed(plan).contains("recreated with different content: data.key"));
   CHECK_FALSE(Printed(plan).contains("b2xk"));
   cluster.Patch("secrets/shop/db", R"({"data":{"key":"b2xk"}})");
   CHECK(cluster.Plan().missing.proves_nothing_missing());

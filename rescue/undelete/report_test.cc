@@ -14,9 +14,10 @@ TEST_CASE("WhatCannotBeReadIsNotCalledEncrypted") {
   object.problem = "it is neither protobuf nor JSON";
   Missing missing;
   missing.objects = {object, object};
-  CHECK(ToText(missing, /*verbose=*/false) ==
-        report::TextLines{
-            "-  namespace shop  2 objects, 0 as they last were; 2 unreadable (-v says why)"});
+  CHECK(
+      ToText(missing, /*verbose=*/false) ==
+      report::TextLines{
+          "-  namespace shop  2 objects, 0 in their latest version; 2 unreadable (-v shows why)"});
   CHECK(ToText(missing, /*verbose=*/true).at(1).ends_with(object.problem));
 }
 

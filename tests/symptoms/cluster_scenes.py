@@ -83,7 +83,7 @@ def members_fail_one_by_one(lab):
     expect(lab, "no-leader")
 
     third.server.process.send_signal(signal.SIGSTOP)
-    expect(lab, "quorum-lost", names="no answer within")
+    expect(lab, "quorum-lost", names="no response within")
     third.kill()
     del lab.members[1:]
     follow(lab, expect(lab, "quorum-lost", "apply"))

@@ -54,7 +54,7 @@ def running_and_stopped(lab):
 
     member.server.process.send_signal(signal.SIGSTOP)
     lab.try_write()
-    expect(lab, "no-answer", names="no answer within")
+    expect(lab, "no-answer", names="no response within")
     member.server.process.send_signal(signal.SIGCONT)
 
     member.stop()

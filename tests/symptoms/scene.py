@@ -37,7 +37,7 @@ def read_table():
     """Returns {code: [a regular expression for each message]} from the generated page."""
     with open(PAGE, encoding="utf-8") as file:
         *sections, index = file.read().split("\n## ")
-    table = {code: [] for code in re.findall(r"^\| `([a-z0-9-]+)` \|", index, re.MULTILINE)}
+    table = {code: [] for code in re.findall(r"^- `([a-z0-9-]+)`:", index, re.MULTILINE)}
     for section in sections:
         if code := re.search(r"Cause:\s+`([a-z0-9-]+)`", section):
             pieces = re.split(r"\.\.\.|\b[NM]\b", section.splitlines()[0].strip("`"))
