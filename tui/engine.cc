@@ -61,7 +61,7 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
         ErrorKind::kOther, "machine-not-ready",
         fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",
                     task.after),
-        "press l to check the log, then r to scan again");
+        "press l to check the boot messages, then r to scan again");
   }
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
   ASSIGN_OR_RETURN(finished_.disks, session::FindDisks(task.disks));

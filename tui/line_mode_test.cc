@@ -70,7 +70,7 @@ TEST_CASE("NonsenseIsSaidToBeNoAnswer") {
   Lines console;
   console.record.clear();
   console.Answer("\x1b[31mwhat?\x07");
-  CHECK(console.Printed("is no answer here"));
+  CHECK(console.Printed("not a valid answer"));
   // What came in does not go out as it is.
   CHECK(console.record.find('\x1b') == std::string::npos);
   CHECK(console.story.model.screen == Screen::kWelcome);
@@ -97,14 +97,28 @@ TEST_CASE("ARefusedValueIsNotWhatEnterMeans") {
 constexpr std::string_view kPastedSecret =
     "{\n  \"key\": \"kV5aBc9QmX2nLp7RtY4w\",\n  \"salt\": \"Zx8NvB3mK6jH1gFd5sA0\"\n}\n";
 
-TEST_CASE("OnlyWhatCanBecomeAnAnswerIsShown") {
+TEST_CASE("AWrongAnswerIsShownAsTyped") {
   Lines console;
   console.record.clear();
   console.Type("hx");
   console.Press(Key{Key::Kind::kBackspace});
   console.Press(Key{Key::Kind::kBackspace});
   console.Type("log");
-  CHECK(console.record == "h\b \blog");
+  CHECK(console.record == "hx\b \b\b \blog");
+}
+
+TEST_CASE("AWrongAnswerThatMayBeASecretIsNotShown") {
+  Lines console;
+  SECTION("from a script") { console.lines.SetScripted(true); }
+  SECTION("typed while a task runs") {
+    console.story.Press("enter");
+    console.Type("x");
+    console.Work();
+  }
+  SECTION("typed where the source of the secret is chosen") { testing::ToSecret(console.story); }
+  console.Type("tiger-two");
+  console.record += console.lines.Update(console.story.model);
+  CHECK_FALSE(console.Printed("tiger"));
 }
 
 TEST_CASE("ASecretPastedAtAnyQuestionIsNotShown") {
@@ -114,7 +128,7 @@ TEST_CASE("ASecretPastedAtAnyQuestionIsNotShown") {
       const auto refused = [&](std::string_view question) {
         console.record.clear();
         console.Paste(pasted, told);
-        CHECK(console.Printed("no answer here"));
+        CHECK(console.Printed("not a valid answer"));
         CHECK(console.record.ends_with(question));
         CHECK_FALSE(console.Printed("kV5a"));
       };
@@ -132,7 +146,7 @@ TEST_CASE("ASecretPastedAtAnyQuestionIsNotShown") {
       if (told || !pasted.ends_with('\n')) console.Answer("");
       console.story.model.now += 1000;
       (void)Tick(console.story.model);
-      CHECK(console.story.model.work.what == "Looking at the survivor");
+      CHECK(console.story.model.work.what == "Inspecting the survivor");
     }
   }
 }

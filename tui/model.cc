@@ -246,6 +246,15 @@ bool IsEncrypted(const Model& model) {
                              [](const Place& place) { return !place.luks_uuid.empty(); });
 }
 
+void AddTarget(const Model& model, View& view) {
+  auto position = view.body.begin();
+  if (position != view.body.end()) ++position;
+  position = std::find_if(position, view.body.end(), [](const Line& line) {
+    return !line.label.empty() || line.text.empty();
+  });
+  view.body.insert(position, Labelled("target", model.place.Name()));
+}
+
 std::vector<Line> ErrorLines(const Error& error) {
   std::vector<Line> lines = {Text("error: " + error.message, Style::kBad)};
   if (!error.hint.empty()) lines.push_back(Text("what next: " + error.hint));

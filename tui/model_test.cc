@@ -23,7 +23,8 @@ TEST_CASE("TheWholeWayWithLettersEnterAndSpaceOnly") {
   CHECK(story.model.screen == Screen::kApply);
   story.Work();
   CHECK(story.model.screen == Screen::kReport);
-  CHECK(Says(story.model, "leads alone: written and verified"));
+  CHECK(Says(story.model, "is now a single-member cluster"));
+  CHECK(Says(story.model, "written and verified"));
   CHECK(Says(story.model, "safe to boot"));
 }
 
@@ -31,7 +32,7 @@ TEST_CASE("TheReviewIsLeftForItsDetailsWithoutAFunctionKey") {
   Story story;
   ToReview(story);
   story.Press("d");
-  CHECK(story.model.typed_confirmation == "?");
+  CHECK(story.model.typed_confirmation == "d");
   story.Press("ctrl-u");
   story.Press("tab");
   story.Press("enter");
@@ -68,7 +69,7 @@ TEST_CASE("EnterAloneNeverConfirms") {
   story.Press("enter");
   CHECK(story.started == started);
   CHECK(story.model.screen == Screen::kReview);
-  CHECK(Says(story.model, "nothing was written"));
+  CHECK(Says(story.model, "Nothing was written"));
 }
 
 TEST_CASE("BackFromEveryScreenLeadsToTheOneBeforeItWithNothingLost") {
@@ -133,7 +134,7 @@ TEST_CASE("AWrongParameterIsSaidWhileItIsTypedAndStopsThePlan") {
   ToSettings(story);
   story.Press("ctrl-u");
   story.Type("http://localhost:2380");
-  CHECK(Says(story.model, "only reaches the machine itself"));
+  CHECK(Says(story.model, "cannot reach a loopback address"));
   const int started = story.started;
   Continue(story);
   CHECK(story.started == started);
@@ -200,7 +201,7 @@ TEST_CASE("StoppingATaskStaysOnTheScreen") {
   story.Unlock(kSecret);
   REQUIRE(story.model.work.running);
   story.Press("b");
-  CHECK(Says(story.model, "Going back"));
+  CHECK(Says(story.model, "will go back"));
   story.Work();
   CHECK(story.model.screen == Screen::kSecret);
   CHECK_FALSE(story.model.work.running);
@@ -250,7 +251,7 @@ TEST_CASE("UndoAsksForAWordAndForTheSecretAgain") {
   CHECK(story.model.screen == Screen::kSecret);
   story.Unlock(kSecret);
   story.Work();
-  CHECK(Says(story.model, "Taken back"));
+  CHECK(Says(story.model, "Undone: "));
 }
 
 TEST_CASE("TheConfirmedPlanIsTheOneThatIsApplied") {

@@ -54,9 +54,9 @@ View ShowHelp(const Model& model) {
        "Letters are typed into the selected field."},
       {"This screen shows the plan, which has already passed a rehearsal (a dry run). Details (F3) "
        "lists each change, the data that is kept, and the location of the undo journal.",
-       "To apply the plan, type the requested confirmation and press Enter. With any other input, "
-       "nothing is written. The wizard then computes the plan again from the disk, and stops "
-       "without writing if the result differs.",
+       "To apply the plan, type the requested confirmation and press Enter. The wizard then "
+       "computes the plan again from the disk. If the result differs, or if you typed anything "
+       "else, nothing is written.",
        "PgUp, PgDn and the arrow keys scroll. Press Tab to leave the field and use the letter "
        "shortcuts."},
       {"The plan is first applied and undone on a copy-on-write overlay in memory. Then the wizard "

@@ -194,8 +194,11 @@ void Story::WorkHalf() {
   Take(Hear(model,
             StageEnded{testing::Stage(
                 Stage::kFind, "/dev/vdb  30 GiB  LUKS2 618e513a-5339-405f-a065-722c785149f8")}));
-  Take(Hear(model, StageEnded{testing::Stage(
-                       Stage::kUnlock, "key slot 0, ext4; on a view: nothing is written yet")}));
+  Take(Hear(
+      model,
+      StageEnded{testing::Stage(
+          Stage::kUnlock,
+          "key slot 0, ext4; opened with a copy-on-write overlay, so nothing is written yet")}));
   Take(Hear(model, StageBegan{Stage::kInspect}));
   model.now += 4000;
   Take(Hear(model, Progressed{Stage::kInspect, std::uint64_t{300} << 20, std::uint64_t{1} << 30}));
@@ -218,8 +221,8 @@ void Confirm(Story& story) {
 
 Error WrongSecret() {
   return {ErrorKind::kCannotUnlock, "wrong-secret",
-          "unlock /dev/vdb: none of 1 key slots opens with this secret (LUKS UUID "
-          "618e513a-5339-405f-a065-722c785149f8)",
+          "cannot unlock disk 618e513a-5339-405f-a065-722c785149f8: the secret opens none of its "
+          "key slots (1 tried)",
           "check that the secret belongs to this cluster"};
 }
 
@@ -267,7 +270,7 @@ std::vector<Scene> PlayAll() {
     s.model.setup.tpm = true;
     ToSecret(s);
     s.model.sealed = Fail(ErrorKind::kCannotUnlock, "no-tpm-blob",
-                          "find a sealed secret: there is none in (no ESP was found), the TPM's "
+                          "no sealed secret was found; searched the TPM's "
                           "NV index 0x01c5d7a1");
   });
   const auto to_pin = [](Story& s) {
@@ -284,9 +287,10 @@ std::vector<Scene> PlayAll() {
     s.Type("1234");
     s.Press("enter");
     s.FailNext({ErrorKind::kCannotUnlock, "tpm-last-try",
-                "from the NV index 0x1c1d2e3: unseal the secret: one more wrong PIN locks the TPM "
-                "(31 of 32 tries are spent)",
-                "wait: the TPM forgets one wrong try every 7200 s"});
+                "from the NV index 0x1c1d2e3: cannot unseal the secret: one more wrong PIN will "
+                "lock the TPM "
+                "(31 of 32 attempts used)",
+                "wait before you try again: the TPM allows one more attempt every 7200 s"});
     s.Work();
   });
   add("secret-on-another-disk", [](Story& s) {
@@ -358,8 +362,8 @@ std::vector<Scene> PlayAll() {
     Confirm(s);
     s.FailNext({ErrorKind::kRolledBack, "apply-rolled-back",
                 "apply: write member/wal/0000000000000000-0000000000000000.wal: No space left on "
-                "device; all was taken back",
-                "free some space, or name another journal directory"});
+                "device; all changes were rolled back",
+                "free some space, or specify another journal directory"});
     s.Work();
   });
   add("report-undone", [](Story& s) {

@@ -59,6 +59,9 @@ bool IsEncrypted(const Model& model);
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 std::string HiddenText(std::string_view value);
 std::vector<Line> ErrorLines(const Error& error);
+// Names the disk or directory right below the headline, where a long plan cannot push it off a
+// small screen.
+void AddTarget(const Model& model, View& view);
 // The settings as an alternative of the advice has them.
 void ChooseAlternative(Model& model, std::size_t alternative);
 // Plans and rehearses with the settings; an acceptance that is missing leads to them first.

@@ -165,7 +165,7 @@ View ShowReview(const Model& model) {
     DescribeUndoPlan(model, view);
   } else {
     view.body = FromAnswer(report::Answer(session::Command::kPlan, model.plan));
-    if (!nothing) view.body.push_back(Labelled("target", model.place.Name()));
+    if (!nothing) AddTarget(model, view);
   }
   if (!nothing) {
     Field field;

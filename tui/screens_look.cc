@@ -59,9 +59,9 @@ Effects ActOnCompare(Model& model, Action action) {
 
 std::string WhatItDoes(const etcd::PlanOptions& options) {
   if (options.strategy == etcd::Strategy::kForceNewCluster)
-    return "Recover this cluster (same IDs, same WAL)";
-  return options.keep_ids ? "Recover this cluster (same IDs, new WAL)"
-                          : "Create a new cluster from this data (new IDs)";
+    return "Recover this cluster: same IDs, same WAL";
+  return options.keep_ids ? "Recover this cluster: same IDs, new WAL"
+                          : "Create a new cluster from this data: new IDs";
 }
 
 // What can be done with the survivor, in the order of the choices.
@@ -116,7 +116,7 @@ View ShowDiagnosis(const Model& model) {
     view.body.push_back(Text(""));
     std::ranges::move(ErrorLines(model.look_status.error()), std::back_inserter(view.body));
   }
-  view.body.push_back(Labelled("target", model.place.Name()));
+  AddTarget(model, view);
   for (const Way way : FirstWays(model)) view.choices.push_back(Describe(model, way));
   return AskForWay(std::move(view));
 }

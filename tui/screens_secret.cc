@@ -35,13 +35,14 @@ Choice DescribeTpm(const Model& model) {
     return choice;
   }
   const std::string place = model.sealed ? " in " + model.sealed->value() : "";
-  choice.details = {Text("holds a sealed secret" + place +
+  choice.details = {Text("found a sealed secret" + place +
                          "; only this image can unseal it, and it may ask for a PIN")};
   return choice;
 }
 
 Choice DescribeTyping(const disk::FoundDisk* opened) {
-  std::string what = "constellation-mastersecret.json, or its key as a kms:// URI, hex or base64";
+  std::string what =
+      "the content of constellation-mastersecret.json, or the key as a kms:// URI, hex or base64";
   if (!IsConstellation(opened)) {
     what = secret::IsTalosVolume(opened->partition)
                ? "the machine's UUID as shown by its hypervisor, or the passphrase from the Talos "

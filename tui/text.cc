@@ -5,9 +5,10 @@
 namespace rescue::tui {
 namespace {
 
-// One cell wide on every terminal: Latin, box drawing and block elements.
+// One cell wide on every terminal: Latin, Greek, Cyrillic, box drawing and block elements.
 bool IsOneCell(char32_t c) {
   return (c >= U' ' && c <= U'~') || (c >= 0xA1 && c <= 0x17F && c != 0xAD) ||
+         (c >= 0x391 && c <= 0x3C9 && c != 0x3A2) || (c >= 0x400 && c <= 0x45F) ||
          (c >= 0x2500 && c <= 0x259F);
 }
 
@@ -30,12 +31,12 @@ char32_t TakeCharacter(std::string_view& text) {
 
 Style StyleOf(std::string_view label, std::string_view text) {
   constexpr std::pair<std::string_view, Style> kStyles[] = {
-      {"WARNING", Style::kBad},    {"damage", Style::kBad},       {"DAMAGE", Style::kBad},
+      {"WARNING", Style::kBad},    {"corrupt", Style::kBad},      {"at risk", Style::kWarn},
       {"DIVERGENCE", Style::kBad}, {"error", Style::kBad},        {"alarm", Style::kWarn},
-      {"BUT", Style::kBad},        {"warning", Style::kWarn},     {"lost", Style::kWarn},
+      {"caution", Style::kWarn},   {"warning", Style::kWarn},     {"lost", Style::kWarn},
       {"remove", Style::kStrong},  {"RECOMMENDED", Style::kGood}, {"recommended", Style::kGood},
-      {"verified", Style::kGood},  {"outlook", Style::kGood},     {"boot", Style::kWarn},
-      {"cause", Style::kStrong}};
+      {"verified", Style::kGood},  {"rehearsal", Style::kGood},   {"boot", Style::kWarn},
+      {"cause", Style::kStrong},   {"kept", Style::kGood}};
   if (text.starts_with("nothing") || text.starts_with("safe to boot: yes")) return Style::kGood;
   const auto* const found =
       std::ranges::find(kStyles, label, [](const auto& s) { return s.first; });

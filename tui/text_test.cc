@@ -47,5 +47,11 @@ TEST_CASE("KeysLookLikeSecretsAndNamesAddressesAndPathsDoNot") {
   }
 }
 
+TEST_CASE("TextFromOtherKeyboardLayoutsIsShownAsTyped") {
+  for (const std::string typed : {"n\u00e4", "\u0441\u0437-1", "\u03c8\u03c0-1"}) {
+    CHECK(ToUtf8(ToCells(typed)) == typed);
+  }
+}
+
 }  // namespace
 }  // namespace rescue::tui

@@ -25,7 +25,7 @@ TEST_CASE("ThreeWrongSecretsLeadBackToTheDisks") {
     story.Work();
   }
   CHECK(story.model.screen == Screen::kDisks);
-  CHECK(Says(story.model, "Three tries"));
+  CHECK(Says(story.model, "Three attempts"));
   // And the way is open for another three.
   story.Press("enter");
   CHECK(story.model.screen == Screen::kSecret);
@@ -38,9 +38,9 @@ TEST_CASE("AWrongPassphraseIsNoMatterForTheCommandLine") {
   ToSecret(story);
   story.Unlock(kSecret);
   story.FailNext({ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no",
-                  "give the disk's passphrase: --passphrase-file FILE"});
+                  "provide the disk's passphrase: --passphrase-file FILE"});
   story.Work();
-  CHECK(Says(story.model, "what next: give the disk's passphrase"));
+  CHECK(Says(story.model, "what next: provide the disk's passphrase"));
   CHECK_FALSE(Says(story.model, "--passphrase-file"));
   CHECK(Says(story.model, "US keyboard"));
 }
@@ -81,7 +81,7 @@ TEST_CASE("APasteFiresNoKeys") {
     CHECK(story.model.screen == Screen::kWelcome);
     CHECK(story.model.overlay == Overlay::kNone);
     CHECK(story.others.empty());
-    CHECK(Says(story.model, "is no answer here"));
+    CHECK(Says(story.model, "not a valid answer"));
     CHECK_FALSE(BelongsToRefused(story.model, Key{Key::Kind::kEnter}));
   }
 }
@@ -146,15 +146,30 @@ TEST_CASE("ANameThatIsPastedIsTakenButNotShownBecauseAPassphraseLooksLikeIt") {
   CHECK(view.fields[field].value == "n");
 }
 
-TEST_CASE("WhatIsTypedWhereAWordIsAskedForIsNotShownUnlessItIsRight") {
+TEST_CASE("AWrongConfirmationIsShownAsTyped") {
   Story story;
   ToReview(story);
   const std::string name = story.model.plan.plan->survivor.name;
-  story.Type(name.substr(0, 2) + "secret");
-  CHECK(Show(story.model).fields.front().value == name.substr(0, 2) + "??????");
+  story.Type(name.substr(0, 2) + "typo");
+  CHECK(Show(story.model).fields.front().value == name.substr(0, 2) + "typo");
+  CHECK_FALSE(Show(story.model).fields.front().hidden);
   story.Press("enter");
-  CHECK(Says(story.model, "That is not " + name));
+  CHECK(Says(story.model, "You did not type " + name));
   story.Type(name);
+  story.Press("enter");
+  CHECK(story.model.screen == Screen::kApply);
+}
+
+TEST_CASE("APastedConfirmationIsShownOnlyIfItIsRight") {
+  Story story;
+  ToReview(story);
+  Paste(story, "hunter-two", true);
+  CHECK(Show(story.model).fields.front().hidden);
+  story.Press("enter");
+  CHECK(story.model.screen == Screen::kReview);
+  CHECK_FALSE(Show(story.model).fields.front().hidden);
+  Paste(story, story.model.plan.plan->survivor.name, true);
+  CHECK_FALSE(Show(story.model).fields.front().hidden);
   story.Press("enter");
   CHECK(story.model.screen == Screen::kApply);
 }
@@ -166,7 +181,7 @@ TEST_CASE("APinOfSeveralLinesSpendsNoTry") {
   story.model.step = SecretStep::kPin;
   Paste(story, "{\n\"key\"\n}\n", false);
   CHECK(story.started == 1);
-  CHECK(Says(story.model, "A PIN is one line"));
+  CHECK(Says(story.model, "A PIN must be a single line"));
 }
 
 TEST_CASE("EnterWithoutASecretSaysSo") {
@@ -250,7 +265,7 @@ TEST_CASE("ATpmThatHoldsNothingIsNamedButNotOffered") {
   Story story;
   story.model.setup.tpm = true;
   ToSecret(story);
-  CHECK(Show(story.model).choices.front().label == "the TPM of this machine");
+  CHECK(Show(story.model).choices.front().label == "this machine's TPM");
   story.model.sealed = Fail(ErrorKind::kCannotUnlock, "no-tpm-blob", "there is none");
   const View view = Show(story.model);
   CHECK(view.choices.front().label == "type or paste it");
@@ -279,7 +294,7 @@ TEST_CASE("APinIsAskedForWithTheTriesThatAreLeftAndIsNoTryOfItsOwn") {
   ToPin(story);
   CHECK(story.model.step == SecretStep::kPin);
   CHECK(story.model.tries == 0);
-  CHECK(Says(story.model, "3 of 4 left until the TPM locks"));
+  CHECK(Says(story.model, "3 of 4 left before the TPM locks"));
   const std::string before = TextOf(Show(story.model));
   story.Type("48 15");
   CHECK(TextOf(Show(story.model)) == before);
@@ -317,7 +332,7 @@ TEST_CASE("AWrongPinIsAskedForAgainAndTheLastTryOnlyAfterAWarning") {
   story.FailNext({ErrorKind::kCannotUnlock, "tpm-last-try",
                   "unseal the secret: one more wrong PIN locks the TPM", "--spend-last-try"});
   story.Work();
-  CHECK(Says(story.model, "This is the last try"));
+  CHECK(Says(story.model, "This is the last attempt"));
   CHECK_FALSE(Says(story.model, "--spend-last-try"));
   story.Type("4815");
   const Effects effects = Press(story.model, Key{Key::Kind::kEnter});

@@ -46,21 +46,22 @@ TEST_CASE("WhatIsNoCallIsAnsweredWithItsReason") {
     const char* words;
   };
   const Case cases[] = {
-      {"", kParseError, nullptr, "it is empty"},
+      {"", kParseError, nullptr, "the input is empty"},
       {R"({"jsonrpc":"2.0","id":1,"method")", kParseError, nullptr, "line 1, column"},
       {R"([{"jsonrpc":"2.0","id":1,"method":"status"}])", kInvalidRequest, nullptr, "batch"},
-      {"7", kInvalidRequest, nullptr, "not an object"},
+      {"7", kInvalidRequest, nullptr, "expected a JSON object"},
       {R"({"id":1,"method":"status"})", kInvalidRequest, 1, "jsonrpc"},
       {R"({"jsonrpc":"2.0","id":1})", kInvalidRequest, 1, "method"},
       {R"({"jsonrpc":"2.0","id":1,"method":"status","extra":1})", kInvalidRequest, 1,
        "extra: unknown field"},
       {R"({"jsonrpc":"2.0","id":1,"method":"status","params":[1]})", kInvalidRequest, 1, "params"},
       {R"({"jsonrpc":"2.0","id":1.5,"method":"status"})", kInvalidRequest, nullptr, "id"},
-      {R"({"jsonrpc":"2.0","id":1,"id":2,"method":"status"})", kParseError, nullptr, "twice"},
+      {R"({"jsonrpc":"2.0","id":1,"id":2,"method":"status"})", kParseError, nullptr,
+       "duplicate field id"},
       {R"({"jsonrpc":"2.0","id":1,"method":"plan","params":{"a":{"secret":"hunter2"}}})",
-       kInvalidParams, 1, "only taken as params.secret"},
+       kInvalidParams, 1, "only accepted in params.secret"},
       {R"({"jsonrpc":"2.0","id":1,"method":"plan","params":{"secret":"hunter!2"}})", kInvalidParams,
-       1, "not base64"},
+       1, "invalid base64"},
       {R"({"jsonrpc":"2.0","id":1,"method":"plan","secret":"hunter2"})", kInvalidRequest, 1,
        "secret: unknown field"},
   };

@@ -261,10 +261,10 @@ TEST_CASE("NothingIsChangedWithoutConsentOrPlan") {
         std::tuple{"inspect", json{{"stratgey", "restore"}}, "stratgey: unknown field"},
         std::tuple{"inspect", json{{"quick", 1}}, "quick: must be true or false"},
         std::tuple{"inspect", json{{"secret", 7}}, "secret: must be an object"},
-        std::tuple{"inspect", json{{"secret", "hunter!2"}}, "secret: not base64"},
-        std::tuple{"plan", json{{"seal", {{"to", "nv"}}}}, "seal: only run"},
+        std::tuple{"inspect", json{{"secret", "hunter!2"}}, "secret: invalid base64"},
+        std::tuple{"plan", json{{"seal", {{"to", "nv"}}}}, "seal: only allowed with"},
         std::tuple{"plan", json{{"disk", {{"lable", "x"}}}}, "disk.lable: unknown field"},
-        std::tuple{"find", json{{"a", 1}}, "find takes none"},
+        std::tuple{"find", json{{"a", 1}}, "find takes no parameters"},
         std::tuple{"power", json{{"action", "explode"}}, "action: "}}) {
     INFO(method << " " << params.dump());
     const auto answer = AnswerTo(Ask(service, 1, method, params), 1);

@@ -133,7 +133,7 @@ TEST_CASE("WhatAFormerJobSaysInVainIsAWarning") {
       RunJob(Read(R"({"version":1,"seal":{"to":"console","pcr7":true}})"), fake.Hooks(), silent);
   REQUIRE(end.status);
   REQUIRE(end.warnings.size() == 1);
-  CHECK(end.warnings[0].starts_with("seal.pcr7 changes nothing any more"));
+  CHECK(end.warnings[0].starts_with("seal.pcr7 no longer has any effect"));
 }
 
 TEST_CASE("WhatHappensAtTheEndIsTheJobsOrTheFaces") {

@@ -211,9 +211,9 @@ TEST_CASE("AConsentIsAUuidInAnySpelling") {
 
 TEST_CASE("AConsentThatFitsNoDiskIsRefused") {
   const std::pair<const char*, const char*> others[] = {
-      {R"("luks-uuid":"UUID")", "luks-uuid: has to be a UUID"},
-      {R"("luks-uuid":"abc")", "luks-uuid: has to be a UUID"},
-      {R"("uuid":"/dev/vdb")", "uuid: has to be a UUID"}};
+      {R"("luks-uuid":"UUID")", "luks-uuid: must be a UUID"},
+      {R"("luks-uuid":"abc")", "luks-uuid: must be a UUID"},
+      {R"("uuid":"/dev/vdb")", "uuid: must be a UUID"}};
   for (const auto& [consent, words] : others) {
     const auto job = ParseJob(fmt::format(R"({{"version":1,"consent":{{{}}}}})", consent));
     REQUIRE_FALSE(job);
@@ -247,27 +247,28 @@ TEST_CASE("AnErrorNamesTheExactField") {
       {R"({"version":1,"consent":{"uuid":"a"},"report":{"disk":{"lable":"a"}}})",
        "report.disk.lable: unknown field; did you mean label?"},
       {R"({"version":1,"consent":{"uuid":"a"},"report":{"disk":{"label":7}}})",
-       "report.disk.label: must be a text in quotes"},
+       "report.disk.label: must be a string"},
       {R"({"version":1,"consent":{"uuid":"a"},"report":{"disk":{}}})",
-       "report.disk: names no disk"},
+       "report.disk: must identify a disk"},
       {R"({"version":1,"consent":{"uuid":"a"},"report":{"path":"x"}})", "report.path: "},
       {R"({"version":1,"consent":{"uuid":"a"},"at-end":"explode"})", "at-end: "},
-      {R"({"version":1,"consent":{"uuid":"a"},"peer-urls":["a",""]})", "peer-urls[1]: it is empty"},
+      {R"({"version":1,"consent":{"uuid":"a"},"peer-urls":["a",""]})",
+       "peer-urls[1]: must not be empty"},
       {R"({"version":1,"consent":{"uuid":"a"},"peer-urls":["10.0.0.1:2380"]})",
-       "peer-urls: take peer URL 10.0.0.1:2380: it has no scheme"},
+       "peer-urls: invalid peer URL 10.0.0.1:2380: it has no scheme"},
       {R"({"version":1,"consent":{"uuid":"a"},"keep-ids":true})",
-       "keep-ids: it belongs to strategy restore"},
+       "keep-ids: requires the strategy \"restore\""},
       {R"({"version":1,"consent":{"uuid":"a"},"strategy":"pray"})", "strategy: "},
       {R"({"version":1,"consent":{"uuid":"a"},"secret":{"from":"thin air"}})", "secret.from: "},
       {R"({"version":1,"seal":{}})", "seal.to: missing"},
       {R"({"version":1,"seal":{"to":"nv"},"report":{"disk":{"label":"a"}}})", "report: "},
       {R"({"version":1})", "consent.luks-uuid: missing"},
       {R"({"version":"1","consent":{"uuid":"a"}})", "version: must be 1"},
-      {"{\"version\":1,\n \"consent\" {}}", "read the job: line 2, column 12: this is not JSON"},
+      {"{\"version\":1,\n \"consent\" {}}", "invalid job: line 2, column 12: invalid JSON"},
       {R"({"version":1,"consent":{"uuid":"a"},"consent":{"uuid":"b"}})",
-       "read the job: line 1, column 45: the field consent is there twice"},
+       "invalid job: line 1, column 45: duplicate field consent"},
       {"{\"version\":1,\"x\":" + std::string(100, '[') + std::string(100, ']') + "}",
-       ": it is nested more than 32 deep"},
+       ": the JSON is nested more than 32 levels deep"},
   };
   for (const auto& [text, words] : where) {
     INFO(text);
@@ -282,14 +283,15 @@ TEST_CASE("AnErrorNamesTheExactField") {
 TEST_CASE("AnErrorNamesTheLine") {
   const auto why = [](std::string_view text) { return ParseJob(text).error().message; };
   CHECK(why("{\n  \"version\": 1,\n  \"report\": {\n    \"disk\": {\"label\": 7}\n  }\n}\n") ==
-        "line 4 of the job: report.disk.label: must be a text in quotes");
+        "line 4 of the job: report.disk.label: must be a string");
   CHECK(why("{\r\n  \"version\": 1,\r\n  \"backup\": {}\r\n}\r\n") ==
-        "line 3 of the job: backup.from: missing: it names the backup");
+        "line 3 of the job: backup.from: missing; set it to the location of the backup");
   CHECK(
       why("{\n  \"version\": 1,\n  \"consent\": {\"uuid\": \"a\"},\n  \"peer-urls\": [\n\"\"]}") ==
-      "line 4 of the job: peer-urls[0]: it is empty");
+      "line 4 of the job: peer-urls[0]: must not be empty");
   CHECK(why("{\"version\": 1}") ==
-        "read the job: consent.luks-uuid: missing: it names the disk that the job may change");
+        "invalid job: consent.luks-uuid: missing; set it to the UUID of the disk that the job may "
+        "change");
 }
 
 TEST_CASE("JobsSurviveTruncationAndMutation") {
