@@ -98,7 +98,7 @@ def a_new_pin_is_typed_twice(bench):
     secret = bench.path("secret.json")
     disaster.new_secret(secret)
     with vm.Vm(bench.machine(tpm=True, credentials={vm.JOB_CREDENTIAL: job, vm.SECRET_CREDENTIAL: secret})) as running:
-        for question in (rb"New PIN: ", rb"The same PIN again: "):
+        for question in (rb"New PIN: ", rb"Repeat the PIN: "):
             running.wait_for(question, BOOT_PATIENCE)
             running.type(sealing.PIN.encode() + b"\r")
         words = done(running)

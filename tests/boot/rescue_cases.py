@@ -22,7 +22,7 @@ sys.path.append(os.path.join(REPOSITORY, "tests/stores"))
 
 import servers  # noqa: E402
 
-PROMPT = rb"Master secret, disk key or passphrase, then Enter \(nothing is shown\): "
+PROMPT = rb"Enter the master secret, disk key or passphrase \(input is hidden\): "
 
 
 def exported(bench, name):
@@ -71,7 +71,7 @@ def a_late_disk_is_waited_for(bench):
             socket.socket(socket.AF_UNIX) as line:
         line.settimeout(BOOT_PATIENCE)
         line.connect(running.socket("hvc"))
-        running.wait_for(rb"one job, unattended", BOOT_PATIENCE)
+        running.wait_for(rb"running an unattended job", BOOT_PATIENCE)
         running.hot_add(image)
         words, found = memory.watched(running, bench, needles)
         shown = b""

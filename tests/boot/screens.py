@@ -17,7 +17,7 @@ def shape(text, end):
     """The first word of each line, without repetitions."""
     words = []
     for line in (text.partition(end)[0] if end else text).splitlines():
-        match = re.match(r" {0,5}([A-Za-z-]+)", line)
+        match = re.match(r" {0,5}([A-Za-z][A-Za-z-]*)", line)
         if match and (not words or words[-1] != match[1]):
             words.append(match[1])
     return words

@@ -124,7 +124,7 @@ def seal_everywhere(bench, secret, folder):
 
         job = bench.path("report.json")
         disaster.write(job, json.dumps({"version": 1, "consent": {"luks-uuid": "00000000-0000-4000-8000-000000000000"}, "report": {"disk": {"path": "/dev/vda1"}}}))
-        ended(running, client(running.socket("rpc"), "job", job), 2, "this system was started from it")
+        ended(running, client(running.socket("rpc"), "job", job), 2, "this system was booted from that disk")
         # Opens with Secure Boot only.
         seal("PCR 12 and 7", "esp")
         shutil.copytree(state, os.path.join(folder, "tpm-before"))

@@ -121,12 +121,12 @@ def a_panic_starts_the_machine_again(bench):
     machine = bench.machine(direct=True, initrd=bare_initrd(bench, MORTAL_INIT))
     shown, status = at_a_terminal(machine, *[(BARE_READY, b"word%d\r" % number) for number in range(vm.MOST_PANICS)])
     check(status == 1 and f"panicked {vm.MOST_PANICS} times: Attempted to kill init!" in shown, f"exit {status}:\n{shown}")
-    check(shown.count("it is started again") == vm.MOST_PANICS - 1, f"it was not started again, or this was not said:\n{shown}")
+    check(shown.count("Restarting the VM") == vm.MOST_PANICS - 1, f"it was not started again, or this was not said:\n{shown}")
     check(all(f"heard word{number}" in shown for number in range(vm.MOST_PANICS)), f"keys are lost:\n{shown}")
-    shown, status = at_a_terminal(bench.machine(), (FIRST_SCREEN.encode(), b"\r"), (b"This rescues etcd", b"\x1d"))
+    shown, status = at_a_terminal(bench.machine(), (FIRST_SCREEN.encode(), b"\r"), (b"This wizard recovers", b"\x1d"))
     check(status == 130, f"the wizard, and Ctrl-]: exit {status}:\n{shown}")
     # The firmware clears the screen, and then nothing comes for a while.
-    check(re.search(r"BdsDxe: starting .*\n.*the first screen takes .*; Ctrl-\] ends the machine", shown), f"a wait without a word:\n{shown}")
+    check(re.search(r"BdsDxe: starting .*\n.*the first screen takes .*; Ctrl-\] stops the VM", shown), f"a wait without a word:\n{shown}")
     return f"{vm.MOST_PANICS} panics, and the wizard's second screen"
 
 
@@ -138,11 +138,11 @@ def scripts_say_what_is_wrong(bench):
         done = subprocess.run([*outside, os.path.join(image, name)], env={**os.environ, "ETCD_RESCUE_CACHE": "/proc/none"}, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, check=False)
         check(done.returncode == 0 and "image/" + name in done.stdout, f"image/{name} --help: exit {done.returncode}: {done.stdout}")
-        check(name != "boot" or "give it a copy" in " ".join(done.stdout.split()), "nobody says that a disk is written to: " + done.stdout)
+        check(name != "boot" or "use a copy" in " ".join(done.stdout.split()), "nobody says that a disk is written to: " + done.stdout)
     done = subprocess.run(["bash", "-c", '. "$0"; stage Waiting "11 s" /dev/null sleep 11', os.path.join(image, "lib/stage.sh")], stderr=subprocess.PIPE, text=True, check=True)
     check(done.stderr.startswith("Waiting (about 11 s) ... .1"), done.stderr)
     done = subprocess.run([os.path.join(image, "boot"), "--disk", "/nosuch.img"], stderr=subprocess.PIPE, text=True, check=False)
-    check(done.returncode == 2 and "/nosuch.img is not there" in done.stderr, f"exit {done.returncode}: {done.stderr}")
+    check(done.returncode == 2 and "/nosuch.img does not exist" in done.stderr, f"exit {done.returncode}: {done.stderr}")
     status = boot.boot(bench.machine(disks=["/proc"]), job_given=False, timeout=BOOT_PATIENCE)
     check(status == 1, f"a folder as a disk: exit {status}")
     return "6 helps, 2 disks"

@@ -61,7 +61,7 @@ def in_the_wizard(bench):
         shown = line.wait("etcd of " + HOST, "last written")
         check("(null)" not in shown, "a drive without a serial number has one:\n" + shown)
         line.enter()
-        line.wait("Diagnosis", "can lead alone")
+        line.wait("Diagnosis", "can be recovered")
         line.enter()
         line.type(re.search(r"Type ([\w.-]+) to write", line.wait("Review", "to write"))[1])
         line.enter()

@@ -23,7 +23,7 @@ from rescue_cases import exported  # noqa: E402
 
 STEP_PATIENCE = 300   # to the next picture: nothing is lost by waiting, and a busy machine takes its time
 LOOK_EVERY = 0.3
-FIRST_SCREEN = "waits for you on every console"
+FIRST_SCREEN = "is available on every console"
 
 
 class SerialLine:
@@ -108,12 +108,12 @@ def to_sources(terminal, uuid):
     terminal.enter()
     terminal.wait("Which disk", uuid)
     terminal.enter()
-    return terminal.wait("What is to open the disk?")
+    return terminal.wait("How do you want to unlock the disk?")
 
 
 def from_diagnosis_to_report(terminal):
     """The picture of the report."""
-    terminal.wait("Diagnosis", "can lead alone")
+    terminal.wait("Diagnosis", "can be recovered")
     terminal.enter()
     review = terminal.wait("Review", "to write")
     terminal.type(re.search(r"Type ([\w.-]+) to write", review)[1])
@@ -138,9 +138,9 @@ def the_wizard_on_a_serial_line(bench):
     with vm.Vm(bench.machine(disks=[image], tpm_state=sealing.sealed(bench, secret, "tpm"),
                              credentials={vm.TPM_CREDENTIAL: sealing.sealed(bench, secret, "text")})) as running:
         line = SerialLine(running, bench.path("console.log"))
-        check("> the TPM of this machine" in to_sources(line, uuid), "the TPM is not offered first")
+        check("> this machine's TPM" in to_sources(line, uuid), "the TPM is not offered first")
         line.enter()
-        line.wait("> PIN", "left until the TPM locks")
+        line.wait("> PIN", "left before the TPM locks")
         line.type("wrong-horse")
         line.enter()
         line.wait("the PIN is wrong", "> PIN")
@@ -168,22 +168,22 @@ def the_wizard_on_the_screen(bench):
         line.type("x")
         line.wait("step 1 of 7")
         line.type(document)
-        line.wait("step 1 of 7", "no answer here")
+        line.wait("step 1 of 7", "not a valid answer")
         screen.wait("in use on ttyS0")
         line.enter()
         line.wait("Which disk", uuid)
         screen.type("t")
-        screen.wait("Take the wizard over")
+        screen.wait("Take over the wizard")
         screen.type("y")
         line.wait("in use on tty1")
         screen.wait("Which disk", uuid)
         screen.paste(document)
-        shown = screen.wait("Which disk", "no answer here")
+        shown = screen.wait("Which disk", "not a valid answer")
         check(not any(text[:8] in shown for text in json.loads(document).values()), "a pasted secret is on the screen:\n" + shown)
         screen.enter()
-        screen.wait("What is to open the disk?", "> type or paste it")
+        screen.wait("How do you want to unlock the disk?", "> type or paste it")
         screen.enter()
-        screen.wait("Nothing of it is shown")
+        screen.wait("Your input is hidden")
         screen.type(document)
         screen.enter()
         from_diagnosis_to_report(screen)
@@ -205,9 +205,9 @@ def no_key_gets_past_the_wizard(bench):
         running.press("alt", "sysrq", "b")
         line.wait("in use on tty1", patience=60)
         line.type("t")
-        line.wait("Take the wizard over from tty1?")
+        line.wait("Take over the wizard from tty1?")
         line.type("y")
-        line.wait("Nothing is changed before you confirm.")
+        line.wait("Nothing is changed until you confirm.")
         line.enter()
         line.wait("step 2 of", patience=60)
         running.type(b"\x03\x1a\x1c\x04~.\r\n")

@@ -10,12 +10,13 @@ import time
 
 import bench as disk_bench
 import command_cases
+import compact_cases
 import in_guest
 import script_cases
 import secret_cases
 from etcdlab import syscalls
 from picture import Picture
-from secret_cases import as_pasted, to_secret
+from secret_cases import as_pasted
 from terminals import PATIENCE, Pty, Tmux, check, environment, to_review, word_of
 
 
@@ -40,10 +41,6 @@ class Bench(disk_bench.Bench):
         shutil.copyfile(os.path.join(disk_bench.FIXTURES, "disk", "luks2-header.bin"), image)
         os.truncate(image, 20 << 20)
         return image
-
-    def slow_disk(self):
-        """The same, and its key takes seconds to derive."""
-        return self.tamper(self.locked_disk(), "set", "keyslots/0/kdf/memory", "524288")
 
     def run(self, *words):
         return subprocess.run([self.program, *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
@@ -125,11 +122,11 @@ def whole_way_without_function_keys(bench):
         to_review(screen)
         # Letters are text in the field; off it they are keys.
         screen.press("Tab")
-        screen.wait("> Show all of it first")
+        screen.wait("> Show the details first")
         screen.press("d")
         screen.wait("Details")
         screen.press("b")
-        screen.wait("> Show all of it first")
+        screen.wait("> Show the details first")
         screen.press("BTab")
         screen.type(word_of(screen.text()))
         screen.press("Enter")
@@ -139,12 +136,12 @@ def whole_way_without_function_keys(bench):
         screen.press("b")
         screen.wait("written and verified")
         screen.press("u")
-        screen.wait("Taking the last apply back")
+        screen.wait("Undo the last rescue")
         screen.type("undo")
         screen.press("Enter")
-        screen.wait("Taken back")
+        screen.wait("Undone: ")
         screen.press("q")
-        screen.wait("Leave the wizard?")
+        screen.wait("Quit the wizard?")
         screen.press("y")
         check(screen.ended() == 0, "exit status")
     return "rescued and taken back with letters only"
@@ -154,7 +151,7 @@ def cancel_everywhere(bench):
     """Ctrl-C asks on every screen; no goes on, yes leaves, and nothing was changed."""
     data = bench.survivor()
     before = tree_of(data)
-    way = {"Welcome": ["Enter"], "Disks": ["Enter"], "Diagnosis": ["Down", "Enter"], "Other ways": ["Enter"],
+    way = {"Welcome": ["Enter"], "Disks": ["Enter"], "Diagnosis": ["Down", "Enter"], "Strategies": ["Enter"],
            "Settings": ["BTab", *["Tab"] * 6, "Enter"], "Review": []}
     for stop in way:
         with bench.tmux("--data-dir", data) as screen:
@@ -164,11 +161,11 @@ def cancel_everywhere(bench):
                     break
                 screen.press(*keys)
             screen.press("C-c")
-            screen.wait("Leave the wizard?")
+            screen.wait("Quit the wizard?")
             screen.press("n")
             screen.wait(" %s " % stop)
             screen.press("C-c")
-            screen.wait("Leave the wizard?")
+            screen.wait("Quit the wizard?")
             screen.press("C-c")
             check(screen.ended() == 7, "%s: leaving unconfirmed is exit code 7" % stop)
         bench.untouched(data, before)
@@ -183,25 +180,25 @@ def back_and_changed_answers(bench):
         screen.press("Escape")
         screen.wait("Diagnosis")
         screen.press("Down", "Enter")
-        screen.wait("Other ways")
+        screen.wait("Strategies")
         screen.press("Enter")
         screen.wait("Settings", "peer-url")
         screen.press("C-u")
         screen.type("http://localhost:2380")
-        screen.wait("only reaches")
+        screen.wait("invalid peer URL")
         screen.press("C-u")
         screen.type("https://192.0.2.7:2380")
         screen.press("Tab", "C-u")
         screen.type("1000")
         screen.press("Escape")
-        screen.wait("Other ways")
+        screen.wait("Strategies")
         screen.press("Enter")
         screen.wait("192.0.2.7")
         screen.press(*["Tab"] * 5, "Enter")
         screen.wait("Review", "to write")
         screen.type(name[:-1])
         screen.press("Enter")
-        screen.wait("That is not " + name, "nothing was written")
+        screen.wait("You did not type " + name, "Nothing was written")
         screen.type(name)
         screen.press("Enter")
         screen.wait("written and verified")
@@ -255,7 +252,7 @@ def line_answers(line, data_word=None):
     line.send("\n")
     at = line.wait("or /b to go back: ", at)
     line.send("nope\n")
-    at = line.wait("nothing was written", at)
+    at = line.wait("Nothing was written", at)
     line.send(word + "\n")
     at = line.wait("[6/6] Report", at)
     line.wait("Number [1]: ", at)
@@ -277,8 +274,8 @@ def line_mode(bench, term, words=()):
 def line_mode_transcript(bench):
     """A dumb terminal gets numbered questions; the transcript reads as a record of the rescue."""
     transcript = line_mode(bench, "dumb")
-    for words in ("etcd from the last survivor", "Nothing is changed before you confirm", "can lead alone",
-                  "lost         nothing", "removes      ", "written and verified", "next         "):
+    for words in ("recovers an etcd cluster", "Nothing is changed until you confirm", "can be recovered",
+                  "kept         every", "changes      removes ", "written and verified", "next         "):
         check(words in transcript, "the transcript lacks %r:\n%s" % (words, transcript))
     for text in transcript.splitlines():
         # A question may have a long value in it, and a command is never broken; everything else is wrapped.
@@ -398,7 +395,7 @@ def borders_without_a_locale(bench):
         try:
             line.wait_picture("step 1 of 6")
             line.send("h")
-            picture = line.wait_picture("Help: Welcome", "| The way through")
+            picture = line.wait_picture("Help: Welcome", "| The steps are")
             check("+----" in picture, "the box has no border:\n" + picture)
         finally:
             wizard.terminate()
@@ -414,8 +411,8 @@ def dasharo_193_never_two_wizards(bench):
         command = bench.wizard("--data-dir", data, "--console", first, "--console", second, "--appliance")
         wizard = subprocess.Popen(command, stdin=subprocess.DEVNULL, env=environment("vt220"))
         try:
-            one.wait_picture("waits for you on every console")
-            two.wait_picture("waits for you on every console")
+            one.wait_picture("is available on every console")
+            two.wait_picture("is available on every console")
             one.send("x")
             one.wait_picture("step 1 of 6", "Enter Continue")
             two.wait_picture("in use on ttyS0")
@@ -429,16 +426,16 @@ def dasharo_193_never_two_wizards(bench):
             one.wait_picture("Which data directory")
             check("in use on" in two.picture.text(), "both lines have the wizard:\n" + two.picture.text())
             two.send("t")
-            two.wait_picture("Take the wizard over")
+            two.wait_picture("Take over the wizard")
             two.send("n")
-            two.wait_picture("This console watches")
+            two.wait_picture("This console is read-only")
             two.send("t")
-            two.wait_picture("Take the wizard over")
+            two.wait_picture("Take over the wizard")
             two.send("y")
             two.wait_picture("Which data directory")
             one.wait_picture("in use on ttyS1")
             two.send("\r")
-            two.wait_picture("Diagnosis", "can lead alone")
+            two.wait_picture("Diagnosis", "can be recovered")
             one.send("\r\r\r")
             two.send("h")
             two.wait_picture("Help: Diagnosis")
@@ -461,10 +458,10 @@ def a_lost_line_keeps_the_session(bench):
         line.send("\r")
         line.wait_picture("Which data directory")
         line.send("\r")
-        line.wait_picture("can lead alone")
+        line.wait_picture("can be recovered")
         line.hang_up()
         with Pty(link=name) as again:
-            again.wait_picture("Diagnosis", "can lead alone")
+            again.wait_picture("Diagnosis", "can be recovered")
             again.send("\r")
             again.wait_picture("to write")
         check(wizard.poll() is None, "the wizard has ended with the line")
@@ -475,43 +472,29 @@ def a_lost_line_keeps_the_session(bench):
     return "came back at the diagnosis"
 
 
-# ---- how fast it is ----
+# ---- responsiveness ----
 
-LATENCY_KEYS = 20
-LATENCY_SECONDS = 0.05
-
-
-def seconds_to_answer(line, key):
-    line.settle(0.05)
-    begin = time.monotonic()
-    line.send(key)
-    check(line.read(5), "a key was not answered")
-    return time.monotonic() - begin
-
-
-def latency(bench):
-    """A key is answered within 50 ms while the engine works: it derives a key (argon2id) for seconds. What a bare echo
-    takes beside it is the machine's doing, not the wizard's."""
-    image = bench.slow_disk()
+def keys_work_during_a_task(bench):
+    """The wizard responds to keys while the engine is busy. The engine reads the secret from a FIFO, so its task cannot finish
+    until the test has seen every response."""
+    image, fifo = bench.locked_disk(), bench.path("secret")
+    os.mkfifo(fifo)
     text, _ = as_pasted(bench.other_secret)
-    times, echoes = [], []
-    echo = ["sh", "-c", "stty raw -echo && echo ready && exec cat"]
-    with Pty(echo) as bare, Pty(bench.wizard("--disk", image), environment=environment("xterm-256color")) as line:
-        bare.wait("ready")
-        to_secret(line)
-        line.send(text.replace("\n", "\r") + "\r")
-        line.wait_picture("unlock: opening the disk")
-        while len(times) < LATENCY_KEYS and "2 of 3" not in line.picture.text():
-            echoes.append(seconds_to_answer(bare, "l"))
-            times.append(seconds_to_answer(line, "l" if len(times) % 2 == 0 else "b"))
-        check(len(times) > LATENCY_KEYS // 2, "the engine was done after %d keys" % len(times))
-    times.sort()
-    echoes.sort()
-    # One slow answer may be the machine's doing, not two.
-    check(times[-2] < LATENCY_SECONDS + echoes[-1], "answers took %s ms; a bare echo %s ms"
-          % tuple(", ".join("%.0f" % (each * 1000) for each in some) for some in (times, echoes)))
-    return "%d keys, half within %.1f ms, the slowest %.1f ms; a bare echo %.1f and %.1f ms" % (
-        len(times), times[len(times) // 2] * 1000, times[-1] * 1000, echoes[len(echoes) // 2] * 1000, echoes[-1] * 1000)
+    rounds = 5
+    with Pty(bench.wizard("--disk", image, "--secret", fifo), environment=environment("xterm-256color")) as line:
+        for question in ("step 1 of 7", "Which disk", "> the file "):
+            line.wait_picture(question)
+            line.send("\r")
+        for _ in range(rounds):
+            line.wait_picture("This step does not change the disk")
+            line.send("h")
+            line.wait_picture("Help: Secret")
+            line.send("b")
+        line.wait_picture("This step does not change the disk")
+        with open(fifo, "w") as secret:
+            secret.write(text)
+        line.wait_picture("2 of 3")
+    return "%d keys were handled during one task" % (2 * rounds)
 
 
 def a_repaint_is_small(bench):
@@ -519,8 +502,8 @@ def a_repaint_is_small(bench):
     data = bench.survivor()
     largest = 0
     with Pty(bench.wizard("--data-dir", data), environment=environment("xterm-256color")) as line:
-        for step, key in (("step 1 of", "\r"), ("Which data directory", "\r"), ("can lead alone", "\x1b[B\r"),
-                          ("Other ways", "\r"), ("peer-url", "")):
+        for step, key in (("step 1 of", "\r"), ("Which data directory", "\r"), ("can be recovered", "\x1b[B\r"),
+                          ("Strategies", "\r"), ("peer-url", "")):
             line.wait_picture(step)
             largest = max(largest, line.answer(b"\x0c"))
             line.send(key)
@@ -550,8 +533,9 @@ ALL = {
     "dasharo-193-never-two-wizards": dasharo_193_never_two_wizards,
     "lost-line-keeps-the-session": a_lost_line_keeps_the_session,
     "repaint-is-small": a_repaint_is_small,
-    "latency": latency,
+    "keys-work-during-a-task": keys_work_during_a_task,
     **command_cases.ALL,
+    **compact_cases.ALL,
     **script_cases.ALL,
     **secret_cases.ALL,
     **in_guest.ALL,

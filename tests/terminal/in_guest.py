@@ -27,7 +27,7 @@ def disk_in_tmux(bench):
     image = bench.disk("disk.img")
     header = header_bytes(image)
     steps = play(bench, "whole-way", image, after="rescue verify verify --disk /dev/ubda --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "written and verified", "safe to boot: yes", "closed, nothing left open", '"edits"', "unlock    ok")
+    said = steps["play"].expect(0, "written and verified", "safe to boot: yes", "(safely closed)", '"edits"', "unlock    ok")
     steps["verify"].expect(0)
     check(header_bytes(image) == header, "the header area is not what it was")
     return said.out.strip().splitlines()[-1]
@@ -38,7 +38,7 @@ def disk_left_before_apply(bench):
     image = bench.disk("disk.img")
     before = sha256(image)
     steps = play(bench, "wrong-thrice", image)
-    said = steps["play"].expect(0, "Three tries did not open the disk")
+    said = steps["play"].expect(0, "Three attempts to unlock the disk failed")
     check(sha256(image) == before, "the disk was changed")
     return said.out.strip().splitlines()[-1]
 
@@ -56,7 +56,7 @@ def disk_undone(bench):
     """Undo from the report asks for the secret again, because the key was wiped after the apply."""
     image = bench.disk("disk.img", integrity=False)
     steps = play(bench, "undo", image, after="rescue inspect inspect --disk /dev/ubda --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "Taken back")
+    said = steps["play"].expect(0, "Undone: ")
     members = steps["inspect"].expect(0).json()["findings"]["backend"]["members"]
     check(len(members) == 3, "undo did not give the members back")
     return said.out.strip().splitlines()[-1]
@@ -65,7 +65,7 @@ def disk_undone(bench):
 def disk_on_the_command_line(bench):
     """The disk is open on its view while somebody is asked, and closed whatever they do."""
     steps = play(bench, "command-line", bench.disk("disk.img", integrity=False))
-    said = steps["play"].expect(0, "Nothing was written.", "written and verified", "Taken back")
+    said = steps["play"].expect(0, "Nothing was written.", "written and verified", "Undone: ")
     return said.out.strip().splitlines()[-1]
 
 

@@ -32,7 +32,7 @@ def to_secret(line):
     line.send("\r")
     line.wait_picture("Which disk")
     line.send("\r")
-    line.wait_picture("What is to open the disk?", "> type or paste it", "nothing of it is shown")
+    line.wait_picture("How do you want to unlock the disk?", "> type or paste it", "input is hidden")
 
 
 def no_part_in_files(parts, folder):
@@ -71,7 +71,7 @@ def forms(text, parts):
 
 
 def refused(line, paste, text, *still):
-    """It is no answer here, and fires nothing: the same screen stays."""
+    """It is not a valid answer, and fires nothing: the same screen stays."""
     line.wait_picture(still[0])    # else a slow machine reads the key that led there as a part of it
     line.settle(0.1)
     paste(line, text)
@@ -86,32 +86,32 @@ def at_every_screen(bench, term, paste, text, parts):
     with Pty(bench.wizard("--data-dir", data), size=(100, 40), environment={**environment(term), "HOME": home}) as line:
         line.wait_picture("step 1 of 6")
         for pasted in forms(text, parts):
-            refused(line, paste, pasted, " Welcome ", "no answer here")
-        for key, title in (("h", "Help: Welcome"), ("l", "Nothing has happened yet"), ("q", "Leave the wizard?")):
+            refused(line, paste, pasted, " Welcome ", "not a valid answer")
+        for key, title in (("h", "Help: Welcome"), ("l", "The log is empty"), ("q", "Quit the wizard?")):
             line.send(key)
             refused(line, paste, text, title)
             line.send("\x1b")
             line.wait_picture("step 1 of 6")
         line.send("\r")
-        refused(line, paste, text, " Disks ", "no answer here")
+        refused(line, paste, text, " Disks ", "not a valid answer")
         line.send("\r")
-        line.wait_picture("can lead alone")
-        refused(line, paste, text, " Diagnosis ", "no answer here")
+        line.wait_picture("can be recovered")
+        refused(line, paste, text, " Diagnosis ", "not a valid answer")
         line.send("\x1b[B\r")
-        refused(line, paste, text, " Other ways ", "no answer here")
+        refused(line, paste, text, " Strategies ", "not a valid answer")
         line.send("\x1b[B\x1b[B\r")
         line.wait_picture("> name")
         # Every field that takes a text, with what it had.
         for field in ("name", "peer-url", "bump-revision"):
             for pasted in forms(text, parts):
-                refused(line, paste, pasted, "> " + field, "no answer here")
+                refused(line, paste, pasted, "> " + field, "not a valid answer")
             line.settle(0.1)
             paste(line, PASSPHRASE)
-            line.wait_picture("> " + field, "pasted: not shown")
+            line.wait_picture("> " + field, "pasted, not shown")
             line.settle(QUIET)
             line.send("\t")
         line.send("\x1b")
-        line.wait_picture(" Other ways ")
+        line.wait_picture(" Strategies ")
         line.send("\x1b")
         line.wait_picture(" Diagnosis ")
         line.send("\x1b[A\r")
@@ -120,9 +120,9 @@ def at_every_screen(bench, term, paste, text, parts):
             refused(line, paste, pasted, " Review ", "to write")
         line.send("\x15" + name + "\r")
         line.wait_picture("written and verified")
-        refused(line, paste, text, " Report ", "no answer here")
+        refused(line, paste, text, " Report ", "not a valid answer")
         line.send("\x1b[A")
-        refused(line, paste, text, "> report", "no answer here")
+        refused(line, paste, text, "> report", "not a valid answer")
         line.send("\x1b[B")
         line.send("s")
         line.wait_picture("The report was saved")
@@ -153,17 +153,17 @@ def never_in_tmux(bench):
         for how in ("-p", "-r"):   # -r: line breaks stay as they are
             screen.wait("step 1 of")
             screen.paste(text, how)
-            screen.wait("step 1 of", "no answer here")
+            screen.wait("step 1 of", "not a valid answer")
             screen.press("Enter")
             screen.wait("Which data directory")
             screen.paste(text, how)
-            screen.wait("Which data directory", "no answer here")
+            screen.wait("Which data directory", "not a valid answer")
             screen.press("b")
         screen.wait("step 1 of")
         no_part_of(parts, screen.history().encode(), "the picture")
     with open(record, "rb") as file:
         seen = file.read()
-    check(b"no answer here" in seen, "nothing was recorded")
+    check(b"not a valid answer" in seen, "nothing was recorded")
     no_part_of(parts, seen, "what the pane got")
     return "%d bytes looked at" % len(seen)
 
@@ -179,7 +179,7 @@ def never_in_line_mode(bench):
                 for pasted in pastes or forms(text, parts):
                     line.settle(0.1)
                     paste(line, pasted)
-                    at = line.wait("no answer here", at)
+                    at = line.wait("not a valid answer", at)
                     at = line.wait(question, at)
                 line.send(answer + "\r")  # as keyboards do: after a pasted CR, LF would be its second half
                 return at
@@ -190,7 +190,7 @@ def never_in_line_mode(bench):
             at = line.wait("peer-url [", refuse("name [", "", at))
             line.settle(0.1)
             paste(line, PASSPHRASE)
-            line.wait("pasted: not shown", at)
+            line.wait("pasted, not shown", at)
             line.settle(QUIET)
             line.send("\x15/b\r")
             at = refuse("Number [3]: ", "b", at, [text])
@@ -216,7 +216,7 @@ def taken_at_once(bench):
             line.settle(0.1)
             paste(line, text)
             if paste is announced:
-                line.wait_picture("Nothing of it is shown")
+                line.wait_picture("Your input is hidden")
                 line.send("\r")
             line.wait_picture("none of its key slots", "2 of 3")
             no_part_of(parts, line.record, "the terminal's bytes")
@@ -229,7 +229,7 @@ def taken_at_once(bench):
             line.settle(0.1)
             paste(line, text)
             if paste is announced:
-                at = line.wait("Secret (nothing is shown", at)
+                at = line.wait("Secret (input is hidden", at)
                 line.send("\r")
             line.wait("none of its key slots", at)
             no_part_of(parts, line.record, "the terminal's bytes")
@@ -243,7 +243,7 @@ def a_secret_leaves_no_trace(bench):
     with Pty(bench.wizard("--disk", image), environment=environment("xterm-256color")) as line:
         to_secret(line)
         line.send("\r")
-        line.wait_picture("Nothing of it is shown")
+        line.wait_picture("Your input is hidden")
         line.settle()
         at = len(line.record)
         for byte in text.replace("\n", "").encode():
@@ -256,7 +256,7 @@ def a_secret_leaves_no_trace(bench):
         line.send(text.replace("\n", "\r") + "\r")
         line.wait_picture("3 of 3")
         line.send("\x1b[200~" + text + "\x1b[201~\r")
-        line.wait_picture("Three tries did not open the disk")
+        line.wait_picture("Three attempts to unlock the disk failed")
         line.send("l")
         line.wait_picture("Log", "FAILED")
         line.send("\r")
@@ -281,7 +281,7 @@ def never_on_the_command_line(bench):
         line.wait("left: [] ")
         no_part_of(parts, line.record, "the terminal's bytes")
     with Pty(apply + ["--disk", image], environment=environment("vt220")) as line:
-        at = line.wait("nothing is shown): ")
+        at = line.wait("input is hidden): ")
         in_pieces(line, text)
         line.wait("characters read", at)
         # Once more, because nothing seems to happen.

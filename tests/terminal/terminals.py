@@ -45,7 +45,7 @@ def to_review(screen):
     screen.press("Enter")
     screen.wait("step 2 of", "Which data directory")
     screen.press("Enter")
-    screen.wait("Diagnosis", "can lead alone", "> Keep this cluster")
+    screen.wait("Diagnosis", "can be recovered", "> Recover this cluster")
     screen.press("Enter")
     return screen.wait("Review", "to write")
 
