@@ -398,7 +398,7 @@ class HistoryComparison {
     } else {
       Answer(
           Continuity::kUnknown,
-          fmt::format("the WAL has no write up to entry {} that can be compared with the database",
+          fmt::format("the WAL has no applied writes (up to entry {}) to compare with the database",
                       applied_));
     }
   }

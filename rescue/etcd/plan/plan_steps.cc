@@ -277,10 +277,10 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "the WAL ends with an incomplete record";
   } else if (IsDoubtful(findings)) {
     plan.at_risk = fmt::format(
-        "up to {} writes, if the WAL or the database was replaced. It could not be verified that "
-        "they match: {}",
+        "up to {} writes, but only if the WAL or the database file was replaced. A replacement "
+        "cannot be ruled out, because {}",
         findings.tail.may_write, findings.history->reason);
-    lost = "nothing if the WAL matches the database, but " + plan.at_risk;
+    lost = "nothing if the WAL matches the database. At risk are " + plan.at_risk;
   } else {
     const auto others = OthersThatCouldGoOn(findings);
     const std::string names = others ? NamesOf(*others) : "other members";
