@@ -99,7 +99,7 @@ TEST_CASE("AMemberThatHasALeaderIsToldFromOneThatWaitsAndOneThatHangs") {
   const Server hangs({});
   const Peer silent = Only(hangs.url());
   CHECK(silent.presence == Presence::kAccepts);
-  CHECK(silent.problem == "no answer within 2 s");
+  CHECK(silent.problem == "no response within 2 s");
   CHECK(Only("http://127.0.0.1:1").presence == Presence::kNobody);
 }
 
@@ -186,7 +186,7 @@ TEST_CASE("ATimeoutIsNotTakenForALostMember") {
                                   std::vector(16, MemberAt(8, hangs.url())));
     peer = *std::ranges::max_element(asked, {}, &Peer::unchecked);
   }
-  CHECK(peer.unchecked == "no answer within 2 s");
+  CHECK(peer.unchecked == "no response within 2 s");
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ TEST_CASE("TimeoutsAloneDoNotProveThatThereIsNoLeader") {
   cluster.Fails(1, Contact::kNoAnswer);
   cluster.Fails(2, Contact::kNoAnswer);
   CHECK(cluster.Of(0).has_leader == std::nullopt);
-  CHECK(cluster.Of(1).problem == "no answer within 2 s");
+  CHECK(cluster.Of(1).problem == "no response within 2 s");
   cluster.answers[0].reports_leader = false;
   CHECK(cluster.Of(0).has_leader == false);
 }
@@ -77,7 +77,7 @@ TEST_CASE("ARemoteMemberMayReachHostsThatThisMachineDoesNot") {
   cluster.Answers(1, /*is_leader=*/false);
   cluster.Fails(2, Contact::kUnknown);
   CHECK(cluster.Of(1).has_leader == std::nullopt);
-  CHECK(cluster.Of(2).unchecked == "no answer within 2 s");
+  CHECK(cluster.Of(2).unchecked == "no response within 2 s");
   cluster.Answers(1, /*is_leader=*/false, ReadCheck::kConfirmed);
   CHECK(cluster.Of(1).has_leader == true);
 }

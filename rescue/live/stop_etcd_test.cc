@@ -68,7 +68,7 @@ TEST_CASE("AnEtcdThatWasStartedAndHasNoLockYetCountsAsRunning") {
     const Status refused = ApplyTo(unpacked);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "in-use");
-    CHECK_THAT(refused.error().message, ContainsSubstring("(etcd) is just starting"));
+    CHECK_THAT(refused.error().message, ContainsSubstring("(etcd) is starting or shutting down"));
   }
   for (const char* elsewhere : {"ETCD_DATA_DIR=/somewhere/else", "ETCD_CONFIG_FILE=/"}) {
     INFO(elsewhere);
@@ -89,7 +89,7 @@ TEST_CASE("WhatWasDeletedUnderAnEtcdIsPutBackBeforeItEnds") {
   const Status refused = ApplyTo(unpacked);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "deleted-files");
-  CHECK_THAT(refused.error().message, ContainsSubstring("do not stop it"));
+  CHECK_THAT(refused.error().message, ContainsSubstring("do not stop that process"));
   const std::string& hint = refused.error().hint;
   REQUIRE(std::system(hint.substr(hint.find("kill -STOP")).c_str()) == 0);  // NOLINT
   CHECK(rescue::testing::ReadFileBytes(backend) == before);
@@ -101,7 +101,7 @@ TEST_CASE("WhoHoldsTheLockIsNamedAlsoWhenItIsNoEtcd") {
   REQUIRE(::flock(backend.get(), LOCK_EX | LOCK_NB) == 0);
   const Status refused = ApplyTo(unpacked);
   REQUIRE_FALSE(refused);
-  CHECK_THAT(refused.error().message, ContainsSubstring("has locked it, and is no etcd"));
+  CHECK_THAT(refused.error().message, ContainsSubstring("which is not etcd"));
   CHECK_THAT(refused.error().hint, ContainsSubstring(fmt::format("kill {}", ::getpid())));
 }
 

@@ -62,10 +62,10 @@ TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
   const auto faults = node.At(kMade + kYear);
   REQUIRE(faults.refused.size() == 1);
   CHECK(faults.refused[0] ==
-        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt ended on 2026-06-01");
+        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt expired on 2026-06-01");
   REQUIRE(faults.client_faults.size() == 1);
   CHECK(faults.client_faults[0] ==
-        "the server certificate /etc/kubernetes/pki/etcd/server.crt ended on 2026-06-01");
+        "the server certificate /etc/kubernetes/pki/etcd/server.crt expired on 2026-06-01");
   CHECK(RenewStep(KindOf("kubeadm"), faults) ==
         "on each control plane node: kubeadm certs renew all");
   CHECK(RenewStep(KindOf("k3s"), faults) == "on each server: systemctl restart k3s");
@@ -98,7 +98,7 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
   node.Add("etc/kubernetes/pki/etcd/server.crt", MakeCertificate(kMade, kMade + 20 * kYear));
   const auto faults = node.At(kMade + 10 * kYear);
   REQUIRE(faults.refused.size() == 1);
-  CHECK(faults.refused[0].starts_with("the CA of the peer certificates /etc/"));
+  CHECK(faults.refused[0].starts_with("the peer CA certificate /etc/"));
   // `kubeadm certs renew all` leaves it as it is.
   CHECK(RenewStep(KindOf("kubeadm"), faults) ==
         "openssl x509 -in /etc/kubernetes/pki/etcd/ca.crt -signkey /etc/kubernetes/pki/etcd/ca.key "
@@ -108,7 +108,7 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
         "on each control plane node: kubeadm certs renew all\n"
         "then restart etcd on every member, because it reads its CA only at startup: "
         "crictl stop $(crictl ps -q --name '^etcd$')");
-  CHECK(RenewStep(KindOf("k3s"), faults).starts_with("the CA comes first"));
+  CHECK(RenewStep(KindOf("k3s"), faults).starts_with("renew the CA first"));
   // One that was replaced may stay beside its successor.
   node.Add("etc/kubernetes/pki/etcd/ca.crt",
            MakeCertificate(kMade, kMade + 10 * kYear) + MakeCertificate(kMade, kMade + 20 * kYear));
@@ -120,8 +120,9 @@ TEST_CASE("AClockThatWentBackIsSetAndNothingIsRenewed") {
   CHECK(faults.is_clock);
   REQUIRE(faults.refused.size() == 2);
   CHECK(faults.refused[0] ==
-        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt begins on 2025-06-01, and this "
-        "machine's clock says 1970-01-01");
+        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt is not valid until 2025-06-01, but "
+        "the "
+        "date on this machine is 1970-01-01");
   CHECK(RenewStep(KindOf("kubeadm"), faults).starts_with("set this machine's clock: date -s "));
 }
 
@@ -132,7 +133,7 @@ TEST_CASE("ACertificateThatCannotBeReadIsNoReasonToRefuse") {
   CHECK(faults.refused.empty());
   REQUIRE(faults.warnings.size() == 1);
   CHECK(faults.warnings[0] ==
-        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt holds no certificate");
+        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt contains no certificate");
 }
 
 // etcd's own configuration file has them in sections.

@@ -8,19 +8,37 @@
 namespace rescue::node {
 namespace {
 
+// Returns the list items that start with a backquote in one section of tests/NODES.md, each joined
+// into a single line.
+std::vector<std::string> ItemsUnder(std::string_view heading) {
+  const Bytes page = rescue::testing::ReadFileBytes(rescue::testing::FixturePath("../NODES.md"));
+  std::string_view section = AsText(page);
+  REQUIRE(section.contains(heading));
+  section.remove_prefix(section.find(heading));
+  section = section.substr(0, section.find("\n## "));
+  std::vector<std::string> items;
+  bool is_in_item = false;
+  for (const auto part : std::views::split(section, '\n')) {
+    const std::string_view line(part);
+    if (is_in_item && line.starts_with("  ")) {
+      items.back() += line.substr(1);
+      continue;
+    }
+    is_in_item = line.starts_with("- `");
+    if (is_in_item) items.emplace_back(line);
+  }
+  return items;
+}
+
 // A command that nobody has read or run anywhere is a guess.
 TEST_CASE("EveryKindOfNodeNamesWhereItsStepsComeFrom") {
-  const Bytes page = rescue::testing::ReadFileBytes(rescue::testing::FixturePath("../README.md"));
+  const std::vector<std::string> items = ItemsUnder("## Nodes");
   for (const NodeKind& kind : NodeKinds()) {
     INFO(kind.name);
-    bool named = false;
-    for (const auto part : std::views::split(AsText(page), '\n')) {
-      const std::string_view line(part);
-      if (!line.starts_with("| ") || !line.contains(fmt::format("`{}`", kind.name))) continue;
-      const std::size_t last = line.rfind(" | ", line.size() - 3);
-      named = named || line.size() - last > 10;
-    }
-    CHECK(named);
+    CHECK(std::ranges::any_of(items, [&](const std::string& item) {
+      const std::size_t colon = std::min(item.find(": "), item.size());
+      return item.find(fmt::format("`{}`", kind.name)) < colon && item.size() - colon > 10;
+    }));
   }
 }
 
@@ -36,16 +54,16 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
       // Nothing is deleted while the Cluster is paused.
       {"cluster-api", &NodeKind::others, "delete machine --wait=false"},
       {"minikube", &NodeKind::others, "minikube node add --control-plane"},
-      {"kops", &NodeKind::no_etcdctl, "bring it"},
-      {"canonical-kubernetes", &NodeKind::no_etcdctl, "bring it"},
+      {"kops", &NodeKind::no_etcdctl, "install it"},
+      {"canonical-kubernetes", &NodeKind::no_etcdctl, "install it"},
       {"gardener", &NodeKind::no_etcdctl, "kubectl debug -it SURVIVOR"},
       {"eks-anywhere", &NodeKind::etcdctl, "ctr -n k8s.io t exec"},
       {"canonical-kubernetes", &NodeKind::others, "--classic --channel=TRACKING"},
       {"statefulset", &NodeKind::others, "HyperShift: steps 2 to 9"},
       // etcd's container outlives the service.
       {"rke2", &NodeKind::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
-      {"talos", &NodeKind::others, "the same with ETCD instead of EPHEMERAL"},
-      {"k0s", &NodeKind::others, "before 1.35.5 it votes at once"}};
+      {"talos", &NodeKind::others, "use ETCD instead of EPHEMERAL"},
+      {"k0s", &NodeKind::others, "before k0s 1.35.5 a new member votes at once"}};
   for (const Step& step : kSteps) {
     INFO(step.kind << ": " << step.says);
     CHECK((KindOf(step.kind).*step.where).contains(step.says));
@@ -54,15 +72,11 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
 
 // Somebody will type it on the wrong machine: what happens then has been thought of.
 TEST_CASE("EveryCommandThatStopsOrDeletesSomethingIsListed") {
-  const Bytes page = rescue::testing::ReadFileBytes(rescue::testing::FixturePath("../README.md"));
-  std::string_view table = AsText(page);
-  table.remove_prefix(table.find("## Advice that stops"));
+  const std::vector<std::string> items = ItemsUnder("## Advice that stops");
   std::vector<std::string_view> listed;
-  for (const auto part : std::views::split(table, '\n')) {
-    const std::string_view line(part);
-    if (!line.starts_with("| `")) continue;
+  for (const std::string_view item : items) {
     std::size_t number = 0;  // what stands between two backquotes has an odd one
-    for (const auto piece : std::views::split(line.substr(0, line.find(" | ")), '`')) {
+    for (const auto piece : std::views::split(item.substr(0, item.find("`: ")), '`')) {
       if (++number % 2 == 0) listed.emplace_back(piece);
     }
   }

@@ -314,7 +314,7 @@ TEST_CASE("Lists where it looked when there is no data directory") {
   CHECK(error.code == "no-data-directory");
   CHECK(error.kind == ErrorKind::kDataDamaged);
   CHECK(Contains(error, "no member/ in var/lib/etcd, var/lib/etcd-events, "));
-  CHECK(Contains(error, " other usual places"));
+  CHECK(Contains(error, " other usual locations"));
   CHECK_FALSE(error.hint.empty());
 }
 
@@ -391,7 +391,7 @@ TEST_CASE("Warns of what a start with this manifest would do") {
   CHECK(warning("--force-new-cluster").find("remove the flag") != std::string::npos);
   CHECK(warning("--wal-dir=/w").find("in /w") != std::string::npos);
   CHECK(warning("--config-file=/c").find("/c") != std::string::npos);
-  CHECK(warning("--name=$(X)", "--name=constell-cp-0").find("only the running cluster knows") !=
+  CHECK(warning("--name=$(X)", "--name=constell-cp-0").find("only in the running cluster") !=
         std::string::npos);
   CHECK(warning("mountPath: /other", "mountPath: /var/lib/etcd").find("hostPath") !=
         std::string::npos);

@@ -93,7 +93,8 @@ TEST_CASE("Expands the variables that the manifest itself defines") {
   CHECK(manifest.name == "cp-7");
   CHECK(manifest.data_dir.empty());
   REQUIRE(manifest.notes.size() == 1);
-  CHECK(manifest.notes.front().starts_with("--data-dir is /$(HOST)/$(UNKNOWN), which only"));
+  CHECK(manifest.notes.front().starts_with(
+      "--data-dir is /$(HOST)/$(UNKNOWN), which can be resolved only"));
 }
 
 TEST_CASE("A name that only the cluster knows is none") {
@@ -138,18 +139,19 @@ TEST_CASE("What is wrong with a file is said with its line") {
     return manifest->notes.empty() ? "" : manifest->notes.front();
   };
   CHECK(note("ETCD_DATA_DIR=/d\nETCD_NAME=Zo\xEB\n", ManifestForm::kVariables)
-            .starts_with("line 2 is not in UTF-8"));
+            .starts_with("line 2 is not valid UTF-8"));
   CHECK(note("{\"name\": \"\\ud83d\\ude00\", \"data-dir\": \"/d\"}", ManifestForm::kYaml).empty());
   CHECK(Refusal("apiVersion: v1\nkind: pod\n") == "line 2 of etcd.yaml: the kind is pod, not Pod");
   const std::pair<const char*, const char*> faults[] = {
-      {"name: a\n  data-dir: /d\n", "line 2 of m: there should be NAME: VALUE"},
-      {"name: a\ndata-dir /d\n", "line 2 of m: there should be NAME: VALUE"},
-      {"name: a\ndata-dir:/d\n", "line 2 of m: there should be NAME: VALUE"},
-      {"/d\n", "line 1 of m: there should be NAME: VALUE"},
-      {"name: \"a\ndata-dir: /d\n", "line 1 of m: the quote at its end is missing"},
-      {"name: 'a\ndata-dir: /d\n", "line 1 of m: the quote at its end is missing"},
-      {"name: a\ndata-dir: @d\n", "line 2 of m: nothing may begin so without quotes"},
-      {"cors: [a\n", "line 2 of m: a ] is missing before it"}};
+      {"name: a\n  data-dir: /d\n", "line 2 of m: expected NAME: VALUE"},
+      {"name: a\ndata-dir /d\n", "line 2 of m: expected NAME: VALUE"},
+      {"name: a\ndata-dir:/d\n", "line 2 of m: expected NAME: VALUE"},
+      {"/d\n", "line 1 of m: expected NAME: VALUE"},
+      {"name: \"a\ndata-dir: /d\n", "line 1 of m: a closing quote is missing"},
+      {"name: 'a\ndata-dir: /d\n", "line 1 of m: a closing quote is missing"},
+      {"name: a\ndata-dir: @d\n",
+       "line 2 of m: a value that starts with this character must be quoted"},
+      {"cors: [a\n", "line 2 of m: a closing ] is missing on or before this line"}};
   for (const auto& [text, said] : faults) {
     INFO(text);
     const auto manifest = ParseManifest(text, "m", ManifestForm::kYaml);

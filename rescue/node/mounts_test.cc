@@ -18,7 +18,7 @@ TEST_CASE("ADataDirectoryOnAMountPointWithASpaceIsOnTheOtherDisk") {
   volume.Add("etc/kubernetes/manifests/etcd.yaml",
              testing::WithDataDir("/var/lib/etcd", "/mnt/etcd data/etcd"));
   volume.Add("etc/fstab", "LABEL=my\\040disk /mnt/etcd\\040data xfs defaults 0 2\n");
-  CHECK(volume.FindError().message.contains("the node has LABEL=my disk at /mnt/etcd data"));
+  CHECK(volume.FindError().message.contains("the node mounts LABEL=my disk at /mnt/etcd data"));
   const auto absent = FindAbsent(*volume.View());
   REQUIRE(absent.size() == 1);
   CHECK(absent[0].covered_by == "LABEL=my disk");

@@ -76,9 +76,9 @@ TEST_CASE("Each reason why the node would stop is named") {
   CHECK(Has(disk.Problem(std::string(1000, '[')), "not a JSON object"));
   CHECK(Has(disk.Problem("{}"), "no measurement salt"));
   CHECK(Has(disk.Problem(R"({"MeasurementSalt":null})"), "no measurement salt"));
-  CHECK(Has(disk.Problem(R"({"MeasurementSalt":"U2FsdA=="})"), "4 bytes, 32 are needed"));
-  CHECK(Has(disk.Problem(R"({"MeasurementSalt":"!"})"), "not base64"));
-  CHECK(Has(disk.Problem(R"({"MeasurementSalt":7})"), "not base64"));
+  CHECK(Has(disk.Problem(R"({"MeasurementSalt":"U2FsdA=="})"), "4 bytes instead of 32"));
+  CHECK(Has(disk.Problem(R"({"MeasurementSalt":"!"})"), "not valid base64"));
+  CHECK(Has(disk.Problem(R"({"MeasurementSalt":7})"), "not valid base64"));
   CHECK(Has(disk.Problem(std::string(100'000, ' ')), "not a small regular file"));
   std::string worker(kSound);
   worker.replace(worker.find("ControlPlane"), 12, "Worker");

@@ -187,18 +187,18 @@ TEST_CASE("What does not say where its etcd is, is named") {
   const Silent all[] = {
       {"var/lib/rancher/rke2/server/db/etcd",
        {{"etc/rancher/rke2/config.yaml", "token: x\n  data-dir: /data\n"}},
-       "line 2 of etc/rancher/rke2/config.yaml: there should be NAME: VALUE"},
+       "line 2 of etc/rancher/rke2/config.yaml: expected NAME: VALUE"},
       {"var/lib/etcd",
        {{"etc/systemd/system/etcd.service", Service("/usr/bin/etcd --data-dir=${WHERE}")}},
        "/etc/systemd/system/etcd.service: --data-dir is ${WHERE}"},
       {"var/lib/etcd",
        {{"etc/kubernetes/admin.conf", ""}},
-       "there is no /etc/kubernetes/manifests/etcd.yaml"},
+       "/etc/kubernetes/manifests/etcd.yaml does not exist"},
       {"var/lib/etcd",
        {{"root/etcd.yaml.old", WithDataDir("/inside", "/data/a")},
         {"root/etcd.yaml.older", WithDataDir("/inside", "/data/b")}},
-       "which data directory etcd uses is not known: root/etcd.yaml.old names /data/a, "
-       "root/etcd.yaml.older names /data/b"}};
+       "cannot determine which data directory etcd uses: root/etcd.yaml.old specifies /data/a, "
+       "root/etcd.yaml.older specifies /data/b"}};
   for (const Silent& silent : all) {
     INFO(silent.said);
     Volume volume;
@@ -220,7 +220,7 @@ TEST_CASE("A service of another name is stopped and started by it") {
   volume.Add("etc/systemd/system/etcd3.service", Service("/usr/bin/etcd --data-dir /data/e3"));
   const Layout layout = volume.Find();
   CHECK(layout.kind->stop == "systemctl stop etcd3");
-  CHECK(layout.kind->is_stopped == "systemctl is-active etcd3 says inactive");
+  CHECK(layout.kind->is_stopped == "systemctl is-active etcd3 prints inactive");
   CHECK(layout.kind->start == "systemctl start etcd3");
 }
 
@@ -263,7 +263,7 @@ TEST_CASE("What Docker 29 has in no volume is found while the container runs") {
   volume.Add(std::string(kDocker), text);
   CHECK(volume.Find().data_directory == "var/lib/docker/rootfs/overlayfs/0a1b/d");
   std::filesystem::remove_all(volume.directory.path() / "var/lib/docker/rootfs");
-  CHECK(volume.FindError().message.ends_with("while it runs: docker start etcd)"));
+  CHECK(volume.FindError().message.ends_with("while it is running: docker start etcd)"));
 }
 
 TEST_CASE("A container that was stopped is a former etcd where a manifest names another") {
@@ -293,7 +293,7 @@ TEST_CASE("A former etcd is not taken for a container's whose data is on another
   volume.AddMember("var/lib/etcd");
   volume.Add("etc/fstab", "LABEL=data /data xfs\n");
   volume.Add(std::string(kDocker), Docker("etcd", false));
-  CHECK(volume.FindError().message.ends_with("; the node has LABEL=data at /data)"));
+  CHECK(volume.FindError().message.ends_with("; the node mounts LABEL=data at /data)"));
 }
 
 TEST_CASE("A container's file that cannot be read is passed over, and named") {
@@ -345,7 +345,7 @@ TEST_CASE("A bind mount from a disk that is not here leads to that disk") {
   Volume volume;
   volume.AddMember("var/lib/etcd");
   volume.Add("etc/fstab", "LABEL=data /data xfs\n/data/etcd /var/lib/etcd none bind\n");
-  CHECK(volume.FindError().message.ends_with("the node has LABEL=data at /data"));
+  CHECK(volume.FindError().message.ends_with("the node mounts LABEL=data at /data"));
   CHECK(FindLayouts(*volume.View()).error().code == "no-data-directory");
 }
 

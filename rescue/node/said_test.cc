@@ -334,10 +334,10 @@ TEST_CASE("What a node mounts over a directory is on another disk, and what lies
   };
   CHECK(find("etc/fstab",
              "# a\nUUID=12 / ext4 defaults 0 1\nLABEL=etcd /var/lib/etcd xfs defaults 0 2\n")
-            .ends_with("the node has LABEL=etcd at /var/lib/etcd"));
+            .ends_with("the node mounts LABEL=etcd at /var/lib/etcd"));
   CHECK(find("etc/systemd/system/var-lib-etcd.mount",
              "[Mount]\nWhat=/dev/disk/by-label/etcd\nWhere=/var/lib/etcd\n")
-            .ends_with("the node has /dev/disk/by-label/etcd at /var/lib/etcd"));
+            .ends_with("the node mounts /dev/disk/by-label/etcd at /var/lib/etcd"));
   CHECK(find("etc/fstab", "/srv/etcd /var/lib/etcd none bind 0 0\n") == "srv/etcd");
   // The same on the node itself, where that disk was not mounted.
   Volume machine;
@@ -409,7 +409,7 @@ TEST_CASE("A manifest counts where people put it to stop etcd, and a copy beside
   const Layout layout = volume.Find();
   CHECK(layout.data_directory == "var/lib/etcd");
   REQUIRE(layout.unread.size() == 1);
-  CHECK(layout.unread.front().find("etcd.yaml.bak starts an etcd, too") != std::string::npos);
+  CHECK(layout.unread.front().find("etcd.yaml.bak also starts an etcd") != std::string::npos);
 }
 
 TEST_CASE("Without anybody's word two copies are a question, and a broken manifest is one") {

@@ -51,7 +51,7 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   CHECK(compact < defrag);
   CHECK(defrag < disarm);
   CHECK(disarm < steps.find("--quota-backend-bytes="));
-  CHECK_THAT(Said(outcome), ContainsSubstring("BUT       the database is full"));
+  CHECK_THAT(Said(outcome), ContainsSubstring("WARNING   the database is full"));
   // On a node whose etcdctl is in the pod, the same commands work after one more.
   outcome.kind = &node::KindOf("kubeadm");
   CHECK_THAT(Steps(outcome), ContainsSubstring("here:  etcdctl() { crictl exec ") &&
@@ -61,16 +61,18 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
 TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
-  CHECK(Steps(outcome).starts_with("start the node with this disk or copy: etcd starts by itself"));
+  CHECK(Steps(outcome).starts_with(
+      "start the node with this disk or copy: etcd starts automatically"));
   outcome.kind = &node::KindOf("container");
-  CHECK(Steps(outcome).starts_with("start the node with this disk, and there etcd: docker start "));
+  CHECK(Steps(outcome).starts_with(
+      "start the node with this disk, then start etcd on it: docker start "));
 }
 
 TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {
   Outcome outcome = Applied();
   outcome.plan->removed.back().name.clear();
   const std::string steps = Steps(outcome);
-  CHECK_THAT(steps, ContainsSubstring("never start m2 with old data again\n"));
+  CHECK_THAT(steps, ContainsSubstring("never start m2 again with the old data\n"));
   CHECK_THAT(steps, ContainsSubstring("bring m2 and http://10.0.0.3:2380 back"));
   CHECK_THAT(steps, ContainsSubstring("rejoin DIR --peer-url=http://10.0.0.3:2380"));
 }
@@ -90,7 +92,7 @@ TEST_CASE("OnlyWhoseBackupItIsNobodyMayKnow") {
   outcome.plan->strategy = etcd::Strategy::kRestore;
   CHECK(Steps(outcome).find("rejoin") == std::string::npos);
   outcome.backup.emplace();
-  CHECK_THAT(Steps(outcome), ContainsSubstring("bring the others back"));
+  CHECK_THAT(Steps(outcome), ContainsSubstring("bring the other members back"));
 }
 
 TEST_CASE("AnEtcdThatWouldRefuseTheDataIsNotStartedNext") {
@@ -98,11 +100,11 @@ TEST_CASE("AnEtcdThatWouldRefuseTheDataIsNotStartedNext") {
   outcome.server_version = "3.6.4";
   CHECK(Steps(outcome).starts_with("start etcd"));
   outcome.server_version = "3.5.16";
-  CHECK(Steps(outcome).starts_with("let the node start etcd 3.6: it is set to start 3.5.16"));
+  CHECK(Steps(outcome).starts_with("configure the node to run etcd 3.6: it is set to run 3.5.16"));
   outcome.findings->backend->downgrade = "3.5.0";
   CHECK(Steps(outcome).starts_with("start etcd"));
   CHECK_THAT(Steps(outcome),
-             ContainsSubstring("\nwait 10 seconds, in which etcd ends the downgrade"));
+             ContainsSubstring("\nwait 10 seconds for etcd to finish the downgrade"));
 }
 
 // A restored backup has no version where 3.5 looks for it; 3.6 looks into the backend.
@@ -113,10 +115,11 @@ TEST_CASE("OfABackupTheSameIsSaidAsOfASurvivor") {
   outcome.server_version = "3.5.16";
   CHECK(Steps(outcome).starts_with("start etcd"));
   outcome.server_version = "3.6.4";
-  CHECK(Steps(outcome).starts_with("let the node start etcd 3.7: it is set to start 3.6.4"));
+  CHECK(Steps(outcome).starts_with("configure the node to run etcd 3.7: it is set to run 3.6.4"));
   CHECK(Steps(outcome).find("free space") == std::string::npos);
   outcome.restored->backend->alarms.push_back({1, etcd::AlarmType::kNoSpace});
-  CHECK_THAT(Steps(outcome), ContainsSubstring("free space, or nothing can be written"));
+  CHECK_THAT(Steps(outcome),
+             ContainsSubstring("free space in the database, so that etcd accepts writes"));
 }
 
 TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
@@ -134,11 +137,10 @@ TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
   CHECK(first_step("k3s", "k3s").starts_with("start K3s with the old cluster's token"));
   CHECK(first_step("rke2", nullptr).starts_with("start RKE2 with the old cluster's token"));
   CHECK(first_step("kubeadm", "rke2") ==
-        "the backup comes from rke2, which has its data in /var/lib/rancher/rke2/server/db/etcd: "
-        "install that, and restore there");
-  CHECK(
-      first_step("kubeadm", nullptr)
-          .starts_with("the backup does not say which kind of node it comes from; for kubeadm: "));
+        "the backup comes from rke2, which keeps its data in /var/lib/rancher/rke2/server/db/etcd: "
+        "install that distribution, and restore to that directory");
+  CHECK(first_step("kubeadm", nullptr)
+            .starts_with("the distribution that created the backup is unknown; for kubeadm: "));
 }
 
 TEST_CASE("WhatFormerMembersMayHaveAcknowledgedIsSaid") {
@@ -148,7 +150,8 @@ TEST_CASE("WhatFormerMembersMayHaveAcknowledgedIsSaid") {
   outcome.ended_at = 1'766'000'000;
   outcome.started_at = outcome.ended_at + 4;
   outcome.leads = true;
-  CHECK_THAT(Said(outcome), ContainsSubstring("note      no etcd ran here between 19:33:20 and "));
+  CHECK_THAT(Said(outcome),
+             ContainsSubstring("note      etcd was down on this node between 19:33:20 and "));
   outcome.plan->removed.pop_back();  // one of two is no majority
   CHECK(Said(outcome).find("acknowledged") == std::string::npos);
 }
@@ -161,12 +164,15 @@ TEST_CASE("WhoWantsToUndoLaterIsToldHowEtcdIsStopped") {
   const auto said = [&] {
     return fmt::format("{}", fmt::join(ToText(Answer(Command::kPlan, outcome)), "\n"));
   };
-  CHECK_THAT(said(), ContainsSubstring("to be able to undo, stop it first"));
+  CHECK_THAT(said(), ContainsSubstring("apply kills it with SIGKILL"));
+  CHECK_THAT(said(), ContainsSubstring("to keep undo possible, stop it first"));
   outcome.kind = &node::KindOf("kubeadm");
-  CHECK_THAT(said(), ContainsSubstring(
-                         "to undo later, first: mv /etc/kubernetes/manifests/etcd.yaml /root/"));
+  CHECK_THAT(
+      said(),
+      ContainsSubstring(
+          "to keep undo possible, stop it first: mv /etc/kubernetes/manifests/etcd.yaml /root/"));
   outcome.plan->strategy = etcd::Strategy::kRestore;
-  CHECK_THAT(said(), ContainsSubstring("stop it first, for it would not notice the new log"));
+  CHECK_THAT(said(), ContainsSubstring("stop it first, because it would not notice the new"));
 }
 
 TEST_CASE("WhoSitsAtAnotherMachineIsToldTheNodesNames") {
@@ -187,7 +193,7 @@ TEST_CASE("WhatADiskNeedsNextIsOnTheDiskToo") {
   outcome.journal_path = "var/lib/etcd.etcd-rescue on the volume";
   CHECK_THAT(
       Said(outcome),
-      ContainsSubstring("kept in   var/lib/etcd.etcd-rescue on the volume: 0001.report.txt"));
+      ContainsSubstring("report    0001.report.txt in var/lib/etcd.etcd-rescue on the volume"));
 }
 
 TEST_CASE("WhatABackupNeedsIsSaidBeforeTheNextSteps") {

@@ -93,11 +93,11 @@ TEST_CASE("EachConditionAloneMakesItUnsafe") {
   }
   SECTION("another file system") {
     good.question.file_system = "xfs";
-    CHECK_THAT(good.Why(), ContainsSubstring("there is xfs"));
+    CHECK_THAT(good.Why(), ContainsSubstring("the volume has xfs"));
   }
   SECTION("layout") {
     good.layout.kind = &node::KindOf("kubeadm");
-    CHECK_THAT(good.Why(), ContainsSubstring("layout kubeadm"));
+    CHECK_THAT(good.Why(), ContainsSubstring("the kubeadm layout"));
   }
   SECTION("node state") {
     good.state.problems = {"constellation/node_state.json is missing"};

@@ -26,9 +26,10 @@ TEST_CASE("APageSaysWhenWhoWhatWasLostAndWhatIsLeftToDo") {
   const std::string page = PageOf(kReport);
   CHECK_THAT(page, ContainsSubstring("# etcd was rescued on cp-1\n"));
   CHECK_THAT(page, ContainsSubstring(
-                       "17 December 2025, 19:33 UTC: cp-2 and http://10.0.0.3:2380 are lost"));
+                       "17 December 2025, 19:33 UTC: cp-2 and http://10.0.0.3:2380 were removed"));
   CHECK_THAT(page, ContainsSubstring("## What was lost\n\nNothing.\n"));
-  CHECK_THAT(page, ContainsSubstring("136 B in /var/lib/etcd: the list of members"));
+  CHECK_THAT(page,
+             ContainsSubstring("wrote 136 B to /var/lib/etcd, so that cp-1 is the only member"));
   CHECK_THAT(page, ContainsSubstring(
                        "2. bring cp-2 back:\n\n   ```\n   here:  etcdctl member add cp-2\n"));
   CHECK_FALSE(page.contains("d7e449522ac3789b"));
@@ -48,7 +49,7 @@ TEST_CASE("AReportThatSomebodyEditedStillHasAPage") {
   }
   CHECK_THAT(PageOf(R"({"applied": {"data_bytes": "x"}, "plan": {"lost": 3, "survivor": [],
                         "removed_members": {"a": 1}}, "next_steps": [1, {}]})"),
-             ContainsSubstring("rescued on the last member"));
+             ContainsSubstring("rescued on the surviving member"));
 }
 
 // The run was ended then, or a former release left an empty one.

@@ -40,14 +40,14 @@ TEST_CASE("OnlyAConstellationDiskNeedsConstellationRecover") {
 TEST_CASE("TheRecoverStepNamesItsFilesAndFollowsStoppingTheRemovedMembers") {
   const auto steps = NextSteps(RescuedDisk(node::KindOf("constellation")));
   REQUIRE(steps.size() == 3);
-  CHECK(steps[0].starts_with("never start cp-2 or cp-3 with old data again: stop those VMs"));
+  CHECK(steps[0].starts_with("never start cp-2 or cp-3 again with the old data: stop those VMs"));
   for (const std::string_view needed :
        {"Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
         "constellation-conf.yaml", "constellation-state.yaml"}) {
     CHECK(steps[1].contains(needed));
   }
   CHECK(steps[1].ends_with("\nconstellation recover"));
-  CHECK_FALSE(steps[1].contains("starts by itself"));
+  CHECK_FALSE(steps[1].contains("starts automatically"));
   CHECK(steps[2].contains("kubectl delete node cp-2\n"));
 }
 

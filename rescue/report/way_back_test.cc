@@ -48,8 +48,8 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
 TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
   WayBack way = Rescued();
   CHECK(Said(way).starts_with(
-      "1 of 3 members votes.\n"
-      "votes     m1 (here)\n"
+      "The cluster has 1 of 3 voting members.\n"
+      "voters    m1 (here)\n"
       "missing   m2, m3\n"
       "next      bring m2 back:\n"
       "          on m2: etcd-rescue rejoin DIR --peer-url=http://10.0.0.2:2380"));
@@ -59,13 +59,14 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
   CHECK(NextStep(way).starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
   m2.started = true;
   m2.presence = Presence::kServes;
-  CHECK(NextStep(way) == "let m2 vote:\nhere:  etcdctl member promote a2");
+  CHECK(NextStep(way) == "promote m2 to a voting member:\nhere:  etcdctl member promote a2");
   m2.member.is_learner = false;
-  CHECK_THAT(Said(way), ContainsSubstring("2 of 3 members vote.\n") &&
+  CHECK_THAT(Said(way), ContainsSubstring("2 of 3 voting members.\n") &&
                             ContainsSubstring("on m3: etcd-rescue rejoin "));
   way.missing.clear();
   way.members.push_back({Numbered(3), true, false, Presence::kServes});
-  CHECK(Said(way) == "Three members vote: nothing is left to do.\nvote      m1 (here), m2, m3");
+  CHECK(Said(way) ==
+        "The cluster has 3 voting members: nothing is left to do.\nvoters    m1 (here), m2, m3");
 }
 
 TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
@@ -78,7 +79,7 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was
   back.members.push_back({Numbered(2), true, false, Presence::kServes});
   back.missing = {{}};
-  CHECK_THAT(Said(back), ContainsSubstring("next      bring another one back:\n"));
+  CHECK_THAT(Said(back), ContainsSubstring("next      bring another member back:\n"));
 }
 
 TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
@@ -112,7 +113,7 @@ TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {
   way.diagnosis.serves = false;
   CHECK(Said(way) ==
         "Quorum is lost.\n"
-        "vote      m1 (here), m2 (hangs)\n"
+        "voters    m1 (here), m2 (hangs)\n"
         "missing   m3\n"
         "next      restart m2");
   CHECK(ToJson(way)["done"] == false);
@@ -123,7 +124,8 @@ TEST_CASE("AWarningDoesNotHoldUpTheWayBack") {
   way.missing.clear();
   way.diagnosis.causes = {
       {.severity = causes::Severity::kWarning, .summary = "An upgrade would fail."}};
-  CHECK(Said(way).starts_with("One member votes: nothing is left to do.\nwarning   An upgrade"));
+  CHECK(Said(way).starts_with(
+      "The cluster has 1 voting member: nothing is left to do.\nwarning   An upgrade"));
 }
 
 TEST_CASE("TheBackOffOfTheApiServerIsEndedBeforeMembersComeBack") {
@@ -141,7 +143,7 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
       WithUser(node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
   CHECK(
       CompactionStep(kind, self, {other}, 81) ==
-      "free space, or nothing can be written:\n"
+      "free space in the database, so that etcd accepts writes again:\n"
       "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
       "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
       "here:  etcdctl defrag --cluster --command-timeout=10m\n"

@@ -24,7 +24,7 @@ def three_hosts(bench):
 
 def refused(host, reason):
     """Until etcd, which kubelet starts again and again, is away for a moment."""
-    load.wait_until("a refusal", lambda: reason in host.type("etcd-rescue apply /var/lib/etcd --yes 2>&1 || true"), 120)
+    load.wait_until("a refusal", lambda: reason in " ".join(host.type("etcd-rescue apply /var/lib/etcd --yes 2>&1 || true").split()), 120)
 
 
 def heal(ill):
@@ -46,7 +46,7 @@ def check_written(host, writer):
     there = load.stored(host)
     missing = [name for name, uid in writer.acknowledged.items() if there.get(name) != uid]
     check(not missing, "%d of %d acknowledged objects are lost" % (len(missing), len(writer.acknowledged)))
-    check("Three members vote: nothing is left to do." in host.type("etcd-rescue next"), "next does not see the end")
+    check("The cluster has 3 voting members: nothing is left to do." in host.type("etcd-rescue next"), "next does not see the end")
     return "%d acknowledged objects, none lost" % len(writer.acknowledged)
 
 
@@ -59,7 +59,7 @@ def healed_from_the_others(bench):
     writer = load.Writer(alive[0], "w0")
     load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
     ill.type("%s; rm -r %s; mv /root/before %s; %s" % (STOP, MEMBER, MEMBER, START))
-    refused(ill, "the cluster is alive")
+    refused(ill, "the cluster is running")
     heal(ill)
     return check_written(ill, writer)
 
@@ -77,7 +77,7 @@ def removed_and_back(bench):
     writer = load.Writer(survivor, "w0")
     for host in away:
         host.type(START)
-        refused(host, "removed this member")
+        refused(host, "this member was removed")
         heal(host)
     load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
     return check_written(away[0], writer)
@@ -88,13 +88,13 @@ def certificates_ended(bench):
     alive = three_hosts(bench)
     for host in alive:
         host.type(END_CERTIFICATE)
-    refused(alive[0], "ended on 2025-02-01")
+    refused(alive[0], "expired on 2025-02-01")
     command = re.search(r"on each control plane node: (kubeadm .*)", alive[0].type("etcd-rescue next"))[1]
     for host in alive:
         host.type(command)
     for host in alive:
         hosts.wait_for_api(host, 600)
-    check("Three members vote: nothing is left to do." in alive[0].type("etcd-rescue next"), "next does not see the end")
+    check("The cluster has 3 voting members: nothing is left to do." in alive[0].type("etcd-rescue next"), "next does not see the end")
     return "nobody was lost"
 
 

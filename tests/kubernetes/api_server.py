@@ -148,7 +148,7 @@ def never_restarted(bench):
     os.rename(data + ".now", data)
 
     status, said = take_over.run_beside(bench, take_over.Supervisor(survivor, bench.random), "apply", data)
-    check(status == 0 and "leads alone" in said and "restart the API" not in said, said)
+    check(status == 0 and "is now a single-member cluster" in said and "restart the API" not in said, said)
     wait_until("the API server", api.is_ready)
     api.write("new%d" % number for number in range(3))
 

@@ -33,6 +33,11 @@ def commands_of(said):
     return [line.strip() for line in said.splitlines() if re.match(" +(here|there):", line)]
 
 
+def diagnose(host):
+    """Runs the README's first command, which exits with 1 in an outage. Returns the `apply` that it recommends."""
+    return people.next_command(host.type(people.first_command() + "; test $? = 1"), "apply")
+
+
 def replicas(host, number):
     """Whether the controllers have made so many pods."""
     return host.type("kubectl get pods -l app=shop -o name").count("pod/") == number
@@ -48,14 +53,14 @@ def check_all(host, writers):
 
 def bring_back(survivor, printed, join):
     """Joins new machines with the commands that `next` prints, until three members vote. Returns all of them."""
-    check("etcd-rescue next has" in printed, "apply does not say how new machines join: " + printed)
+    check("etcd-rescue next shows" in printed, "apply does not say how new machines join: " + printed)
     alive = [survivor]
     while len(alive) < 3:
         said = survivor.type("etcd-rescue next")
-        check("%d of 3 members vote" % len(alive) in said, "next counts wrong: " + said)
+        check("%d of 3 voting members" % len(alive) in said, "next counts wrong: " + said)
         alive.append(join(int(re.search(r"bring cp-(\d) back", said)[1]), survivor, commands_of(said)))
     for host in alive:
-        check("Three members vote: nothing is left to do." in host.type("etcd-rescue next"), "next does not see the end on " + host.name)
+        check("The cluster has 3 voting members: nothing is left to do." in host.type("etcd-rescue next"), "next does not see the end on " + host.name)
     return alive
 
 
@@ -71,7 +76,7 @@ def three_members_again(bench):
     watcher = load.Watcher(survivor)
     load.wait_until("objects", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS, 300)
     ready = survivor.type("etcd-rescue check")
-    check("could be rescued today." in ready, "a healthy control plane is said to be ill: " + ready)
+    check("could be recovered today." in ready, "a healthy control plane is said to be ill: " + ready)
 
     away_since = time.monotonic()
     for host in alive:
@@ -80,13 +85,12 @@ def three_members_again(bench):
     survivor.lead_to(survivor.address)   # as a load balancer does by itself
     # etcd takes some seconds to let go of the dead.
     load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
-    plan, apply, look = people.first_screen()
-    survivor.type(plan)
+    apply = diagnose(survivor)
     applied_at = time.monotonic()
     printed = survivor.type_and_confirm(apply)
     hosts.wait_for_api(survivor, 600)
     back_at = time.monotonic()
-    survivor.type(look)
+    survivor.type("kubectl get nodes")
     written = check_all(survivor, writers)
 
     survivor.type("kubectl scale deployment shop --replicas=5")
@@ -130,7 +134,7 @@ def rejoined(bench):
     writers[0].stop()
     total = [check_all(host, writers) for host in alive][0]
     check(total > written, "nothing was written after the rescue")
-    check("Three members vote" in survivor.type("etcd-rescue next"), "next does not see the end")
+    check("The cluster has 3 voting members" in survivor.type("etcd-rescue next"), "next does not see the end")
     return "both rejoined within %.0f s; %d acknowledged objects, none lost" % (took, total)
 
 
@@ -162,9 +166,7 @@ def three_members_of_etcdadm(bench):
         if host is not survivor:
             host.lose()
     load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
-    plan, apply, _ = people.first_screen()
-    survivor.type(plan)
-    printed = survivor.type_and_confirm(apply)
+    printed = survivor.type_and_confirm(diagnose(survivor))
 
     written = check_written([survivor], writers)
     alive = bring_back(survivor, printed, functools.partial(etcdadm.join, bench))
@@ -191,7 +193,7 @@ def three_members_of_gardener(bench):
         seed.lose(each)
 
     data = seed.node.volume(name) + "/new.etcd"
-    seed.type(re.search("stop it: (.*?);", seed.node.type("etcd-rescue plan %s 2>&1 || true" % data))[1])
+    seed.type(re.search("stop etcd: (.*?);", seed.node.type("etcd-rescue plan %s 2>&1 || true" % data))[1])
     seed.type(re.search("^first +(.*)", seed.node.type("etcd-rescue plan " + data), re.MULTILINE)[1])
     # It says of which name N is the number.
     start, delete, grow, release = re.findall("^ +(kubectl .*)", seed.node.type_and_confirm("etcd-rescue apply " + data), re.MULTILINE)

@@ -147,7 +147,7 @@ def bring_back(cluster, command, before):
             break
         for line in [printed[1], *re.findall("(?:^then|^) +(kubectl patch .*)$", said, re.MULTILINE)]:
             cluster.type(line, status=None)
-    check("Nothing that was deleted is missing" in said, "it does not end: " + said)
+    check("Nothing to restore among the deletions" in said, "it does not end: " + said)
     wait_until("all objects", lambda: before.keys() <= cluster.objects().keys(), 30)
     after = cluster.objects()
     wait_until("the claim", lambda: cluster.objects()["PersistentVolumeClaim", "files"]["status"]["phase"] == "Bound", 60)
@@ -191,7 +191,7 @@ def from_snapshot(bench):
         return "etcd-rescue deleted --data-dir %s --from %s" % (copy, bench.path("night.db"))
 
     said = cluster.type(command().partition(" --from")[0])
-    check("is not here" in said or "not here (" in said, "the log should not have all: " + said)
+    check(re.search(r"not\s+found(;\s+|\s+\()add\s+--from", said), "the log should not have all: " + said)
     times = bring_back(cluster, command, before)
     return "%d objects are what they were, after %d pastes" % (len(before), times)
 

@@ -96,7 +96,7 @@ def plain_keys(bench, version):
     server.client.delete(b"/other")
     look = functools.partial(bench.tool, bench.program, "deleted", "--data-dir", server.data_dir, "--prefix", "/service/")
     said = look()
-    check(said.count("as it last was") == 4 and "/other" not in said, said)
+    check(said.count("latest version found") == 4 and "/other" not in said, said)
     folder = bench.path("new", "values")
     commands = look("--to", folder)
     check(look("--to", folder) == commands, "the same directory gives other commands")
@@ -106,7 +106,7 @@ def plain_keys(bench, version):
         bench.tool("bash", "-c", line.replace("etcdctl", versions.program(version, "etcdctl"), 1))
     there = {key: state["value"] for key, state in server.client.range_all()[1].items()}
     check(there == {key: value for key, value in values.items() if key != b"/other"}, "the values differ: %s" % there)
-    check("Nothing that was deleted is missing" in look(), "something is still missing")
+    check("Nothing to restore among the deletions" in look(), "something is still missing")
     server.stop()
     with open(min(glob.glob(server.data_dir + "/member/wal/*.wal")), "r+b") as wal:
         wal.seek(wal.read(1 << 16).index(b"before"))
@@ -137,9 +137,9 @@ def from_store(bench, version):
     server.client.call("/v3/maintenance/defragment", {})
     look = functools.partial(bench.tool, bench.program, "deleted", "--data-dir", server.data_dir, "--prefix", key.decode())
     said = look()
-    check("its value (revision %d) is not here: add --from" % revision in said, said)
+    check("value (revision %d) not found; add --from" % revision in said, said)
     said = look("--from", store)
-    check("as it last was" in said and look("--from", store, "--value") == "last", "the store's value does not come: " + said)
+    check("latest version found" in said and look("--from", store, "--value") == "last", "the store's value does not come: " + said)
     return "the value of revision %d comes from a store" % revision
 
 

@@ -58,7 +58,7 @@ def ready(bench, version):
         said = node.type(look + " --textfile figures.prom")
         with open(node.path("/root/figures.prom")) as figures:
             check("\netcd_rescue_concerns 0\n" in figures.read(), "no figure says that nothing is wrong")
-    check("%s could be rescued today." % node.name in said and "data and log whole" in said, "a healthy node is not fine: " + said)
+    check("%s could be recovered today." % node.name in said and "database and WAL intact" in said, "a healthy node is not fine: " + said)
     node.type("touch -d '9 days ago' /root/backup.db")
     worries("backup", "9 days old")
     node.type("touch /root/backup.db")
@@ -67,9 +67,9 @@ def ready(bench, version):
     worries("quota", "90 % of the quota")
     restart(node)
     node.write(people.MANIFEST, [*node.flags, *node.first, "--force-new-cluster"])
-    worries("manifest", "drops its other members")
+    worries("manifest", "removes all other members")
     node.write(people.MANIFEST, [*node.flags, *node.first])
-    check("could be rescued today." in node.type(look), "what was mended is still said")
+    check("could be recovered today." in node.type(look), "what was mended is still said")
     client = EtcdClient(start_alone(bench, versions.program(version, "etcd"))[1])
     for number in range(200):
         client.put(b"/other", b"%d" % number)
@@ -131,7 +131,7 @@ def failing(bench, version):
         said = bench.tool(bench.program, "check", data, *arguments, accept=(status,)).replace("\n" + 10 * " ", " ")
         check(re.search("^%s.*%s" % (about, text), said, re.MULTILINE), "no word of %s: %s" % (about, said))
 
-    look(1, "room", "are free")
+    look(1, "room", "is free")
     bench.tool("mount", "-o", "remount,size=1g", data)
     look(0)
     log = min(glob.glob(os.path.join(data, "member/wal/*.wal")))
@@ -157,7 +157,7 @@ def failing(bench, version):
         with software_tpm(bench.path(machine)) as tpm:
             if machine == "this":
                 bench.tool(bench.program, "seal-secret", "--tpm", tpm, "--image-key", key, "--any-system", "--secret", master, "--out", sealed)
-                look(0, "fine", "this TPM keeps the secret", "--secret", "tpm:" + sealed, "--tpm", tpm)
+                look(0, "fine", "this TPM holds the sealed secret", "--secret", "tpm:" + sealed, "--tpm", tpm)
             else:
                 look(1, "secret", "the TPM of another machine", "--secret", "tpm:" + sealed, "--tpm", tpm)
     bench.tool(*certificate, "10")
@@ -179,7 +179,7 @@ def beside_writes(bench, version):
         # So that etcd writes over pages that were just in use, and the file stays small.
         client.compact(client.status()["header"]["revision"])
         said = bench.tool(bench.program, "check", data)
-        check("data and log whole" in said, "a false alarm: " + said)
+        check("database and WAL intact" in said, "a false alarm: " + said)
     written = load.answers() - before
     etcd.kill()
     load.join()

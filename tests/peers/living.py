@@ -27,7 +27,7 @@ def rolled_back(bench, version):
     folder.copy_folder(bench.path("before"), data)
     refused = ill.type("etcd-rescue apply --yes " + cluster.data, status=7)
     cure = "etcd-rescue rejoin " + cluster.data
-    check("the cluster is alive" in refused and cure in refused, "it is not said who answers: " + refused)
+    check("the cluster is running" in refused and cure in refused, "it is not said who answers: " + refused)
     check(cure in ill.type("etcd-rescue next " + cluster.data), "next does not name rejoin")
     return "refused, with rejoin as the cure"
 
@@ -43,8 +43,8 @@ def two_hang(bench, version):
     check("lost quorum" in said and said.count("(hangs)") == 2, "two that hang are taken for members: " + said)
     survivor.stop()
     refused = survivor.type("etcd-rescue plan " + cluster.data, status=7)
-    check("do not answer" in refused, "nothing is said of two that hang: " + refused)
-    check("can lead alone" in survivor.type("etcd-rescue plan --accept members-answer " + cluster.data), "nobody may know better")
+    check("do not respond" in refused, "nothing is said of two that hang: " + refused)
+    check("can be recovered" in survivor.type("etcd-rescue plan --accept members-answer " + cluster.data), "nobody may know better")
     return "told from members that serve"
 
 
@@ -55,14 +55,14 @@ def back_meanwhile(bench, version):
     for node in cluster.nodes:
         node.stop()
     survivor.shell.send("etcd-rescue apply %s\n" % cluster.data)
-    asked = survivor.shell.wait("anything else to leave: ")
+    asked = survivor.shell.wait("anything else to cancel: ")
     for node in others:
         node.start([*node.flags, *node.first])
     for node in others:
         node.etcd.wait_ready(60)
     survivor.shell.send(survivor.name + "\n")
     said, status = survivor.read_to_prompt(asked)
-    check(status == 7 and "the cluster is alive" in said, "exit status %d: %s" % (status, said))
+    check(status == 7 and "the cluster is running" in said, "exit status %d: %s" % (status, said))
     return "refused after the word was typed"
 
 
@@ -79,7 +79,7 @@ def emptied(bench, version):
     def check_refused(*commands, has_keys=False):
         for command in commands:
             said = " ".join(ill.type("etcd-rescue " + command, status=7).split())
-            check("the cluster is alive" in said and " next etcd-rescue rejoin" in said, "%s: %s" % (command, said))
+            check("the cluster is running" in said and " next etcd-rescue rejoin" in said, "%s: %s" % (command, said))
             check(has_keys == ("--accept members-answer" in said), "an override needs data to rescue: " + said)
 
     commands = ("plan", "plan " + cluster.data, "apply --yes --strategy restore " + cluster.data)
@@ -89,7 +89,7 @@ def emptied(bench, version):
     shutil.rmtree(os.path.join(data, "member"))
     check_refused(*commands)
     said = ill.type("etcd-rescue plan --from /root/backup.db " + cluster.data)
-    check(re.search(r"\A.*\nwarning .*the cluster is alive", said), "a restore does not warn first: " + said)
+    check(re.search(r"\A.*\nwarning .*the cluster is running", said), "a restore does not warn first: " + said)
     # etcd creates an empty database before it exits with "member has already been bootstrapped".
     ill.start([*ill.flags, *ill.first])
     ill.etcd.process.wait(60)

@@ -207,17 +207,28 @@ class Cluster:
                 os.remove(node.path(MANIFEST))
 
 
-def first_screen():
-    """The README's commands for quorum loss, with what stands behind them as a comment."""
+def first_command():
+    """The first command that the README shows with its output. The tests already run as root."""
     with open(README) as text:
-        section = text.read().partition("## After quorum loss")[2].partition("\n## ")[0]
-    return [line.strip() for line in section.splitlines() if line.startswith("    ")]
+        return re.search(r"^    \$ sudo (etcd-rescue .*)$", text.read(), re.MULTILINE)[1]
+
+
+def next_command(printed, verb):
+    """The command after the label `next`, which must be `etcd-rescue VERB`."""
+    command = re.search(r"^next +(etcd-rescue %s .*)$" % verb, printed, re.MULTILINE)
+    check(command, "the next command is not %s: %s" % (verb, printed))
+    return command[1]
+
+
+def diagnose_and_apply(survivor):
+    """Follows the README's first screen. Returns the output of `apply`, which includes its plan."""
+    return survivor.type(next_command(survivor.type(first_command(), status=1), "apply"))
 
 
 def stop_etcd(survivor):
     """As the refusal of --no-take-over says it."""
     refused = survivor.type("etcd-rescue apply --no-take-over " + survivor.data, status=7)
-    survivor.type(re.search(r"stop it: (.*?);", refused)[1])
+    survivor.type(re.search(r"stop etcd: (.*?);", refused)[1])
     check(not survivor.etcd, "this does not stop etcd: " + refused)
 
 
@@ -278,7 +289,7 @@ def bring_back(survivor, others, commands):
             if place == "here":
                 printed = survivor.type(re.sub(r"delete node \S+", "delete node " + node.name, text))
             else:
-                node.type(printed.strip().splitlines()[-1] if text == "what this printed" else text)
+                node.type(printed.strip().splitlines()[-1] if text == "run the command that this prints" else text)
 
 
 # -- who they are
@@ -288,8 +299,10 @@ def node_that_boots(bench, version):
     cluster = Cluster(bench, version, KUBEADM_NODE)
     survivor = cluster.leader
     cluster.lose(survivor)
-    survivor.type(first_screen()[0])
-    return follow(cluster, survivor, survivor.type(first_screen()[1]))
+    printed = diagnose_and_apply(survivor)
+    for warning in ("SIGKILL", "compacts history", "network partition", "do not respond"):
+        check(warning in " ".join(printed.split()), "the plan does not mention '%s': %s" % (warning, printed))
+    return follow(cluster, survivor, printed)
 
 
 def no_space(bench, version):
@@ -304,7 +317,7 @@ def no_space(bench, version):
     # Who joins writes all of it once more, and may be full before it comes to the compaction.
     for node in cluster.others(survivor):
         node.write("/root/flags", [flag for flag in node.flags if "quota" not in flag])
-    printed = survivor.type(first_screen()[1])
+    printed = survivor.type("etcd-rescue apply")
     check("refuse every write" in printed, "the alarm is not mentioned")
     return follow(cluster, survivor, printed)
 
@@ -323,9 +336,9 @@ def old_follower(bench, version):
     for folder, _, names in os.walk(survivor.path(cluster.data)):
         for name in names:
             os.utime(os.path.join(folder, name), (stopped, stopped))
-    printed = survivor.type(first_screen()[0])
+    printed = diagnose_and_apply(survivor)
     check(time.strftime("%Y-%m-%d %H:%M", time.gmtime(stopped)) in printed, "the plan does not say when it stopped")
-    return follow(cluster, survivor, survivor.type(first_screen()[1]))
+    return follow(cluster, survivor, printed)
 
 
 def several_survivors(bench, version):
@@ -341,7 +354,7 @@ def several_survivors(bench, version):
     stop_etcd(survivor)
     printed = survivor.type("etcd-rescue compare /root/older " + cluster.data)
     for verb in ("plan", "apply"):
-        printed = survivor.type(re.search(r"^next +(etcd-rescue %s .*)$" % verb, printed, re.MULTILINE)[1])
+        printed = survivor.type(next_command(printed, verb))
     return follow(cluster, survivor, printed)
 
 

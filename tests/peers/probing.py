@@ -2,6 +2,7 @@
 
 import functools
 import os
+import re
 import signal
 import subprocess
 import time
@@ -63,7 +64,7 @@ def tls(bench, version):
     # Without its process, nothing names this member's certificates, so the others reject the probe.
     servers[0].kill()
     done = bench.rescue.run("plan", data)
-    check(done.status == 7 and "are running" in done.stderr and "no answer" not in done.stderr, done.describe())
+    check(done.status == 7 and "are running" in done.stderr and "no response" not in done.stderr, done.describe())
     return "the leader is seen, and members that reject the probe count as alive"
 
 
@@ -74,7 +75,7 @@ def slow_member(bench, version):
     frozen.send_signal(signal.SIGSTOP)
     servers[0].wait_ready(60)
     done = bench.rescue.run("check", bench.path("m0"))
-    check(done.status == 1 and "no answer within 2 s" in " ".join(done.stdout.split()), done.describe())
+    check(done.status == 1 and "no response within 2 s" in " ".join(done.stdout.split()), done.describe())
     trace = bench.path("trace")
     bench.tool("strace", "-f", "-e", "trace=connect", "-o", trace, bench.program, "check", bench.path("m0"), "--no-probe")
     with open(trace, encoding="utf-8") as calls:
@@ -90,7 +91,7 @@ def unix_sockets(bench, version):
     os.chdir(bench.path())
     servers = start_members(bench, version, ["unix://m%d:2380" % number for number in range(3)], lambda url: url, *process.QUICK_ELECTIONS)
     done = bench.rescue.run("apply", bench.path("m0"), "--yes")
-    check(done.status == 7 and servers[0].process.poll() is None and "is no etcd" not in done.stderr, done.describe())
+    check(done.status == 7 and servers[0].process.poll() is None and not re.search("is not (this member's )?etcd", done.stderr), done.describe())
     for server in servers[1:]:
         server.kill()
     with subprocess.Popen([bench.program, "apply", bench.path("m0"), "--yes"], stdin=subprocess.DEVNULL) as apply:

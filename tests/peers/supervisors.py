@@ -55,7 +55,7 @@ def moved_manifest(bench, version):
     check("mv " + people.MANIFEST in words(refused), refused)
     node.type("mv %s /etc/kubernetes/etcd.yaml.off" % people.MANIFEST)
     refused = node.type("etcd-rescue apply --yes --no-take-over " + DATA, status=7)
-    node.type(re.search(r"stop it: (kill \d+);", words(refused))[1] + "; wait")
+    node.type(re.search(r"stop etcd: (kill \d+);", words(refused))[1] + "; wait")
     for way in ways:
         node.type("rm -rf {0} {0}.etcd-rescue; cp -a /root/before {0}".format(DATA))
         survivor.start()

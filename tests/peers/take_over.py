@@ -88,7 +88,7 @@ def take_over_case(bench, version):
             # What etcd has written meanwhile cannot be taken back; then the way on is forward.
             check(status == 0 or "run plan" in said, "undo ended with %d: %s" % (status, said))
             status, said = run_beside(bench, supervisor, "apply", data_dir)
-        check(status == 0 and "not started again" not in said, "apply ended with %d: %s" % (status, said))
+        check(status == 0 and "has not restarted" not in said, "apply ended with %d: %s" % (status, said))
         client, end = EtcdClient(supervisor.server.endpoint, timeout=1), time.monotonic() + SECONDS
         while not _is_healthy(client):
             supervisor.look()
@@ -192,7 +192,7 @@ def just_started(bench, server):
         server.process.send_signal(signal.SIGSTOP)
     for options in (["--no-take-over"], ["--strategy", "restore"]):
         done = bench.rescue.run("apply", bench.path("m0"), "--yes", *options)
-        check(done.status == BUSY and "just starting" in done.stderr, done.describe())
+        check(done.status == BUSY and "starting or shutting down" in done.stderr, done.describe())
     changed = folder.differences(before, folder.without_directory_times(folder.fingerprint(bench.path("m0"))))
     check(not changed, "written under an etcd that starts: %s" % changed[:3])
     server.process.send_signal(signal.SIGCONT)
@@ -212,11 +212,11 @@ def busy_case(bench, version):
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        for verb, says in (("inspect", "; no damage."), ("plan", "nothing to do"), ("apply", "nothing to do")) * 2:
+        for verb, says in (("inspect", "; no corruption found."), ("plan", "nothing to do"), ("apply", "nothing to do")) * 2:
             done = bench.rescue.run(verb, bench.path("m0"), *(["--yes"] if verb == "apply" else []))
             # On a busy machine there may be no pause that is long enough.
             whole = done.status == 0 and says in done.stdout
-            check(whole or "writes to it all the time" in done.stderr, done.describe())
+            check(whole or "writes to it continuously" in done.stderr, done.describe())
             looks.append(whole)
     finally:
         stop.set()
@@ -245,9 +245,9 @@ def returned_case(bench, version):
         check(apply.wait(SECONDS) == 0, "apply ended with %s" % apply.returncode)
         log.seek(0)
         said = " ".join(log.read().split())
-    window = re.search(r"no etcd ran here between (\S+) and (\S+) UTC: if m\d and m\d ran then, what they acknowledged", said)
+    window = re.search(r"etcd was down on this node between (\S+) and (\S+) UTC: if m\d and m\d were running then, the writes that they", said)
     check(window and (window[1] <= acknowledged <= window[2] or window[2] < window[1]), said)
-    check("etcd runs again" in said, said)
+    check("etcd is running again" in said, said)
     return "said"
 
 

@@ -63,7 +63,7 @@ def downgrade_case(bench, version):
     cluster.lose(survivor)
     set_image(survivor, version, survivor.flags + survivor.first)
     plan = rescue_as_planned(cluster, survivor)
-    check("downgrade to etcd 3.5 stays in progress" in plan, plan)
+    check("downgrade to etcd 3.5 is still in progress" in plan, plan)
     check_serves(cluster, survivor)
     wait_for_downgrade()
     survivor.client.snapshot()  # commits the database
