@@ -140,7 +140,7 @@ TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
   CHECK(folder.Refusal("member.tar.gz").hint.ends_with("then run etcd-rescue plan etcd"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   folder.Add("copy/member/snap/db", full);
-  CHECK(folder.Refusal("copy").hint.starts_with("etcd-rescue plan /b/copy"));
+  CHECK(folder.Refusal("copy").hint.starts_with("run etcd-rescue plan /b/copy"));
   CHECK(folder.Refusal("copy/member").code == "data-directory");
   // Kubespray's backup has both.
   folder.Add("copy/snapshot.db", testing::FullContent(history, 5));

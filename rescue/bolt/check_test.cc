@@ -173,7 +173,7 @@ TEST_CASE("A page that names another number, or no type, lists the keys it held"
     header.flags = type;
     wrong_type.file.SetHeader(5, header);
     const auto report = MustCheck(wrong_type.file);
-    CHECK(HasOnly(report, ProblemKind::kPage, 5, "has type"));
+    CHECK(HasOnly(report, ProblemKind::kPage, 5, "has invalid type"));
     CHECK(report.problems[0].until.empty());
   }
 }
@@ -530,7 +530,7 @@ TEST_CASE("Either meta page can be checked") {
   auto header = built.Header(newer);
   header.flags = kMetaPage;
   built.SetHeader(newer, header);
-  CHECK(HasOnly(MustCheck(built), ProblemKind::kPage, newer, "has type"));
+  CHECK(HasOnly(MustCheck(built), ProblemKind::kPage, newer, "has invalid type"));
   CheckOptions options;
   options.slot = 0;
   const auto report = MustCheck(built, options);
