@@ -57,15 +57,21 @@ Detected NoData(const Situation& s) {
 }
 
 Detected DatabaseCorrupt(const Situation& s) {
-  return Corrupt(s, s.data.corruption.database, "its database is corrupt");
+  const Corruption& found = s.data.corruption;
+  return Corrupt(s, found.database,
+                 found.is_database_missing ? "its database is missing" : "its database is corrupt");
 }
 
 Detected DatabaseBehindSnapshot(const Situation& s) {
-  return Corrupt(s, s.data.corruption.behind_snapshot, "its database is older than its snapshot");
+  const Corruption& found = s.data.corruption;
+  return Corrupt(s, found.behind_snapshot,
+                 found.is_database_missing ? "its database is missing"
+                                           : "its database is older than its snapshot");
 }
 
 Detected WalCorrupt(const Situation& s) {
-  return Corrupt(s, s.data.corruption.wal, "its WAL is corrupt");
+  const Corruption& found = s.data.corruption;
+  return Corrupt(s, found.wal, found.is_wal_missing ? "its WAL is missing" : "its WAL is corrupt");
 }
 
 Detected MemberRolledBack(const Situation& s) {

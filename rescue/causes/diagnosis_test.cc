@@ -104,6 +104,18 @@ TEST_CASE("TheCureForCorruptionDependsOnTheOtherMembers") {
   CHECK(next({Reach::kNoAnswer, Reach::kDown}).starts_with("restart etcd on m2"));
 }
 
+TEST_CASE("AMissingFileIsNotCalledCorrupt") {
+  const auto summary = [](Corruption corruption) {
+    Observations seen = Stopped({});
+    seen.data.corruption = std::move(corruption);
+    return Diagnose(seen).first().summary;
+  };
+  CHECK(summary({"page 4", "", "", false, false}).ends_with("its database is corrupt."));
+  CHECK(summary({"no file", "", "", true, false}).ends_with("its database is missing."));
+  CHECK(summary({"", "", "no file", true, false}).ends_with("its database is missing."));
+  CHECK(summary({"", "no file", "", false, true}).ends_with("its WAL is missing."));
+}
+
 TEST_CASE("MembersThatWereNotProbedDoNotCountAsLost") {
   CHECK(Diagnose(Stopped({Reach::kNotProbed, Reach::kNotProbed})).first().code == "stopped");
   CHECK(Diagnose(Stopped({Reach::kNoLeader, Reach::kDown})).first().code == "stopped");

@@ -39,6 +39,8 @@ struct Corruption {
   std::string database;
   std::string wal;
   std::string behind_snapshot;
+  bool is_database_missing = false;
+  bool is_wal_missing = false;
 
   bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
 };

@@ -52,6 +52,8 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
         code == "newer-past") {
       continue;
     }
+    corruption.is_database_missing = corruption.is_database_missing || code == "backend-missing";
+    corruption.is_wal_missing = corruption.is_wal_missing || code == "log-missing";
     const bool lacks_database = code == "backend-missing" && mark != nullptr && mark->index > 0;
     if (lacks_database) {
       keep_first(corruption.behind_snapshot, "member/snap/db is missing");
