@@ -23,8 +23,8 @@ View ShowHelp(const Model& model) {
       {"The steps are Disks, Secret, Diagnosis, Review, Apply and Report. Until you confirm on the "
        "Review screen, the wizard works on a copy-on-write overlay in memory and does not change "
        "the disk.",
-       "After you confirm, it saves an undo journal and then writes the changes, usually a few "
-       "hundred bytes. Undo restores every changed byte."},
+       "After you confirm, it saves an undo journal and then writes the changes. "
+       "Undo restores every changed byte."},
       {"You can select a disk if it contains etcd data or is encrypted; its size and position do "
        "not matter. Disks that the running system uses cannot be selected.",
        "To compare several surviving members of one cluster, mark them with Space. The member with "
