@@ -23,40 +23,42 @@ View ShowHelp(const Model& model) {
       {"The steps are Disks, Secret, Diagnosis, Review, Apply and Report. Until you confirm on the "
        "Review screen, the wizard works on a copy-on-write overlay in memory and does not change "
        "the disk.",
-       "After you confirm, it saves an undo journal and then writes the changes. "
-       "Undo restores every changed byte."},
+       "After you confirm, the wizard saves an undo journal and then writes the changes. Undo "
+       "restores every changed byte."},
       {"You can select a disk if it contains etcd data or is encrypted; its size and position do "
        "not matter. Disks that the running system uses cannot be selected.",
        "To compare several surviving members of one cluster, mark them with Space. The member with "
        "the most recent Raft log loses the least data."},
-      {"Most disks unlock with a passphrase, or with a key from their own machine. If the disk key "
-       "is derived from a cluster's master secret, you can enter the JSON file {\"key\": ..., "
-       "\"salt\": ...}, the URI kms://cluster-kms?key=...&salt=..., or the 32-byte disk key in hex "
-       "or base64.",
+      {"Most disks unlock with a passphrase, or with a key from the machine that they belong to. "
+       "If the disk key is derived from a cluster's master secret, you can enter the JSON file "
+       "{\"key\": ..., \"salt\": ...}, the URI kms://cluster-kms?key=...&salt=..., or the 32-byte "
+       "disk key in hex or base64.",
        "What you type is never shown or stored. After three failed attempts you return to the list "
        "of disks. Unlocking takes a few seconds, because key derivation is slow by design."},
       {"The best survivor is the one whose last Raft log entry has the highest term, and then the "
-       "highest index. It is missing the fewest acknowledged writes. Healthy members rank above "
-       "corrupt ones.",
-       "Equal hashes at a common revision mean equal data. If members differ where they should be "
-       "equal, the screen shows DIVERGENCE, and you must decide which one to keep."},
+       "highest index. That survivor is missing the fewest acknowledged writes. Healthy members "
+       "rank above corrupt ones.",
+       "Members with the same hash at the same revision have the same data. If members differ "
+       "where they should be equal, the screen shows DIVERGENCE, and you must decide which one to "
+       "keep."},
       {"The first lines show whether this member can be recovered as a single-member cluster, and "
        "which data is at risk. Press d for details of the members, the database and the WAL.",
        "The recommended strategy has already been planned and rehearsed (tried in a dry run). "
-       "Choosing it does not write anything yet. Undo rolls back the last rescue, byte for byte."},
+       "Choosing a strategy does not write anything yet. Undo rolls back the last rescue, byte for "
+       "byte."},
       {"Each strategy has been planned. If a strategy would lose data, the loss is shown below it.",
-       "The first strategy keeps the WAL and the cluster and member IDs. The others start a new "
-       "WAL from this member's database and keep the entries of the old WAL. With new IDs, the old "
-       "members can never reconnect."},
+       "The first strategy keeps the WAL and the cluster and member IDs. The other strategies "
+       "start a new WAL from this member's database and keep the entries of the old WAL. With new "
+       "IDs, the old members can never reconnect."},
       {"The values shown were read from the disk; change them only if you need to. Each field is a "
        "command-line option, and is explained below its value.",
        "Tab and the arrow keys move between fields, Space toggles a checkbox, and Enter continues. "
-       "Letters are typed into the selected field."},
+       "Letters that you type go into the selected field."},
       {"This screen shows the plan, which has already passed a rehearsal (a dry run). Details (F3) "
        "lists each change, the data that is kept, and the location of the undo journal.",
        "To apply the plan, type the requested confirmation and press Enter. The wizard then "
-       "computes the plan again from the disk. If the result differs, or if you typed anything "
-       "else, nothing is written.",
+       "computes the plan again from the disk. If the plan has changed, or if your confirmation "
+       "does not match, nothing is written.",
        "PgUp, PgDn and the arrow keys scroll. Press Tab to leave the field and use the letter "
        "shortcuts."},
       {"The plan is first applied and undone on a copy-on-write overlay in memory. Then the wizard "
@@ -114,11 +116,12 @@ View ShowDetails(const Model& model) {
 View ShowQuit(const Model& model) {
   View view = Over(model, "Quit?");
   const bool written = model.applied || model.undone;
-  view.body = {Text("Quit the wizard?", Style::kStrong),
-               Text(!written ? "Nothing was changed. Your answers will be discarded."
-                    : CanUndo(model)
-                        ? "The changes stay in place. You can undo them until etcd starts again."
-                        : "The changes stay in place.")};
+  view.body = {
+      Text("Quit the wizard?", Style::kStrong),
+      Text(!written ? "Nothing was changed. Your answers will be discarded."
+           : CanUndo(model)
+               ? "The changes stay in place. You can undo the rescue until etcd starts again."
+               : "The changes stay in place.")};
   view.choices = {{model.setup.appliance ? "Yes, start over" : "Yes, quit"}, {"No, continue"}};
   view.commands = {{Action::kYes, 'y', 0, "Yes"},
                    {Action::kNo, 'n', 0, "No"},
@@ -180,12 +183,12 @@ View ShowWork(const Model& model) {
   view.gauge = std::move(gauge);
   if (work.stage == session::Stage::kStart) {
     view.notice = {
-        Text("The changes are written and verified. The wizard waits up to a minute for etcd, but "
-             "etcd starts whether or not it waits.")};
+        Text("The changes are written and verified. The wizard waits up to a minute for etcd; etcd "
+             "starts even if the wizard stops waiting.")};
   } else if (work.writes()) {
-    view.notice = {
-        Text("This step cannot be interrupted. The changes are rehearsed before they are written, "
-             "and verified afterwards. If the power fails, undo can roll them back.")};
+    view.notice = {Text(
+        "This step cannot be interrupted. The changes are tested in a dry run before they are "
+        "written, and verified afterwards. If the power fails, undo can roll back the changes.")};
   } else if (work.abandoned) {
     view.notice = {Text("The wizard will go back when this step has finished.")};
   } else {
@@ -226,8 +229,8 @@ View ShowMirror(const Model& model, std::string_view owner, bool asking) {
     view.gauge = work.gauge;
   }
   if (asking) {
-    view.notice = {Text(fmt::format("Take over the wizard from {}? It will continue here at the "
-                                    "same step, and {} will become read-only.",
+    view.notice = {Text(fmt::format("Take over the wizard from {}? The wizard will continue here "
+                                    "at the same step, and {} will become read-only.",
                                     owner, owner),
                         Style::kWarn)};
     view.commands = {{Action::kYes, 'y', 0, "Yes, take over"}, {Action::kNo, 'n', 0, "No"}};

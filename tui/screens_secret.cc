@@ -36,7 +36,7 @@ Choice DescribeTpm(const Model& model) {
   }
   const std::string place = model.sealed ? " in " + model.sealed->value() : "";
   choice.details = {Text("found a sealed secret" + place +
-                         "; only this image can unseal it, and it may ask for a PIN")};
+                         "; only this rescue image can unseal it, and a PIN may be required")};
   return choice;
 }
 
@@ -115,10 +115,11 @@ void AskForSecret(const disk::FoundDisk* disk, View& view) {
   view.body.push_back(Text(""));
   const bool own_words = !IsConstellation(disk) && !secret::IsTalosVolume(disk->partition);
   view.body.push_back(Text(
-      own_words ? "Type the disk's passphrase and press Enter. Your input is hidden, including its "
-                  "length. Press Ctrl-U to clear it, or Esc to read it from a file instead."
-                : "Type or paste the secret and press Enter. Your input is hidden, including its "
-                  "length, and may have several lines. Press Ctrl-U to clear it."));
+      own_words
+          ? "Type the disk's passphrase and press Enter. Your input is hidden, including its "
+            "length. Press Ctrl-U to clear the input, or Esc to read the passphrase from a file."
+          : "Type or paste the secret and press Enter. Your input is hidden, including its "
+            "length, and may have several lines. Press Ctrl-U to clear it."));
   AddHiddenField(own_words ? "Passphrase" : "Secret", view);
 }
 

@@ -18,7 +18,7 @@ View ShowWelcome(const Model& model) {
       Text("  3  It asks you to confirm the plan."),
       Text("  4  It saves an undo journal, applies the plan and verifies the result."),
       Text(""),
-      Text("Nothing is changed until you confirm. Before that, you can always go back.",
+      Text("Nothing is changed until you confirm. Before you confirm, you can go back.",
            Style::kStrong),
       Text(""),
       Text(NeedsSecret(model)
@@ -110,8 +110,8 @@ View ShowDisks(const Model& model) {
         Style::kStrong)};
     if (Places(model) > 1) {
       view.body.push_back(
-          Text("If several members of the cluster survived, mark them all. The wizard compares "
-               "them and you choose one. The others are not changed."));
+          Text("If several members of the cluster survived, mark them all. The wizard compares the "
+               "marked members, and you choose one. The others are not changed."));
     }
   }
   view.question = "Numbers, separated by commas";

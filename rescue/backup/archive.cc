@@ -264,8 +264,8 @@ Status RefuseDataDirectory(const FileView& files, const std::string& path, std::
     return IsDataDirectory(
         shown,
         fmt::format(
-            "{}; or, to restore without the writes that are only in its WAL, use --from {}/{}",
-            is_member ? "run etcd-rescue plan on its parent directory"
+            "{}; or, to restore without the writes that exist only in the WAL, use --from {}/{}",
+            is_member ? "run etcd-rescue plan on the parent directory"
                       : "run etcd-rescue plan " + word,
             word, backend));
   }

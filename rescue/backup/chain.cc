@@ -204,7 +204,7 @@ class Choice {
       chain.warnings.push_back(fmt::format(
           "{} has a higher revision but belongs to {}; to use it, specify {}", Describe(*other_),
           is_other_cluster_
-              ? "another cluster (a newly created cluster has saved backups here since then)"
+              ? "another cluster (a newer cluster later saved its backups to the same location)"
               : "a diverged history (etcd was later restored to an older state)",
           OptionFor(*other_)));
     } else if (!chain.gap && deltas_.last() > chain.reachable) {

@@ -84,12 +84,11 @@ Status BuildCompactedDatabase(const FileView& source, const bolt::CommitPlan& co
       database, std::make_shared<const etcd::LiveRecords>(std::move(live)), summary));
   ASSIGN_OR_RETURN(const std::uint64_t free, member.FreeSpace());
   if (summary.size_after > free) {
-    return Fail(
-        ErrorKind::kRefused, "no-space",
-        fmt::format(
-            "compact the restored database: it needs {}, which is {} more than the free space",
-            FormatSize(summary.size_after), FormatSize(summary.size_after - free)),
-        "free more space, or unpack the backup on another disk and restore from that file");
+    return Fail(ErrorKind::kRefused, "no-space",
+                fmt::format("compact the restored database: the compacted copy needs {}, which is "
+                            "{} more than the free space",
+                            FormatSize(summary.size_after), FormatSize(summary.size_after - free)),
+                "free more space, or unpack the backup on another disk and restore from that file");
   }
   RETURN_IF_ERROR(member.CreateFile(path, attributes));
   return etcd::WriteCompactedDatabase(database, *summary.live, member, path);

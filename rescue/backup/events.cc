@@ -180,13 +180,15 @@ class EventOrder {
   // After the last event.
   Status Finish() const {
     if (last_main_ == 0) {
-      return Refuse("delta-empty",
-                    fmt::format("it contains no events, but its name indicates revisions {} to {}",
-                                name_.start, name_.last));
+      return Refuse(
+          "delta-empty",
+          fmt::format("the file contains no events, but its name indicates revisions {} to {}",
+                      name_.start, name_.last));
     }
     if (name_.last != 0 && last_main_ != name_.last) {
-      return Refuse("delta-short", fmt::format("it ends at revision {}, but its name indicates {}",
-                                               last_main_, name_.last));
+      return Refuse("delta-short",
+                    fmt::format("the file ends at revision {}, but its name indicates {}",
+                                last_main_, name_.last));
     }
     return {};
   }
@@ -230,15 +232,15 @@ class EventOrder {
     if (name_.last != 0 && main > name_.last) {
       return Refuse(
           "delta-beyond-name",
-          fmt::format("it contains revision {}, but its name indicates that it ends at {}", main,
-                      name_.last));
+          fmt::format("the file contains revision {}, but its name indicates that it ends at {}",
+                      main, name_.last));
     }
     if (last_main_ == 0) {
       if (name_.start == 0) return {};
       if (main < name_.start) {
-        return Refuse(
-            "delta-order",
-            fmt::format("it starts at revision {}, but its name indicates {}", main, name_.start));
+        return Refuse("delta-order",
+                      fmt::format("the file starts at revision {}, but its name indicates {}", main,
+                                  name_.start));
       }
       if (main > name_.start) {
         return Refuse("delta-hole",

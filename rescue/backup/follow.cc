@@ -97,13 +97,12 @@ class Follower {
   Result<bool> Take(const Event& event) {
     ++followed_.events;
     if (event.main > followed_.revision + 1) {
-      return Fail(
-          ErrorKind::kDataDamaged, "backup-gap",
-          fmt::format(
-              "read {}: it continues at revision {}, but the previous backups end at revision {}",
-              delta_->path, event.main, followed_.revision),
-          fmt::format("restore to the last revision before the gap with --to-revision {}",
-                      followed_.revision));
+      return Fail(ErrorKind::kDataDamaged, "backup-gap",
+                  fmt::format("read {}: this delta snapshot continues at revision {}, but the "
+                              "previous backups end at revision {}",
+                              delta_->path, event.main, followed_.revision),
+                  fmt::format("restore to the last revision before the gap with --to-revision {}",
+                              followed_.revision));
     }
     if (event.main <= known_until_) {
       ++followed_.repeated;

@@ -155,7 +155,8 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
                     "member's data is intact, recover from it instead (omit --from)",
                     plan.loss.revisions, most, reached));
   } else {
-    plan.lost.emplace_back("all writes after the backup; this member has none of them");
+    plan.lost.emplace_back(
+        "all writes after the backup; this member's data has none of those writes either");
   }
   return {};
 }
@@ -339,9 +340,10 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   }
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
   if (has_member) {
-    plan.kept.push_back(fmt::format(
-        "the old member directory as {}, which undo needs; delete it when the cluster is healthy",
-        std::get<edit::Rename>(plan.edits.back()).to));
+    plan.kept.push_back(
+        fmt::format("the old member directory, renamed to {}; undo needs it, so delete it only "
+                    "when the cluster is healthy",
+                    std::get<edit::Rename>(plan.edits.back()).to));
   }
   return restore;
 }

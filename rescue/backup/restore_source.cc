@@ -64,8 +64,8 @@ Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, S
   const auto count = std::ranges::count(source.store->objects, ObjectKind::kFull,
                                         [](const auto& object) { return object.name.kind; });
   if (chain.full.is_loose && count > 1) {
-    source.notes.push_back(
-        fmt::format("{} has the latest data of the {} snapshots found", chain.full.path, count));
+    source.notes.push_back(fmt::format(
+        "{} has the latest data among the {} snapshots that were found", chain.full.path, count));
   }
   std::vector<PassedOver> passed_over = chain.passed_over;
   if (chain.full.is_loose) std::ranges::copy(unlisted, std::back_inserter(passed_over));
@@ -104,10 +104,10 @@ void NoteMember(const std::string& path, Source& source) {
   }
   const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
   if (!latest || *latest <= taken || source.base_path == backend) return;
-  source.notes.push_back(
-      fmt::format("the member/ directory next to the backup has newer data (revision {} plus its "
-                  "WAL); to keep that data, recover from it instead: etcd-rescue plan {}",
-                  *latest, ShellWord(source.label)));
+  source.notes.push_back(fmt::format(
+      "the member/ directory next to the backup has newer data (revision {} plus its WAL); to keep "
+      "that data, recover from that directory instead: etcd-rescue plan {}",
+      *latest, ShellWord(source.label)));
 }
 
 Status OpenPath(const std::string& path, Source& source) {

@@ -9,7 +9,7 @@ Status FileSystem::Exchange(std::string_view first, std::string_view second) {
       ErrorKind::kRefused, "unsupported",
       fmt::format("exchange {} and {}: this file system does not support an atomic exchange",
                   Printable(first), Printable(second)),
-      "use a file system that supports it, such as ext4, XFS or Btrfs");
+      "use a file system that supports an atomic exchange, such as ext4, XFS or Btrfs");
 }
 
 Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::uint64_t count) {

@@ -80,7 +80,7 @@ std::unexpected<Error> BadRun(const PageRun& run, std::string_view reason) {
   return Fail(ErrorKind::kRefused, "bolt-free-run",
               fmt::format("{} pages starting at page {} cannot be reused as free pages: {}",
                           run.count, run.first, reason),
-              "run the command again, so that it checks which pages are free");
+              "run the command again to recheck which pages are free");
 }
 
 // In ascending order, joined where they touch.
@@ -174,7 +174,7 @@ Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
     if (page == 0 || finder.found.contains(page)) continue;
     return Fail(ErrorKind::kRefused, "bolt-drop-sound",
                 fmt::format("cannot drop the corrupt pages: page {} is not corrupt", page),
-                "run the command again, so that it checks which pages are corrupt");
+                "run the command again to recheck which pages are corrupt");
   }
   for (const PageRun& run : free_runs) {
     for (std::uint64_t page = run.first; page < EndOf(run); ++page) {

@@ -101,9 +101,9 @@ Detected ClusterIdMismatch(const Situation& s) {
       "others";
   if (other->reach != Reach::kHasLeader) return WithQuorumCure(s, std::move(cause));
   // Only the operator knows whether that cluster replaces this one, or merely uses its machines.
-  cause.note =
-      fmt::format("{} has a leader; to keep its data instead, run `etcd-rescue rejoin` here",
-                  NameOf(other->member));
+  cause.note = fmt::format(
+      "{} has a leader; to keep that cluster's data instead, run `etcd-rescue rejoin` here",
+      NameOf(other->member));
   cause.next = s.Command("plan");
   return cause;
 }
@@ -116,15 +116,17 @@ Detected MemberNeverStarted(const Situation& s) {
   if (WaitsForAddedMembers(s)) {
     cause.summary =
         fmt::format("etcd on {} has lost quorum: a member was added and never started.", s.name);
-    cause.note = "if that member can be started, do that instead";
+    cause.note = "if the added member can be started, start it instead";
     return WithQuorumCure(s, std::move(cause));
   }
   if (!s.serves) return {};
   cause.severity = Severity::kDegraded;
   cause.summary =
       fmt::format("etcd on {} works, but a member was added and never started.", s.name);
-  cause.next = fmt::format("start that member, or remove it:\n{} member remove {}",
-                           s.commands.etcdctl, raftlog::FormatMemberId(added->id));
+  cause.next = fmt::format(
+      "start the added member, or remove it:\n"
+      "{} member remove {}",
+      s.commands.etcdctl, raftlog::FormatMemberId(added->id));
   return cause;
 }
 
@@ -189,13 +191,15 @@ Detected UnknownFailure(const Situation& s) {
 Detected Stopped(const Situation& s) {
   if (s.process.is_running) return {};
   Cause cause{
-      .summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd is running on it here.",
-                                         s.name)
-                           : fmt::format("etcd on {} is not running.", s.name),
-      .evidence = "no problem was found that would prevent it from starting",
+      .summary =
+          s.is_copy
+              ? fmt::format("The data of {} is intact. No etcd on this machine is using that data.",
+                            s.name)
+              : fmt::format("etcd on {} is not running.", s.name),
+      .evidence = "no problem was found that would prevent etcd from starting",
       .next = s.commands.start};
   if (s.others_lead && s.commands.rejoin.starts_with("etcd-rescue")) {
-    cause.note = "if it exits again, replace this member:\n" + s.commands.rejoin;
+    cause.note = "if etcd exits again, replace this member:\n" + s.commands.rejoin;
   }
   if (!s.others_lead && !s.not_probed.empty()) cause.next += "\n" + NotProbedNote(s);
   return cause;
@@ -208,7 +212,7 @@ Detected NoAnswer(const Situation& s) {
       .summary = fmt::format("etcd on {} is {}, but does not respond.", s.name,
                              is_starting ? "starting" : "running"),
       .evidence = "its peer port: " + s.self.reason,
-      .note = "it may be replaying its WAL, or be stalled by its disk or by a lack of CPU",
+      .note = "etcd may be replaying its WAL, or be stalled by its disk or by a lack of CPU",
       .next = is_starting
                   ? "wait a minute, and run this command again"
                   : "check the disk and the load; if etcd still does not respond, restart it"};
@@ -219,7 +223,7 @@ Detected NoLeader(const Situation& s) {
   if (!s.leading.empty()) {
     return Cause{.summary = fmt::format(
                      "etcd on {} is cut off from its leader, and its data is stale.", s.name),
-                 .evidence = "it has no leader, although other members have one",
+                 .evidence = "this member has no leader, although other members have one",
                  .next =
                      "check that the other members can reach this member's peer port; then "
                      "restart etcd here"};

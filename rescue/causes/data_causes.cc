@@ -31,7 +31,7 @@ Detected UnfinishedRepair(const Situation& s) {
   if (s.access.unfinished_rejoin) {
     return s.WithRejoin(
         {.summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
-         .evidence = "its marker file is still in the data directory"});
+         .evidence = "the marker file of that rejoin is still in the data directory"});
   }
   if (!s.access.unfinished_apply) return {};
   return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),
@@ -43,14 +43,14 @@ Detected MemberEmptied(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s)) return {};
   if (s.leading.empty() && s.waiting.empty() && s.silent.empty()) return {};
   return s.WithRepair({.summary = s.Failing("") + ": its data directory is empty.",
-                       .evidence = "it has no WAL and no keys, but its cluster exists"});
+                       .evidence = "this member has no WAL and no keys, but its cluster exists"});
 }
 
 Detected NoData(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
   if (!s.access.sqlite.empty()) return {};
   return Cause{.summary = fmt::format("etcd on {} has no data.", s.name),
-               .evidence = "its data directory is empty or missing, and no other member responds",
+               .evidence = "the data directory is empty or missing, and no other member responds",
                .cure = Cure::kApply,
                .note = "if another member still has its data, recover that member instead",
                .next = s.Command("apply") + " --from BACKUP"};
@@ -79,9 +79,12 @@ Detected MemberRolledBack(const Situation& s) {
   // Only the leader knows how much this member had acknowledged, so the data may look intact.
   const bool is_logged = s.Logs("member-rolled-back");
   if (!is_logged && s.data.newer_history.empty()) return {};
-  Cause cause{.summary = fmt::format("The data of {} was rolled back to an older state.", s.name),
-              .evidence = is_logged ? "its WAL lacks entries that it had acknowledged to the leader"
-                                    : s.data.newer_history};
+  Cause cause{
+      .summary = fmt::format("The data of {} was rolled back to an older state.", s.name),
+      .evidence =
+          is_logged
+              ? "this member's WAL lacks entries that the member had acknowledged to the leader"
+              : s.data.newer_history};
   if (is_logged || s.others_lead) return s.WithRepair(std::move(cause));
   cause.next = s.Command("plan");
   return cause;
@@ -110,9 +113,12 @@ Detected StaleLearners(const Situation& s) {
   return Cause{
       .severity = fails ? Severity::kOutage : Severity::kWarning,
       .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
-      .evidence = fmt::format("{} {}, but the database, which etcd 3.6 reads, records a learner",
+      .evidence = fmt::format("{} {}, but the database still records the learner role, and etcd "
+                              "3.6 relies on the database",
                               NamesOf(learners), Verb(learners, "is a voter", "are voters")),
-      .next = "run etcd 3.5.26 or a later 3.5 on every member first, which corrects the records"};
+      .next =
+          "run etcd 3.5.26 or a later 3.5 on every member first; those releases correct the member "
+          "records"};
 }
 
 Detected RevivedMembers(const Situation& s) {
@@ -123,8 +129,8 @@ Detected RevivedMembers(const Situation& s) {
               .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
                                       NamesOf(revived)),
               .next =
-                  "run etcd 3.5.26 or a later 3.5 on every member first, which deletes the "
-                  "records"};
+                  "run etcd 3.5.26 or a later 3.5 on every member first; those releases delete the "
+                  "stale member records"};
   if (s.data.version < kEtcd36) return cause;
   cause.summary =
       fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
@@ -153,7 +159,7 @@ Detected CorruptAlarm(const Situation& s) {
   });
   if (other != s.others.end()) {
     differs(NameOf(other->member));
-    cause.note = "replace that member, and do not disarm the alarm before that";
+    cause.note = "replace the corrupt member before you disarm the alarm";
     cause.next = DiagnoseOn(other->member);
   } else if (std::ranges::contains(named, 0U) && s.voters > 1) {
     cause.evidence =

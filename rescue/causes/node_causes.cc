@@ -68,19 +68,21 @@ Detected Sqlite(const Situation& s) {
   }
   // A server that joined other servers may still have the file from before.
   if (s.serves || s.voters > 1) return {};
-  return Cause{.summary = "The migration from SQLite to etcd on this node did not finish.",
-               .evidence = s.access.sqlite +
-                           " still exists and has all data; a finished migration renames it",
-               .next = fmt::format("stop the server, move etcd's data away, and start it again:\n"
-                                   "{0}; mv {1} {1}.unfinished\n{2}",
-                                   s.commands.stop, s.commands.directory, s.commands.start)};
+  return Cause{
+      .summary = "The migration from SQLite to etcd on this node did not finish.",
+      .evidence =
+          s.access.sqlite +
+          " still exists and has all the data; a finished migration would have renamed that file",
+      .next = fmt::format("stop the server, move etcd's data away, and start the server again:\n"
+                          "{0}; mv {1} {1}.unfinished\n{2}",
+                          s.commands.stop, s.commands.directory, s.commands.start)};
 }
 
 Detected NoVolume(const Situation& s) {
   if (!s.access.no_volume.empty()) {
     return Cause{
-        .summary = fmt::format("etcd on {} will lose its data with its container: the data "
-                               "directory is not on a volume.",
+        .summary = fmt::format("etcd on {} will lose its data when its container is removed: the "
+                               "data directory is not on a volume.",
                                s.name),
         .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
                                 s.access.no_volume),
@@ -88,11 +90,11 @@ Detected NoVolume(const Situation& s) {
         .next = fmt::format("make --data-dir match the volume's mountPath {}", InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
-  return Cause{
-      .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
-      .evidence = fmt::format("the node is configured to mount {} there", s.access.unmounted),
-      .next = s.is_copy ? "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted)
-                        : "stop etcd, mount the volume, and start etcd again:\nmount -a"};
+  return Cause{.summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
+               .evidence = fmt::format("the node is configured to mount {} for etcd's data",
+                                       s.access.unmounted),
+               .next = s.is_copy ? "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted)
+                                 : "stop etcd, mount the volume, and start etcd again:\nmount -a"};
 }
 
 Detected OtherDirectory(const Situation& s) {
@@ -121,8 +123,8 @@ Detected DiskFull(const Situation& s) {
       .summary = is_fatal ? fmt::format("etcd on {} cannot run: its disk is full.", s.name)
                           : fmt::format("The disk of etcd on {} is full or nearly full.", s.name),
       .evidence = "the file system has no free inodes",
-      .next = fmt::format("delete files that do not belong to etcd; this lists the directories "
-                          "with the most files:\n"
+      .next = fmt::format("delete files that do not belong to etcd; the following command lists "
+                          "the directories with the most files:\n"
                           "du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
                           s.commands.directory)};
   if (!s.access.free_bytes) return cause;
@@ -147,7 +149,7 @@ Detected WrongVersion(const Situation& s) {
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
   cause.note = is_too_new ? "upgrade by one minor version at a time"
                           : "a downgrade has to be enabled first, with etcdctl downgrade";
-  cause.next = fmt::format("install {} again, or set it {}; then start etcd",
+  cause.next = fmt::format("install {} again, or set that version {}; then start etcd",
                            Release(s.data.version), InConfiguration(s));
   return cause;
 }
@@ -197,8 +199,8 @@ Detected CertificateMissing(const Situation& s) {
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
       .summary = s.Failing("rejects new TLS connections") + ": a certificate file is missing.",
       .evidence = problem->text,
-      .next =
-          fmt::format("restore or reissue that file, or correct its path {}", InConfiguration(s))};
+      .next = fmt::format("restore or reissue the missing file, or correct its path {}",
+                          InConfiguration(s))};
 }
 
 Detected CertificateExpired(const Situation& s) {
@@ -228,7 +230,7 @@ Detected CertificateMismatch(const Situation& s) {
   if (const auto* const problem = FindProblem(s, {Kind::kNotReloaded});
       problem && has_peer && !s.serves) {
     return Cause{.summary = fmt::format("etcd on {} still uses its old CA certificate.", s.name),
-                 .evidence = problem->text + ", and etcd reads it only at startup",
+                 .evidence = problem->text + ", and etcd reads its CA file only at startup",
                  .next = "restart etcd on every member" +
                          (s.commands.restart.empty() ? "" : ":\n" + s.commands.restart)};
   }

@@ -7,12 +7,13 @@ namespace {
 
 constexpr std::string_view kRepair =
     "If the other members have a leader, `etcd-rescue rejoin` replaces this member. Otherwise "
-    "`etcd-rescue apply` repairs it from its own data. Do not delete anything. This prints the "
-    "command to use, with its options:\n"
+    "`etcd-rescue apply` repairs the member from its own data. Do not delete anything. To see "
+    "which command and options to use, run:\n"
     "    etcd-rescue diagnose";
 
 constexpr std::string_view kRejoin =
-    "Replace this member. Its old data is moved aside, and the others keep serving:\n"
+    "Replace this member. The following command moves the member's old data aside, while the other "
+    "members keep serving:\n"
     "    etcd-rescue rejoin";
 
 std::vector<Row> MakeRows() {
@@ -20,8 +21,8 @@ std::vector<Row> MakeRows() {
       {"data-unreadable",
        DataUnreadable,
        "The data directory is not readable or not writable",
-       "Make etcd's user the owner of the files again, or remount the file system read-write. This "
-       "shows which file is affected:\n"
+       "Make etcd's user the owner of the files again, or remount the file system read-write. To "
+       "see which file is affected, run:\n"
        "    etcd-rescue diagnose",
        {{"cannot access data directory: ... permission denied",
          "etcd's user may not write to the data directory, often after a restore as root."},
@@ -30,7 +31,7 @@ std::vector<Row> MakeRows() {
         {"read-only file system",
          "The file system is mounted read-only, often by the kernel after a disk error."}}},
       {"files-deleted", FilesDeleted, "The database was deleted while etcd is running",
-       "Do not stop etcd, because it has the only copy open."},
+       "Do not stop etcd, because it holds the only remaining copy of the database open."},
       {"sqlite", Sqlite, "K3s or k0s keeps its data in SQLite, or did not finish moving it to etcd",
        "etcd-rescue does not repair SQLite."},
       {"no-volume", NoVolume, "The data directory is not on a volume, or its volume is not mounted",
@@ -42,21 +43,21 @@ std::vector<Row> MakeRows() {
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
-       "Wait for that process to exit, or kill it. This shows which process it is:\n"
+       "Wait for that process to exit, or kill it. To identify the process, run:\n"
        "    etcd-rescue diagnose",
        {{"db file is flocked by another process",
          "A second etcd or a backup tool has the database open, and etcd waits for it."}}},
       {"disk-full",
        DiskFull,
        "The disk is full",
-       "Free at least 64 MB, but never delete anything in `member/`. This lists files that can be "
-       "deleted:\n"
+       "Free at least 64 MB, but never delete anything in `member/`. To list files that can be "
+       "deleted, run:\n"
        "    etcd-rescue diagnose",
        {{"no space left on device", "etcd cannot extend its database or its WAL, and exits."}}},
       {"wrong-version",
        WrongVersion,
        "The etcd version is incompatible with the data or the cluster",
-       "Install the etcd version that wrote the data. This shows which version that is:\n"
+       "Install the etcd version that wrote the data. To see which version wrote the data, run:\n"
        "    etcd-rescue diagnose",
        {{"invalid downgrade; server version is lower than determined cluster version",
          "An older etcd was started on the data of a newer one."},
@@ -69,12 +70,13 @@ std::vector<Row> MakeRows() {
        "This member was removed from its cluster",
        kRejoin,
        {{"the member has been permanently removed from the cluster",
-         "A removed member was started with its old data. Its ID can never be used again."}}},
+         "A removed member was started with its old data. The ID of a removed member can never be "
+         "used again."}}},
       {"cluster-id-mismatch",
        ClusterIdMismatch,
        "The members belong to different clusters",
-       "Run this on each member. It prints `etcd-rescue rejoin` on those that have to be "
-       "replaced:\n"
+       "Run the following command on each member. On the members that have to be replaced, the "
+       "command suggests `etcd-rescue rejoin`:\n"
        "    etcd-rescue diagnose",
        {{"request cluster ID mismatch",
          "A member started a cluster of its own, or was restored separately."},
@@ -126,79 +128,85 @@ std::vector<Row> MakeRows() {
        AddressChanged,
        "The address of the node has changed",
        "Give the machine its old address again, or set the new address in etcd's configuration. "
-       "This then prints the command that updates the member list:\n"
+       "Then, to get the command that updates the member list, run:\n"
        "    etcd-rescue diagnose",
        {{"bind: cannot assign requested address",
          "etcd is configured to listen on an address that the machine does not have."}}},
       {"certificate-missing",
        CertificateMissing,
        "A certificate or key file is missing",
-       "Restore or reissue the file. This shows which file is missing:\n"
+       "Restore or reissue the file. To see which file is missing, run:\n"
        "    etcd-rescue diagnose",
        {{"open ...: no such file or directory",
-         "If the path is that of a certificate or a key, etcd cannot set up TLS."}}},
+         "If the missing file is a certificate or a key, etcd cannot set up TLS."}}},
       {"certificate-expired",
        CertificateExpired,
        "A certificate has expired, or the clock is wrong",
-       "Renew the certificates. No member has to be replaced. This shows the expired file, and the "
-       "renewal command for this kind of node:\n"
+       "Renew the certificates. No member has to be replaced. To see the expired certificate and "
+       "the renewal command for your distribution, run:\n"
        "    etcd-rescue diagnose",
        {{"x509: certificate has expired or is not yet valid",
          "A certificate or its CA has expired, or the machine's clock is wrong."}}},
       {"certificate-mismatch",
        CertificateMismatch,
        "A certificate does not match its key, its CA or its address",
-       "Reissue the certificate from the cluster's CA, and restart etcd. This shows which file is "
-       "affected:\n"
+       "Reissue the certificate from the cluster's CA, and restart etcd. To see which file is "
+       "affected, run:\n"
        "    etcd-rescue diagnose",
        {{"tls: private key does not match public key",
          "The certificate and the key file are from different pairs."},
-        {"x509: certificate signed by unknown authority", "The two sides do not have the same CA."},
+        {"x509: certificate signed by unknown authority",
+         "The two ends of the TLS connection do not use the same CA."},
         {"x509: certificate is valid for ..., not ...",
          "The certificate does not include the address at which the member is reached."}}},
       {"v2-data",
        V2Data,
        "Keys of the v2 API break the upgrade to etcd 3.6",
        "Start etcd 3.5 again with `--enable-v2`, delete the v2 keys, and upgrade after its next "
-       "snapshot. If quorum is lost, this suggests a recovery that drops those keys:\n"
+       "snapshot. If quorum is lost, the following command suggests a recovery that drops the v2 "
+       "keys:\n"
        "    etcd-rescue diagnose",
        {{"detected disallowed custom content in v2store",
          "etcd 3.6 found keys of the v2 API in the newest snapshot."}}},
       {"stale-learners",
        StaleLearners,
        "Promoted members are recorded as learners, which breaks the upgrade to etcd 3.6",
-       "Run etcd 3.5.26 or a later 3.5 on every member. Upgrade only when this command no longer "
-       "reports the problem:\n"
+       "Run etcd 3.5.26 or a later 3.5 on every member. Upgrade only when the following command no "
+       "longer reports the problem:\n"
        "    etcd-rescue check",
        {{"too many learner members",
-         "If etcd logs this at startup, a release before 3.5.20 did not record promotions in the "
-         "database, which etcd 3.6 reads. If `member add` prints it, another learner has to be "
-         "promoted or removed first."}}},
+         "If etcd logs this message at startup, a release before 3.5.20 failed to record learner "
+         "promotions in the database, and etcd 3.6 relies on the database. If `member add` prints "
+         "this message, another learner has to be promoted or removed first."}}},
       {"member-never-started",
        MemberNeverStarted,
        "A member was added and never started",
-       "Start the new member. If that is impossible and quorum is lost, this removes it:\n"
+       "Start the new member. If the new member cannot be started and quorum is lost, remove that "
+       "member with the following command:\n"
        "    etcd-rescue apply",
        {{"prober detected unhealthy status",
-         "Another member does not respond. If it was just added to a single-member cluster, the "
-         "cluster has no quorum until it starts."}}},
+         "Another member does not respond. If that member was just added to a single-member "
+         "cluster, the cluster has no quorum until the new member starts."}}},
       {"quorum-lost",
        QuorumLost,
        "Quorum is lost",
-       "Start the other members. If they are lost for good, this turns the surviving member into a "
-       "single-member cluster; it shows its plan and asks first:\n"
+       "Start the other members. If the other members are lost for good, turn the surviving member "
+       "into a single-member cluster. The following command shows its plan and asks for "
+       "confirmation first:\n"
        "    etcd-rescue apply",
        {{"... is starting a new election at term N",
          "If this message keeps repeating, the member cannot reach a quorum of the voting "
          "members."},
         {"etcdserver: request timed out",
-         "While etcd is publishing its attributes at startup, this means that it has no quorum."},
+         "If etcd logs this timeout while it publishes its attributes at startup, etcd has no "
+         "quorum."},
         {"Cluster not responding!",
          "The start script of Bitnami's chart found that the cluster has no quorum."}}},
       {"corrupt-alarm",
        CorruptAlarm,
        "The CORRUPT alarm is set",
-       "Replace the corrupt member with `etcd-rescue rejoin`. This shows which member it is:\n"
+       "Replace the corrupt member with `etcd-rescue rejoin`. To see which member is corrupt, "
+       "run:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: corrupt cluster",
          "etcd found that the members' data differs, and rejects all writes."}}},
@@ -206,15 +214,15 @@ std::vector<Row> MakeRows() {
        QuotaExceeded,
        "The database has reached its quota (NOSPACE)",
        "If the cluster has a leader, compact, defragment every member, then disarm the alarm. If "
-       "it has no leader, `etcd-rescue apply --compact` does that [offline](compaction.md). This "
-       "shows what fills the database, and prints the commands:\n"
+       "the cluster has no leader, `etcd-rescue apply --compact` compacts the database "
+       "[offline](compaction.md). To see what fills the database and which commands to use, run:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: mvcc: database space exceeded",
          "The database has reached `--quota-backend-bytes`, and etcd rejects all writes."}}},
       {"member-down",
        MemberDown,
        "Another member is down, so the cluster has lost redundancy",
-       "Run this on the member that is down:\n"
+       "Run the following command on the member that is down:\n"
        "    etcd-rescue diagnose",
        {{"lost TCP streaming connection with remote peer",
          "Another member has stopped, or the network to it has failed."}}},
@@ -223,16 +231,17 @@ std::vector<Row> MakeRows() {
       {"unknown",
        UnknownFailure,
        "etcd exits with an unrecognized error",
-       "Read the log line that is shown.",
+       "Read the line of etcd's log that `diagnose` shows.",
        {},
        Applies::kWithoutOutage},
       {"stopped",
        Stopped,
        "etcd is not running, although nothing prevents it from starting",
-       "Run this on the etcd node. It finds out why etcd is not running:\n"
+       "To find out why etcd is not running, run the following command on the etcd node:\n"
        "    etcd-rescue diagnose",
        {{"dial tcp ...:2379: connect: connection refused",
-         "No etcd listens at that address. This is a symptom of every cause that stops etcd."},
+         "No etcd listens at the address in the message. Any problem that stops etcd can cause "
+         "this error."},
         {"etcd cluster is unavailable or misconfigured",
          "A client of the v2 API could not connect to etcd."},
         {"The connection to the server ...:6443 was refused",
@@ -241,7 +250,8 @@ std::vector<Row> MakeRows() {
       {"no-answer",
        NoAnswer,
        "etcd is running, but does not respond",
-       "Run this on the etcd node. It distinguishes quorum loss from a hung member:\n"
+       "To distinguish quorum loss from a hung member, run the following command on the etcd "
+       "node:\n"
        "    etcd-rescue diagnose",
        {{"context deadline exceeded",
          "A client's request timed out: etcd has no leader, is not running, or is too slow."}},
@@ -259,7 +269,7 @@ std::vector<Row> MakeRows() {
       {"undetermined",
        Undetermined,
        "etcd is running, but it is unknown whether it has a leader",
-       "Check it with `etcdctl endpoint health`.",
+       "Check the member with `etcdctl endpoint health`.",
        {},
        Applies::kWithoutOutage},
       {"healthy",
@@ -275,19 +285,22 @@ constexpr OtherMessage kOtherMessages[] = {
     {{"apply request took too long",
       "The disk is slow, the CPU is starved, or a request was very large."},
      "etcd-rescue cannot help with this. Give etcd a disk of its own on which 99 % of the syncs "
-     "take less than 10 ms; `etcd_disk_wal_fsync_duration_seconds` in its metrics shows that."},
+     "take less than 10 ms; `etcd_disk_wal_fsync_duration_seconds` in etcd's metrics shows the "
+     "sync latency."},
     {{"waiting for ReadIndex response took too long",
       "The leader did not confirm a read in time: it is slow, or the cluster has no leader."},
-     "If this reports a healthy member, check the disks and the network of all members:\n"
+     "If the following command reports a healthy member, check the disks and the network of all "
+     "members:\n"
      "    etcd-rescue diagnose"},
     {{"failed to find remote peer in cluster",
-      "Another member contacts this one, but is not in its member list. A few such lines are "
+      "This member was contacted by a member that is not in its member list. A few such lines are "
       "normal while a member joins."},
-     "If the messages continue, the two members have different member lists. Run this on both:\n"
+     "If the messages continue, the two members have different member lists. Run the following "
+     "command on both members:\n"
      "    etcd-rescue diagnose"},
     {{"snapshot missing hash but --skip-hash-check=false",
       "The file to restore is truncated or compressed, or is a copy of `member/snap/db`."},
-     "This shows what is wrong with the file, and whether it can be restored:\n"
+     "To see what is wrong with the file and whether it can be restored, run:\n"
      "    etcd-rescue plan /var/lib/etcd --from FILE"},
     {{"bootstrap data already found and encrypted with different token",
       "K3s or RKE2 was started with a different token than its data was written with."},

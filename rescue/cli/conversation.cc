@@ -173,8 +173,8 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
   // Scripts run the command behind `next`, so an override of a safety check has another label.
   std::string label = std::ranges::any_of(commands, &WholeCommand::overrides) ? "override" : "next";
   if (commands.size() > 1) {
-    lines.push_back({std::exchange(label, ""),
-                     "run the command that has the name of this node's etcd member:"});
+    lines.push_back(
+        {std::exchange(label, ""), "choose the command that names this node's etcd member:"});
   }
   for (const WholeCommand& command : commands) {
     lines.push_back({std::exchange(label, ""),

@@ -105,7 +105,7 @@ struct DeletedCommand {
     app.add_flag(
         "--older", older,
         "list the earlier versions of an object; also restore values that may not be the latest");
-    app.add_option("--at", version, "print this version, as listed by --older")
+    app.add_option("--at", version, "print this version of the object; --older lists the versions")
         ->type_name("VERSION");
     app.add_option("--encryption-config", encryption,
                    "the API server's EncryptionConfiguration; default: the file named in the API "
@@ -264,9 +264,10 @@ struct DeletedCommand {
       report::Row(lines, "bring back", "{} --incident {}{} | kubectl create -f -", command,
                   plan.incident, older ? " --older" : "");
       if (!plan.waiting.empty()) {
-        report::Row(lines, "",
-                    "then run it again for {} objects whose CRD or owner must exist first",
-                    plan.waiting.size());
+        report::Row(
+            lines, "",
+            "then run the same command again for {} objects whose CRD or owner must exist first",
+            plan.waiting.size());
       }
     }
     report::TextLines then = plan.missing.then;

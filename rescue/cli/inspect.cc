@@ -10,7 +10,7 @@ struct InspectCommand {
     words.Declare(command, session::Option::kReading);
     command
         .add_option("--hash-at", words.hash_at,
-                    "also hash the data at this revision, for `compare`")
+                    "also hash the data at this revision, for use by the `compare` command")
         ->type_name("REVISION");
   }
   int Run(const Typed& typed) const { return Converse(session::Command::kInspect, words, typed); }

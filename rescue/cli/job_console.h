@@ -39,7 +39,7 @@ struct ConsoleWords {
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", appliance,
-                     "run as the rescue image; allows powering off and rebooting the machine");
+                     "run in rescue image mode; allows powering off and rebooting the machine");
   }
 };
 

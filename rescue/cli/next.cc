@@ -90,7 +90,7 @@ struct NextCommand {
 }  // namespace
 
 const Command kNextCommand = {.name = "next",
-                              .help = "show the next step back to three voting members",
+                              .help = "show the next step to get back to three voting members",
                               .examples = R"(
   etcd-rescue next
   etcd-rescue next /var/lib/etcd --json

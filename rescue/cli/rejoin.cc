@@ -96,8 +96,8 @@ void RejoinCommand::Declare(CLI::App& command) {
                    "continue if this member has writes that the cluster lacks; at worst, those "
                    "writes remain only in the old data");
   command.add_flag("--yes", yes,
-                   "do not ask for confirmation; at worst, a member that was only stopped has to "
-                   "copy all data again");
+                   "do not ask for confirmation; at worst, a stopped but intact member has to copy "
+                   "all data again");
   Group(command, kOutput);
   command.add_flag("--json", json, "print the result as JSON");
 }

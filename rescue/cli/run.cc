@@ -27,8 +27,8 @@ Status CheckSpelling(std::string_view text, const unattended::Job& job) {
   const bool is_yaml = !Trimmed(text).starts_with('{');  // which they do not take at all
   if (uuid.empty() || is_plain || is_yaml) return {};
   return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("invalid job: consent.luks-uuid: older releases do not accept this UUID "
-                          "format; write exactly {}",
+              fmt::format("invalid job: consent.luks-uuid: older etcd-rescue releases do not "
+                          "accept this UUID format; write exactly {}",
                           uuid));
 }
 

@@ -33,7 +33,8 @@ Result<std::string> Keep(const secret::Tpm& tpm, ByteView blob, const SealJob& j
     return Fail(ErrorKind::kRefused, "no-esp",
                 "cannot write the sealed secret: the EFI system partition (ESP) that this system "
                 "booted from is unknown",
-                "boot the rescue image with UEFI, or seal to nv or console instead");
+                "boot the rescue image with UEFI, or store the sealed secret elsewhere (--to nv or "
+                "--to console)");
   }
   RETURN_IF_ERROR(secret::WriteToEsp(*esp, blob, job.replace));
   return fmt::format("{} on the ESP", secret::kBlobOnEsp);
@@ -57,11 +58,12 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
   seal.secure_boot = seal.here && secret::SecureBootIsOn();
   seal.storage_key = sources.storage_key;
   if (!seal.secure_boot && !job.pin && !job.any_system) {
-    return Fail(ErrorKind::kRefused, "any-system",
-                "refusing to seal the secret: without Secure Boot or a PIN, anyone who boots "
-                "another system on this machine can read it from the TPM",
-                "seal it in the rescue image with Secure Boot on, or add a PIN (--with-pin); to "
-                "accept the risk, add --any-system (in a job: \"any-system\": true)");
+    return Fail(
+        ErrorKind::kRefused, "any-system",
+        "refusing to seal the secret: without Secure Boot or a PIN, anyone who boots "
+        "another system on this machine can read it from the TPM",
+        "seal the secret in the rescue image with Secure Boot on, or add a PIN (--with-pin); to "
+        "accept the risk, add --any-system (in a job file: \"any-system\": true)");
   }
   if (seal.here) {
     ASSIGN_OR_RETURN(seal.signatures, secret::ReadPcrSignatures(sources.image_signature));
@@ -73,10 +75,12 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
 }
 
 std::string BoundText(const secret::SealOptions& seal) {
-  return fmt::format("it can be unsealed only by images signed with key {}, with PCR 12{} as {}{}",
-                     ToHex(seal.key.fingerprint).substr(0, 16), seal.secure_boot ? " and 7" : "",
-                     seal.here ? "now" : "in a boot with an unmodified command line",
-                     seal.pin.empty() ? "" : ", and with the PIN");
+  return fmt::format(
+      "the secret can be unsealed only by images signed with key {}, with the same PCR 12{} as "
+      "{}{}",
+      ToHex(seal.key.fingerprint).substr(0, 16), seal.secure_boot ? " and 7" : "",
+      seal.here ? "now" : "in a boot with an unmodified command line",
+      seal.pin.empty() ? "" : ", and with the PIN");
 }
 
 struct SealCommand {
@@ -96,8 +100,8 @@ struct SealCommand {
     AddChoice(command, "--to",
               session::Choice(seal.to, {unattended::SealJob::To::kNv, unattended::SealJob::To::kEsp,
                                         unattended::SealJob::To::kConsole}),
-              "where to store the sealed secret instead of a file; nv is the TPM, esp is the EFI "
-              "system partition, and console (default) prints it as text")
+              "where to store the sealed secret if --out is not given; nv is the TPM, esp is the "
+              "EFI system partition, and console (default) prints it as text")
         ->excludes(file);
     command.add_flag("--any-system", seal.any_system,
                      "seal without Secure Boot and without a PIN; at worst, anyone who boots "

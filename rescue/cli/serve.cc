@@ -21,10 +21,11 @@ Result<secret::Secret> SecretWithoutPeople(const unattended::Job& job, const Pla
   sources.any_text = !job.seal;
   const bool asks = from == "prompt";
   if (asks || (from.empty() && sources.credentials.empty())) {
-    return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                asks ? "cannot prompt for the secret over JSON-RPC"
-                     : "a secret is required to unlock the disk, but none was given",
-                "pass the secret in the call, or as a systemd credential");
+    return Fail(
+        ErrorKind::kCannotUnlock, "no-secret",
+        asks ? "cannot prompt for the secret over JSON-RPC"
+             : "a secret is required to unlock the disk, but none was given",
+        "pass the secret in params.secret of the JSON-RPC request, or as a systemd credential");
   }
   return SecretFrom(from.empty() ? "credential" : from, sources)();
 }

@@ -51,7 +51,7 @@ struct WizardCommand {
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", setup.appliance,
-                     "run as the rescue image; offers power-off and reboot");
+                     "run in rescue image mode; offers power-off and reboot");
     // The appliance's own; nobody types it, so no help lists it.
     command.add_option("--after", setup.after)->group("");
   }

@@ -44,7 +44,7 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
   }
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock {}: etcd is running: {}", path,
-                          locker == 0 ? "its process is not visible from here" : who),
+                          locker == 0 ? "the etcd process is not visible to etcd-rescue" : who),
               kind.stop.empty() ? "stop etcd, then run this command again"
                                 : fmt::format("stop etcd: {}; when {}, run this command again",
                                               kind.stop, kind.is_stopped));
@@ -166,7 +166,7 @@ Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::
     if (!part && !IsNotFound(part.error())) return Fail(part.error());
     if (!part || std::ranges::find(way, *part) == way.end()) continue;
     return Fail(ErrorKind::kRefused, "inside-member",
-                fmt::format("cannot use {}: it is inside the member's own data", shown),
+                fmt::format("cannot use {}: the path is inside the member's own data", shown),
                 "choose a path outside member/ and the WAL directory; if this is a backup, copy it "
                 "elsewhere first");
   }
@@ -432,7 +432,7 @@ std::function<Status()> NobodyWaits(const DataPlaces& places) {
     return Fail(
         ErrorKind::kRefused, "in-use",
         fmt::format("cannot replace {}: {}", etcd::kBackendPath, host::HoldersText(holders)),
-        "stop etcd, which was started in the meantime, then run this command again");
+        "stop etcd, which was started while this command was running, then run this command again");
   };
 }
 
@@ -475,10 +475,10 @@ struct LeftBehind {
 };
 constexpr LeftBehind kLeftBehind[] = {
     {etcd::kGuardPath,
-     "if that journal is lost, use the copy in member/wal/before-restore or a backup"},
+     "if the undo journal is lost, use the copy in member/wal/before-restore or a backup"},
     {backup::kFreshMember,
-     "if etcd has run since or that journal is lost, move member.new away (it holds either the old "
-     "member or an incomplete new one)"}};
+     "if etcd has run since the restore, or the undo journal is lost, move member.new away (it "
+     "holds either the old member or an incomplete new one)"}};
 
 }  // namespace
 
@@ -493,8 +493,10 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
         interrupted->finish
             ? fmt::format("run `etcd-rescue apply {} --yes` to finish renaming the files",
                           target.words)
-            : fmt::format("run `etcd-rescue undo {} --yes` to roll it back, then plan again",
-                          target.words);
+            : fmt::format(
+                  "run `etcd-rescue undo {} --yes` to roll back the interrupted apply, then plan "
+                  "again",
+                  target.words);
     return Fail(
         ErrorKind::kUnfinishedJournal, "unfinished-journal",
         fmt::format("an earlier apply was interrupted: its undo journal {} in {} is unfinished",
@@ -504,11 +506,12 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
     if (!there) continue;
-    return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
-                fmt::format("an earlier restore was interrupted and left {} behind, but its undo "
-                            "journal is not in {}",
-                            path, target.journal.display_path),
-                fmt::format("run undo with the same --journal as that restore; {}", way));
+    return Fail(
+        ErrorKind::kUnfinishedJournal, "unfinished-journal",
+        fmt::format("an earlier restore was interrupted and left {} behind, but its undo "
+                    "journal is not in {}",
+                    path, target.journal.display_path),
+        fmt::format("run undo with the same --journal as the interrupted restore; {}", way));
   }
   return {};
 }

@@ -155,8 +155,8 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
           ErrorKind::kRefused, "log-nearby",
           fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}", kLogPath, shown,
                       layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
-          fmt::format("if that is this member's WAL, add --wal-dir {}; if the WAL is lost, set "
-                      "--wal-dir to an empty directory",
+          fmt::format("if those files are this member's WAL, add --wal-dir {}; if the WAL is lost, "
+                      "set --wal-dir to an empty directory",
                       shown));
     }
   }
@@ -169,12 +169,14 @@ Result<LogPlace> UnlessEmpty(const RealFileSystem& directory, const node::Layout
   if (HoldsLog(*by_node.files, "") || !HoldsLog(directory, kLogPath)) {
     return Checked(directory, std::move(by_node));
   }
-  return Fail(ErrorKind::kRefused, "log-in-two-places",
-              fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
-                          Printable(layout.log_named), kLogPath),
-              fmt::format("add --wal-dir {}; before you start etcd, remove that flag from {}",
-                          ShellWord(fmt::format("/{}/{}", layout.data_directory, kLogPath)),
-                          Printable(layout.manifest)));
+  return Fail(
+      ErrorKind::kRefused, "log-in-two-places",
+      fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
+                  Printable(layout.log_named), kLogPath),
+      fmt::format(
+          "add --wal-dir {}; before you start etcd, remove etcd's own --wal-dir flag from {}",
+          ShellWord(fmt::format("/{}/{}", layout.data_directory, kLogPath)),
+          Printable(layout.manifest)));
 }
 
 Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSystem& directory,

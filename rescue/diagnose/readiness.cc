@@ -97,7 +97,7 @@ class LookAhead {
     const std::string end = FormatTime(faults.until, "%F");
     if (left > kSoon) return Praise("certificates valid until " + end);
     Worry(Topic::kCerts,
-          fmt::format("the first certificate expires on {}, in {} days", end, left / kDay),
+          fmt::format("the earliest certificate expiry is on {}, in {} days", end, left / kDay),
           node::RenewStep(*target_.places.kind, faults));
   }
 

@@ -100,7 +100,8 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
   if (!HasSameHistory(backups.files(), RestorablePath(backups, listing), target, backend_path)
            .value_or(true)) {
     return concern(
-        "the newest backup is from another cluster, or from a history that a restore discarded",
+        "the newest backup is from another cluster, or from a history that was discarded by an "
+        "earlier restore",
         save);
   }
   if (const std::string failure = FindNewerFailure(backups.files(), listing); !failure.empty()) {

@@ -141,7 +141,7 @@ std::string ToMetrics(const Readiness& readiness, std::int64_t now) {
   text +=
       Gauge("quota_used_ratio", "Database size as a fraction of the quota.", readiness.quota_used);
   if (readiness.certificates_until != 0) {
-    text += Gauge("certificates_end_time_seconds", "When the first certificate of etcd expires.",
+    text += Gauge("certificates_end_time_seconds", "Earliest expiry time of etcd's certificates.",
                   readiness.certificates_until);
   }
   if (readiness.backup_made != 0) {

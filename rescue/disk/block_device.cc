@@ -27,7 +27,8 @@ std::unexpected<Error> InUse(const std::string& path, const std::string& by,
 
 // Who has it open says no more than that.
 std::string WayToSee(const std::string& path) {
-  return fmt::format("stop the process that uses it (find it with fuser -v {})", ShellWord(path));
+  return fmt::format("stop the process that uses the disk (find it with fuser -v {})",
+                     ShellWord(path));
 }
 
 bool IsSwap(dev_t device, const SystemPaths& system) {
@@ -45,9 +46,10 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
   const auto mount = std::ranges::find(mounts, state.device, &MountEntry::device);
   if (const auto target = mount != mounts.end() ? mount->target : FindBtrfsMount(name, system)) {
     state.in_use = "mounted on " + Printable(*target);
-    state.way = *target == "/"
-                    ? "this machine runs from that disk: omit --disk to work on the local etcd"
-                    : "umount " + ShellWord(*target);
+    state.way =
+        *target == "/"
+            ? "this machine runs from the specified disk: omit --disk to work on the local etcd"
+            : "umount " + ShellWord(*target);
     return;
   }
   if (IsSwap(state.device, system)) {
@@ -185,13 +187,13 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   }
   // The kernel's own claim below ends at once, because the mapping needs it.
   if (!Lock(fd.get(), writable)) {
-    return InUse(path, "another etcd-rescue process is working on it",
+    return InUse(path, "another etcd-rescue process is working on the disk",
                  "wait for that process to finish");
   }
   const UniqueFd exclusive(::open(path.c_str(), flags | O_EXCL));
   if (exclusive) return fd;
   if (errno == EBUSY) {
-    return InUse(path, "another program has it open exclusively", WayToSee(path));
+    return InUse(path, "another program has the disk open exclusively", WayToSee(path));
   }
   return FailErrno("open", path, errno);
 }

@@ -297,8 +297,8 @@ Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
   }
   return Fail(ErrorKind::kCannotUnlock, "token-failed",
               fmt::format("cannot unlock disk {}: {}", header.uuid, trouble),
-              "use a passphrase or a recovery key; a TPM unlocks the disk only on the machine, and "
-              "in the boot state, that it was enrolled for");
+              "use a passphrase or a recovery key; a TPM token works only on the machine where it "
+              "was enrolled, and only in the same boot state");
 }
 
 Status DropKernelKeys(const std::string& luks_uuid) {

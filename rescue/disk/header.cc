@@ -151,10 +151,10 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
     if (differences.empty()) return;
     header.findings.push_back(
         {"copies-differ",
-         fmt::format(
-             "the two copies of the LUKS2 header have the same sequence number {} but different "
-             "contents, which indicates tampering. The first copy is used, as on the node; {}",
-             first, content)});
+         fmt::format("the two copies of the LUKS2 header have the same sequence number {} but "
+                     "different contents, which indicates tampering. The first copy is used, as it "
+                     "would be on the node; {}",
+                     first, content)});
   } else if (first > second && first - second == 1) {
     header.findings.push_back(
         {"interrupted-write",
@@ -163,11 +163,10 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
                      first, second, content)});
   } else {
     header.findings.push_back(
-        {"epoch-game",
-         fmt::format(
-             "the two copies of the LUKS2 header have sequence numbers {} and {}, which indicates "
-             "tampering, not an interrupted update. The {} copy is used, as on the node; {}",
-             first, second, first > second ? "first" : "second", content)});
+        {"epoch-game", fmt::format("the two copies of the LUKS2 header have sequence numbers {} "
+                                   "and {}, which indicates tampering, not an interrupted update. "
+                                   "The {} copy is used, as it would be on the node; {}",
+                                   first, second, first > second ? "first" : "second", content)});
   }
 }
 

@@ -92,7 +92,7 @@ class Checker {
     }
     if (header_.key_slots_size > kMaxKeySlotsSize || HeaderAreaSize(header_) > device_size_) {
       return Refusal("header-bounds",
-                     "its key slot area is larger than the disk, or larger than LUKS2 allows");
+                     "the key slot area is larger than the disk, or larger than LUKS2 allows");
     }
     RETURN_IF_ERROR(CheckSegment(header_.segments.front()));
     for (const KeySlot& slot : header_.key_slots) RETURN_IF_ERROR(CheckKeySlot(slot));
@@ -153,8 +153,8 @@ class Checker {
   Status CheckConfiguration() {
     if (!header_.requirements.empty()) {
       return Refusal("foreign-requirement",
-                     fmt::format("it requires \"{}\", which indicates an unfinished re-encryption "
-                                 "or an attack that imitates one (CVE-2021-4122)",
+                     fmt::format("the header requires \"{}\", which indicates an unfinished "
+                                 "re-encryption or an attack that imitates one (CVE-2021-4122)",
                                  Printable(header_.requirements.front(), 60)));
     }
     for (const std::string& flag : header_.config_flags) {
@@ -346,8 +346,9 @@ class Checker {
         (strict && header_.digests.size() != 1)) {
       return Refusal(
           "foreign-digest",
-          fmt::format("it has {} digests, expected exactly one that is bound to segment 0 only",
-                      header_.digests.size()));
+          fmt::format(
+              "the header has {} digests, but must have exactly one, bound only to segment 0",
+              header_.digests.size()));
     }
     for (const KeySlot& slot : header_.key_slots) {
       if (!strict || std::ranges::contains(digest->key_slots, slot.number)) continue;

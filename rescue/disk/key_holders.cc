@@ -20,16 +20,19 @@ constexpr std::string_view kOnTalos =
     "boot the node, then run this on a machine with talosctl: talosctl -n NODE debug "
     "etcd-rescue-*.oci.tar --args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
 constexpr std::string_view kWithToken =
-    "plug it in and run cryptsetup open --token-only DEVICE etcd; then use --disk /dev/mapper/etcd";
+    "plug in the key or card, and run cryptsetup open --token-only DEVICE etcd; then use --disk "
+    "/dev/mapper/etcd";
 
 constexpr KeyHolder kHolders[] = {
-    {"talos-tpm2", "talos-tpm", "only Talos can unlock it, with the node's TPM", kOnTalos},
-    {"sideroKMS", "talos-kms", "only Talos can unlock it, with a key from its KMS", kOnTalos},
-    {"clevis", "clevis", "it must be unlocked with clevis",
+    {"talos-tpm2", "talos-tpm", "only Talos can unlock this disk, with the node's TPM", kOnTalos},
+    {"sideroKMS", "talos-kms", "only Talos can unlock this disk, with a key from its KMS",
+     kOnTalos},
+    {"clevis", "clevis", "this disk must be unlocked with clevis",
      "on a machine where clevis can unlock the disk, run: clevis luks pass -d DEVICE -s SLOT | "
      "etcd-rescue plan --disk DEVICE --passphrase-file -"},
-    {"systemd-fido2", "hardware-token", "it must be unlocked with a FIDO2 key", kWithToken},
-    {"systemd-pkcs11", "hardware-token", "it must be unlocked with a smart card", kWithToken},
+    {"systemd-fido2", "hardware-token", "this disk must be unlocked with a FIDO2 key", kWithToken},
+    {"systemd-pkcs11", "hardware-token", "this disk must be unlocked with a smart card",
+     kWithToken},
     {kTpm2Token, "", "", ""}};
 
 struct Holding {

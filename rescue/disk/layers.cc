@@ -208,7 +208,7 @@ Status Layers::ProveClosed() const {
   }
   if (!left.empty()) {
     return Fail(ErrorKind::kOther, "not-sealed", "these devices remain:" + left,
-                "close them manually (umount, dmsetup remove) before you detach the disk");
+                "close these devices manually (umount, dmsetup remove) before you detach the disk");
   }
   return {};
 }

@@ -77,7 +77,7 @@ std::optional<Result<RaidMember>> ReadVersion1(ByteView block, std::uint64_t sec
                                 static_cast<std::int32_t>(head->level.Get())));
   }
   if ((head->features & ~kHasBitmap) != 0) {
-    return NoMirror("it is being reshaped, is not fully synchronised, or has bad blocks");
+    return NoMirror("the array is being reshaped, is not fully synchronised, or has bad blocks");
   }
   RaidMember member;
   member.array = ToHex(BytesOf(head->array));

@@ -52,7 +52,7 @@ inline constexpr Refusal kRefusals[] = {
      "the volume has a pending LVM merge: booting or running vgchange -ay reverts it to its "
      "snapshot and discards all later writes",
      "to keep the current data, install lvm2 here and run lvremove VG/SNAPSHOT; then run this "
-     "command again. Do not boot any machine with this disk until then",
+     "command again. Do not boot any machine with this disk until the snapshot is removed",
      "LVM2_merging"},
     {"lvm-moving", "LVM is moving the volume to another disk",
      "on a Linux machine with lvm2, run vgchange -ay VG, then pvmove to finish the move; then run "
@@ -64,8 +64,8 @@ inline constexpr Refusal kRefusals[] = {
      "LVM2_shared"},
     {"lvm-kind", "only LVM itself can activate this type of logical volume", kActivate, "LVM2_*"},
     {"partition-bounds", "the partition extends beyond its disk or overlaps another partition",
-     "compare with the size of the original disk (sfdisk -l DEVICE); if this copy is truncated, "
-     "copy the disk again",
+     "compare this disk's size with that of the original disk (sfdisk -l DEVICE); if this copy is "
+     "truncated, copy the disk again",
      "bad_partition"},
     {"raid", "the disk is a member of a RAID array",
      "assemble the array with mdadm --assemble --scan --readonly, then use --disk /dev/mdN; before "
@@ -96,10 +96,10 @@ inline constexpr Refusal kRefusals[] = {
      "bcache"},
     {"swap", "the disk is swap space", "run `etcd-rescue disks` to list the other disks", "swap"},
     {"suspended",
-     "the disk's machine is hibernated: when it resumes, its stale file system state will corrupt "
-     "anything written now",
-     "boot that machine once with the kernel option noresume; if it does not boot, erase the "
-     "hibernation image with mkswap DEVICE",
+     "the disk's machine is hibernated: when that machine resumes, its stale file system state "
+     "will corrupt anything written now",
+     "boot the hibernated machine once with the kernel option noresume; if it does not boot, erase "
+     "the hibernation image with mkswap DEVICE",
      "swsuspend"},
     {"older-image",
      "this image is outdated: its virtual machine wrote later changes to an overlay image",
@@ -180,20 +180,20 @@ inline constexpr Refusal kRefusals[] = {
      "run modprobe -a dm-crypt dm-integrity xts authenc hmac, then run this command again; also "
      "check the kernel log (dmesg), and that libcryptsetup is 2.4 or later"},
     {"table-mismatch", "the kernel's device-mapper table does not match the LUKS2 header",
-     "report this with your kernel and cryptsetup versions (the volume has been closed). To skip "
-     "this check on a copy of the disk, run cryptsetup open DEVICE etcd, then use --disk "
+     "report this error with your kernel and cryptsetup versions (the volume has been closed). To "
+     "skip this check on a copy of the disk, run cryptsetup open DEVICE etcd, then use --disk "
      "/dev/mapper/etcd"},
     {"no-file-system", "no supported file system was found on the volume",
-     "do not boot the node with this disk, because it would create a new file system. The LUKS2 "
-     "header may be from another disk: on a copy, restore the right one with cryptsetup "
-     "luksHeaderRestore DEVICE --header-backup-file BACKUP"},
+     "do not boot the node with this disk, because the node would create a new file system. The "
+     "LUKS2 header may be from another disk: on a copy of this disk, restore the right header with "
+     "cryptsetup luksHeaderRestore DEVICE --header-backup-file BACKUP"},
     {"file-system-damaged", "the start of the file system is corrupt",
      "copy the disk first; then run e2fsck -y DEVICE for ext4, xfs_repair DEVICE for xfs, or btrfs "
      "rescue super-recover -y DEVICE",
      "damaged_*"},
     {"btrfs-parts", "the disk is part of a btrfs file system that spans several disks",
-     "attach all of the disks to a Linux machine, run btrfs device scan, mount one of them, then "
-     "pass the data directory to --data-dir"},
+     "attach all of the disks to a Linux machine, run btrfs device scan, mount one of the disks, "
+     "then pass the data directory to --data-dir"},
     {"file-system-bounds", "the file system is larger than its disk",
      "copy the whole disk again (nothing was mounted); if the original is gone, extend a copy to "
      "the size of the file system with truncate -s SIZE COPY (the missing part reads as zeros, and "

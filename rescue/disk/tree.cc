@@ -232,10 +232,10 @@ class Volumes {
         if (!word.empty()) break;
         if (devices.empty()) {
           word = "LVM2_incomplete";
-          why = fmt::format("part of the volume is on a missing disk: {}, {}, previously {}",
-                            Printable(disk.id, 40),
-                            FormatSize(disk.extents * group.text.extent * kSector),
-                            Printable(disk.device, 40));
+          why = fmt::format(
+              "part of the volume is on a missing disk (UUID {}, size {}, last seen as {})",
+              Printable(disk.id, 40), FormatSize(disk.extents * group.text.extent * kSector),
+              Printable(disk.device, 40));
         } else if (devices.size() > 1) {
           word = "LVM2_doubled";
           why = fmt::format("the volume is on both {} and {}: one disk is a copy of the other",

@@ -138,7 +138,7 @@ struct Volume::Parts {
     ASSIGN_OR_RETURN(const bool mounted, IsMounted(place));
     if (mounted) {
       return Fail(ErrorKind::kOther, "not-sealed", "this mount remains: " + place,
-                  "close it manually (umount, dmsetup remove) before you detach the disk");
+                  "close the mount manually (umount, dmsetup remove) before you detach the disk");
     }
     return layers.ProveClosed();
   }

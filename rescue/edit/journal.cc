@@ -172,9 +172,9 @@ Status ReadTail(const ReadableFile& file, Journal& journal) {
 }
 
 std::unexpected<Error> Damaged(std::string_view reason) {
-  return Fail(
-      ErrorKind::kUnfinishedJournal, "journal-damaged", fmt::format("{}", reason),
-      "to keep the changes that it records, move this journal file out of the journal directory");
+  return Fail(ErrorKind::kUnfinishedJournal, "journal-damaged", fmt::format("{}", reason),
+              "to keep the changes that this undo journal records, move the file out of the "
+              "journal directory");
 }
 
 constexpr std::string_view kSuffix = ".journal";
@@ -335,7 +335,7 @@ Result<Journal> ReadJournal(const ReadableFile& file) {
           ErrorKind::kUnfinishedJournal, "journal-version",
           fmt::format("unsupported undo journal version {} (this program supports version {})",
                       header->version.Get(), kJournalVersion),
-          "use the version of etcd-rescue that wrote it");
+          "use the version of etcd-rescue that wrote the undo journal");
     }
     if (sound) journal.flags = header->flags;
     if (!sound && prepared) return Damaged("the journal's header is corrupt");

@@ -12,7 +12,7 @@ std::unexpected<Error> Changed(std::string_view path, std::string_view reason) {
       ErrorKind::kRefused, "changed-since",
       fmt::format("cannot undo: {} {}", Printable(path), reason),
       "undo would destroy data that was written after the change or belongs to another member; to "
-      "continue from the current state, run plan (this undo journal does not block it)");
+      "continue from the current state, run plan (this undo journal does not prevent a new plan)");
 }
 
 std::unexpected<Error> NotRestored(std::string_view path, std::string_view reason) {

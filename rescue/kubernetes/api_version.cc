@@ -31,7 +31,7 @@ constexpr std::pair<std::string_view, void (*)(json&)> kUpgrades[] = {
 
 std::unexpected<Error> NotServed(const json& object) {
   return Fail(ErrorKind::kRefused, "version-not-served",
-              fmt::format("it is stored as {}, which the API server does not serve",
+              fmt::format("the object is stored as {}, which the API server does not serve",
                           Printable(TextAt(object, "apiVersion"))));
 }
 

@@ -197,11 +197,12 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
   const std::string name = Printable(text.substr(0, text.rfind(':')), 60);
   if (provider == "kms") {
     return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
-                fmt::format("only the API server's KMS plugin {} can decrypt it", name));
+                fmt::format("only the API server's KMS plugin {} can decrypt the object", name));
   }
-  return Fail(ErrorKind::kCannotUnlock, "object-encrypted",
-              fmt::format("it is encrypted with the key {} ({})", name, Printable(provider, 20)),
-              "specify the API server's EncryptionConfiguration with --encryption-config FILE");
+  return Fail(
+      ErrorKind::kCannotUnlock, "object-encrypted",
+      fmt::format("the object is encrypted with the key {} ({})", name, Printable(provider, 20)),
+      "specify the API server's EncryptionConfiguration with --encryption-config FILE");
 }
 
 }  // namespace rescue::kubernetes

@@ -202,8 +202,8 @@ Result<json> DecodeStored(ByteView stored, WithStatus with_status) {
   if (!AsText(stored).starts_with(kMagic)) {
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
                 AsText(stored).starts_with(kCborMagic)
-                    ? "it is stored as CBOR, which etcd-rescue cannot decode"
-                    : "it is neither protobuf nor JSON");
+                    ? "the object is stored as CBOR, which etcd-rescue cannot decode"
+                    : "the value is neither protobuf nor JSON");
   }
   ByteView type;
   ByteView raw;
@@ -289,7 +289,8 @@ Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
   const auto metadata = object.find("metadata");
   if (!HasText(object, "apiVersion") || !HasText(object, "kind") || metadata == object.end() ||
       !metadata->is_object() || !HasText(*metadata, "name")) {
-    return Fail(ErrorKind::kDataDamaged, "object-damaged", "it is not a valid Kubernetes object");
+    return Fail(ErrorKind::kDataDamaged, "object-damaged",
+                "the value is not a valid Kubernetes object");
   }
   return object;
 }

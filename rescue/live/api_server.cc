@@ -35,7 +35,7 @@ ApiServer FindApiServer(const datadir::Target& target) {
 std::string BackOffStep(ApiServer state) {
   if (state != ApiServer::kBackOff && state != ApiServer::kStarting) return {};
   return fmt::format(
-      "{} kubelet keeps it in CrashLoopBackOff for up to 5 minutes. Reset the back-off:\n"
+      "{} kubelet keeps the pod in CrashLoopBackOff for up to 5 minutes. Reset the back-off:\n"
       "{}systemctl restart kubelet",
       state == ApiServer::kBackOff ? "kube-apiserver is not running:"
                                    : "if kube-apiserver exits because etcd is unavailable,",

@@ -223,7 +223,8 @@ std::string DescribeMembersOfBackup(const std::vector<Member>& members) {
   std::vector<Peer> peers;
   peers.reserve(members.size());
   for (const Member& member : members) {
-    peers.push_back({.member = member, .unchecked = "addresses in a backup are never probed"});
+    peers.push_back({.member = member,
+                     .unchecked = "etcd-rescue never contacts member addresses found in a backup"});
   }
   return DescribeUnchecked(peers);
 }

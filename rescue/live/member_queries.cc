@@ -47,13 +47,14 @@ PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
   } else if (error.code == failure::kRejected ||
              (error.code == failure::kBroken && completed_handshake)) {
     // etcd closes the connection without an alert if our address is not in our certificate.
-    set(Contact::kRejected, "it rejects this node's peer certificate, or none was found");
+    set(Contact::kRejected,
+        "the member rejects this node's peer certificate, or no certificate was found");
   } else if (error.code == failure::kNotTls) {
     set(Contact::kNoAnswer, "it does not use TLS");
   } else {
     set(Contact::kNoAnswer, error.code == failure::kMalformed
                                 ? "its response is not HTTP"
-                                : "it closed the connection without a response");
+                                : "the member closed the connection without a response");
   }
   return answers;
 }
@@ -129,7 +130,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   const auto cluster_id = raftlog::ParseMemberId(members->Header("x-etcd-cluster-id"));
   if (!cluster_id) {
     answers.contact = Contact::kNoAnswer;
-    answers.problem = "its response is not from etcd";
+    answers.problem = "the response is not from etcd";
     return publish(answers);
   }
   answers.contact = Contact::kAnswered;

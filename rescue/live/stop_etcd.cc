@@ -151,7 +151,7 @@ std::unexpected<Error> Busy(const datadir::Target& target, std::string_view reas
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock the data directory: {}", reason),
               fmt::format("run `etcd-rescue next` to see the state of the cluster. If quorum is "
-                          "lost for good, stop etcd on this node{}{}, then run this again",
+                          "lost for good, stop etcd on this node{}{}, then run this command again",
                           kind.stop.empty() ? "" : ": ", kind.stop));
 }
 
@@ -164,8 +164,9 @@ Status RefuseConnected(const datadir::Target& target, const StuckEtcd& etcd,
         fmt::format(
             "cannot lock the data directory: {} holds the lock, and is not this member's etcd",
             etcd.name),
-        fmt::format("wait for it to exit, or stop it with kill {}; then run this again",
-                    etcd.number));
+        fmt::format(
+            "wait for that process to exit, or stop it with kill {}; then run this command again",
+            etcd.number));
   }
   if (peers.connected.empty() || only_looks) return {};
   return Busy(target,

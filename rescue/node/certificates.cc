@@ -137,11 +137,12 @@ std::vector<std::string> CheckCertificateAddresses(const FileView& view, const L
     }
     if (missing.empty()) continue;
     // `kubeadm certs renew` would copy the old addresses.
-    const std::string fix =
-        layout.kind->renew.contains("kubeadm")
-            ? fmt::format("Move it and its key away, then run `kubeadm init phase certs etcd-{}`",
-                          use.role)
-            : "Issue a certificate that includes this address";
+    const std::string fix = layout.kind->renew.contains("kubeadm")
+                                ? fmt::format(
+                                      "Move the certificate and its key away, then run `kubeadm "
+                                      "init phase certs etcd-{}`",
+                                      use.role)
+                                : "Issue a certificate that includes this address";
     warnings.push_back(
         fmt::format("the {} certificate {} is not valid for {}, so {} will reject it. {}", use.role,
                     Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", "),

@@ -86,8 +86,8 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
                (other->data_dir != said.manifest->data_dir ||
                 other->mounts != said.manifest->mounts)) {
       said.warnings.push_back(
-          fmt::format("{} also starts an etcd, with --data-dir {}; move it elsewhere, because "
-                      "kubelet reads every file in that directory",
+          fmt::format("{} also starts an etcd, with --data-dir {}; move that file elsewhere, "
+                      "because kubelet reads every file in the manifest directory",
                       Printable(node_path), Printable(other->data_dir)));
     }
   }

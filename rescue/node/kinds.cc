@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
 // After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
 constexpr std::string_view kPodIsStopped =
-    "crictl ps --name etcd lists no container, or after 30 seconds";
+    "crictl ps --name etcd lists no container, or 30 seconds have passed";
 constexpr std::string_view kBringEtcdctl = "install it from the etcd release of the same version";
 constexpr std::string_view kRecoverPlaybook =
     "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
@@ -73,8 +73,8 @@ constexpr NodeKind kUnit = {.data_directory = "/var/lib/etcd",
 constexpr NodeKind kClusterApi = {
     .others =
         // A paused cluster deletes nothing yet.
-    "in the management cluster: kubectl -n NAMESPACE delete machine --wait=false, with the "
-    "Machines of all lost nodes at once\n"
+    "in the management cluster: kubectl -n NAMESPACE delete machine --wait=false, naming the "
+    "Machines of all lost nodes in one command\n"
     "then: kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
     "'{\"spec\":{\"paused\":false}}'\n"
     "Cluster API then creates new machines, one at a time",
@@ -86,7 +86,7 @@ constexpr NodeKind kClusterApi = {
 constexpr NodeKind kRancher = {
     .others =
         "in the Rancher management cluster: repeat the kubectl patch that paused the cluster, with "
-        "false\n"
+        "paused set to false\n"
         "in Rancher: delete the machines of all lost nodes; Rancher creates new ones",
     .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
     .hold_back =
@@ -115,8 +115,8 @@ constexpr NodeKind kK3s = {
         "here:  k3s kubectl delete node NODE\n"
         "here:  cat /var/lib/rancher/k3s/server/token\n"
         "there: systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/\n"
-        "there: in /etc/rancher/k3s/config.yaml, set `token` to that token and `server` to "
-        "https://HERE:6443 (and take --server and --cluster-init out of the unit)\n"
+        "there: in /etc/rancher/k3s/config.yaml, set `token` to the token printed above and "
+        "`server` to https://HERE:6443 (and take --server and --cluster-init out of the unit)\n"
         "there: systemctl start k3s",
     .etcdctl =
         "etcdctl --cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
@@ -152,8 +152,8 @@ constexpr NodeKind kRke2 = {
         "here:  cat /var/lib/rancher/rke2/server/token\n"
         "there: systemctl stop rke2-server; rke2-killall.sh; mv /var/lib/rancher/rke2/server/db "
         "/root/\n"
-        "there: in /etc/rancher/rke2/config.yaml, set `token` to that token and `server` to "
-        "https://HERE:9345 (and take --server and --cluster-init out of the unit)\n"
+        "there: in /etc/rancher/rke2/config.yaml, set `token` to the token printed above and "
+        "`server` to https://HERE:9345 (and take --server and --cluster-init out of the unit)\n"
         "there: systemctl start rke2-server",
     .etcdctl =
         "/var/lib/rancher/rke2/bin/crictl -c /var/lib/rancher/rke2/agent/etc/crictl.yaml exec "
@@ -177,8 +177,8 @@ constexpr NodeKind kSet = {.stop = "kubectl scale statefulset etcd --replicas=0"
                            .others =
                                "kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL\n"
                                "kubectl delete pvc data-NAME\n"
-                               "then adjust `replicas` and `start` as above to run that pod too, "
-                               "with --initial-cluster-state=existing",
+                               "then patch `replicas` and `ordinals.start` again so that the new "
+                               "member's pod also runs, with --initial-cluster-state=existing",
                            .places = kRoot};
 
 // Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.
@@ -212,7 +212,7 @@ constexpr NodeKind kKinds[] = {
           // /root is on the read-only root file system.
           .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
           .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
-          .unlock = "it waits for its disk key until you run constellation recover\n"
+          .unlock = "the node waits for its disk key until you run constellation recover\n"
                     "when its serial console shows \"Starting RecoveryServer\", run this on your "
                     "workstation, in the directory with constellation-mastersecret.json, "
                     "constellation-conf.yaml and constellation-state.yaml:\n"
@@ -232,7 +232,7 @@ constexpr NodeKind kKinds[] = {
      .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},
      .stop = "talosctl reboot, then work on the disk; or let apply kill etcd",
      .is_stopped = "the node is down",
-     .start = "nothing to do, Talos starts it automatically",
+     .start = "nothing to do; Talos starts etcd automatically",
      .others =
          "talosctl -n NAME reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\n"
          "if etcd has its own volume (Talos 1.14 and later), use ETCD instead of EPHEMERAL",
@@ -244,13 +244,13 @@ constexpr NodeKind kKinds[] = {
      .signs = {"/var/lib/pacemaker/cib/cib.xml podman-etcd"},
      .others_signs = {kAdmin},
      .stop = "pcs resource disable etcd",
-     .is_stopped = "pcs status lists it as stopped",
+     .is_stopped = "pcs status lists etcd as stopped",
      .start = "pcs resource enable etcd",
      .others = "there: pcs cluster start\n"
                "the node then joins automatically",
-     .refused =
-         "Pacemaker manages this etcd, and forces a new cluster once the other node is fenced; pcs "
-         "status shows what it is waiting for, and pcs resource cleanup etcd makes it retry"},
+     .refused = "Pacemaker manages this etcd, and forces a new cluster once the other node is "
+                "fenced; `pcs status` shows what Pacemaker is waiting for, and `pcs resource "
+                "cleanup etcd` makes it retry"},
     {.name = "openshift",
      .data_directory = "/var/lib/etcd",
      .signs = {"/etc/kubernetes/static-pod-resources", "/etc/kubernetes/manifests/etcd-pod.yaml",
@@ -281,7 +281,7 @@ constexpr NodeKind kKinds[] = {
      .is_stopped = "docker ps does not list etcd",
      .start = "docker start etcd",
      .others = "take NAME out of cluster.yml, then run rke up\n"
-               "add it again with an empty /var/lib/etcd, then run rke up",
+               "add the node again with an empty /var/lib/etcd, then run rke up",
      .etcdctl = "docker exec etcd etcdctl",
      .told = Told::kByRow},
     // On Ubuntu and RHEL. It lets etcdadm install to /usr/bin, others to /opt/bin.
@@ -301,7 +301,7 @@ constexpr NodeKind kKinds[] = {
               "here:  v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')\n"
               "here:  echo \"etcdadm download --version $v && etcdadm join https://HERE:2379 "
               "--version $v\"\n"
-              "there: run the command that this prints",
+              "there: run the join command that the previous step prints",
           .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
                        "data directory",
           .etcdctl = "/opt/bin/etcdctl.sh",
@@ -349,7 +349,7 @@ constexpr NodeKind kKinds[] = {
                    "--ignore-not-found\n"
                    "here:  k=$(kubeadm init phase upload-certs --upload-certs | tail -1)\n"
                    "here:  kubeadm token create --print-join-command --certificate-key $k\n"
-                   "there: run the command that this prints",
+                   "there: run the join command that the previous step prints",
          .annotation = "kubeadm.alpha.kubernetes.io/cri-socket"}),
     // Nothing of Kubernetes is there, and nothing says how etcd is started.
     {.name = "plain", .data_directory = "/var/lib/etcd"},
@@ -391,21 +391,20 @@ constexpr NodeKind kKinds[] = {
     With(kK3s, With(kRancher, {.name = "rancher-k3s",
                                .signs = {"/etc/rancher/k3s/config.yaml.d/50-rancher.yaml"}})),
     // Alpine.
-    With(kK3s,
-         {.name = "k3s-openrc",
-          .signs = {"/etc/init.d/k3s"},
-          .unit = "/etc/init.d/k3s",
-          .stop = "rc-service k3s stop",
-          .is_stopped = "rc-service k3s status prints stopped",
-          .start = "rc-service k3s start",
-          .renew = "on each server: rc-service k3s restart",
-          .others =
-              "here:  k3s kubectl delete node NODE\n"
-              "here:  cat /var/lib/rancher/k3s/server/token\n"
-              "there: rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/\n"
-              "there: in /etc/rancher/k3s/config.yaml, set `token` to that token and `server` to "
-              "https://HERE:6443 (and take --server and --cluster-init out of /etc/init.d/k3s)\n"
-              "there: rc-service k3s start"}),
+    With(kK3s, {.name = "k3s-openrc",
+                .signs = {"/etc/init.d/k3s"},
+                .unit = "/etc/init.d/k3s",
+                .stop = "rc-service k3s stop",
+                .is_stopped = "rc-service k3s status prints stopped",
+                .start = "rc-service k3s start",
+                .renew = "on each server: rc-service k3s restart",
+                .others = "here:  k3s kubectl delete node NODE\n"
+                          "here:  cat /var/lib/rancher/k3s/server/token\n"
+                          "there: rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/\n"
+                          "there: in /etc/rancher/k3s/config.yaml, set `token` to the token "
+                          "printed above and `server` to https://HERE:6443 (and take --server and "
+                          "--cluster-init out of /etc/init.d/k3s)\n"
+                          "there: rc-service k3s start"}),
     With(kK3s, {.name = "k3s"}),
     With(kRke2, With(kRancher, {.name = "rancher-rke2",
                                 .signs = {"/etc/rancher/rke2/config.yaml.d/50-rancher.yaml"}})),
@@ -450,7 +449,7 @@ constexpr NodeKind kKinds[] = {
                "there: snap remove --purge k8s; snap install k8s --classic --channel=TRACKING, "
                "with the channel that snap list shows\n"
                "here:  k8s get-join-token NAME\n"
-               "there: k8s join-cluster with the token that this prints",
+               "there: k8s join-cluster with the token that the previous step prints",
      .etcdctl = "etcdctl --endpoints=https://127.0.0.1:2379 "
                 "--cacert=/var/snap/k8s/common/var/lib/etcd/ca.crt "
                 "--cert=/var/snap/k8s/common/var/lib/etcd/server.crt "
@@ -501,7 +500,7 @@ constexpr NodeKind kKinds[] = {
      // gardener/etcd-wrapper, docs/deployment/ops.md
      .no_etcdctl =
          "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, with the operations image of "
-         "etcd-wrapper; in it, print-etcd-cheatsheet shows the arguments for etcdctl",
+         "etcd-wrapper; in that container, print-etcd-cheatsheet shows the arguments for etcdctl",
      .places = kRoot},
     With(kSet,
          {.name = "bitnami",
@@ -539,22 +538,22 @@ constexpr NodeKind kKinds[] = {
           .undone_by = "Kubermatic's controller reverts changes to the StatefulSet",
           .hold_back =
               "kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":true}}'"}),
-    With(
-        kSet,
-        {.name = "k3k",
-         .data_directory = "/server/db/etcd",
-         .stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
-         .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
-         .start = "run only the survivor's pod (ordinal N):\n"
-                  "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
-                  "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-         .others = "empty the volumes of the lost members, and create the directory server/db/etcd "
-                   "in the volume of pod 0, which would otherwise start a new cluster\n"
-                   "kubectl -n k3k-system scale deployment k3k --replicas=1\n"
-                   "the controller then starts the pods, and they join",
-         .undone_by = "k3k's controller reverts changes to the StatefulSet",
-         .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
-         .tombstone = "tombstone"}),
+    With(kSet,
+         {.name = "k3k",
+          .data_directory = "/server/db/etcd",
+          .stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
+          .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
+          .start = "run only the survivor's pod (ordinal N):\n"
+                   "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
+                   "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
+          .others =
+              "empty the volumes of the lost members, and create the directory server/db/etcd in "
+              "the volume of pod 0; without that directory, pod 0 would start a new cluster\n"
+              "kubectl -n k3k-system scale deployment k3k --replicas=1\n"
+              "the controller then starts the pods, and they join",
+          .undone_by = "k3k's controller reverts changes to the StatefulSet",
+          .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
+          .tombstone = "tombstone"}),
     With(
         kSet,
         {.name = "statefulset-volume", .data_directory = "/volumes/*/*/mount", .places = kNowhere}),

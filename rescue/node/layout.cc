@@ -20,7 +20,7 @@ std::string Shown(std::string_view path) {
 Error NoDataDirectory(std::string_view where, std::string_view why = {}) {
   return {ErrorKind::kDataDamaged, "no-data-directory",
           fmt::format("cannot find the data directory: no member/ in {}{}", where, why),
-          "if it is elsewhere on the disk, specify it with --data-dir"};
+          "if the data directory is elsewhere on the disk, specify it with --data-dir"};
 }
 
 // What kubeadm saves before an upgrade, and K3s and RKE2 before they restore a snapshot; then where
@@ -250,9 +250,10 @@ class Search {
         if (other.instead != used.data_directory || !HoldsMember(view_, other.data_directory)) {
           continue;
         }
-        used.warnings.push_back(fmt::format(
-            "there is another data directory in {}, which is not touched; the node's etcd uses {}",
-            shown(other.data_directory), shown(used.data_directory)));
+        used.warnings.push_back(
+            fmt::format("there is another data directory in {}, which is left unchanged; the "
+                        "node's etcd uses {}",
+                        shown(other.data_directory), shown(used.data_directory)));
       }
     }
   }

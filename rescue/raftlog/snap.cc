@@ -18,7 +18,7 @@ std::optional<std::uint64_t> ParseDatabaseName(std::string_view file_name) {
 
 std::unexpected<Error> BadSnap(const std::string& code, std::string why) {
   return Fail(ErrorKind::kDataDamaged, code, "read .snap file: " + std::move(why),
-              "etcd renames such a file to *.broken and uses the previous .snap file");
+              "etcd renames an unreadable .snap file to *.broken and uses the previous one");
 }
 
 constexpr std::size_t kMaxStoreDepth = 128;

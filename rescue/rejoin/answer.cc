@@ -31,7 +31,7 @@ std::vector<std::string> StepsOf(const Outcome& outcome) {
       "{}, and let it copy {}",
       outcome.unit.empty() ? "wait for etcd to start" : "start " + Printable(outcome.unit),
       FormatSize(plan.db_size)));
-  steps.emplace_back("promote it, and compare its hash with the leader's");
+  steps.emplace_back("promote the learner, and compare its hash with the leader's");
   return steps;
 }
 

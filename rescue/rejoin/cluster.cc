@@ -158,8 +158,8 @@ std::vector<std::string> EndpointsOf(const raftlog::Member& member) {
 std::unexpected<Error> NoCluster(std::string_view code, const std::vector<std::string>& problems) {
   return Fail(ErrorKind::kRefused, code,
               fmt::format("rejoin: no other member has a leader: {}", fmt::join(problems, "; ")),
-              "start the other members, or specify a running member with --endpoints. If they are "
-              "lost, run `etcd-rescue plan` on the member with the newest data");
+              "start the other members, or specify a running member with --endpoints. If those "
+              "members are lost, run `etcd-rescue plan` on the member with the newest data");
 }
 
 std::unexpected<Error> ExplainAccess(Error error) {
@@ -267,7 +267,7 @@ Result<Cluster> ClusterWatcher::Survey() {
 Result<bool> ClusterWatcher::HashesMatch(const std::string& endpoint,
                                          const std::string& other) const {
   Error error(ErrorKind::kOther, "hashes-unknown",
-              "the members never had the same compact revision");
+              "the members' compact revisions differed in every attempt");
   int mismatches = 0;
   for (int attempt = 0; attempt < kMaxHashAttempts; ++attempt) {
     const auto matches = CompareOnce(client_, {endpoint, other});

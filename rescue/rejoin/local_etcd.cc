@@ -64,13 +64,13 @@ bool StartUnit(const std::string& unit) {
 std::string HowToStart(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
   if (datadir::StartsPod(target)) {
-    return "kubelet starts it within 5 minutes; `systemctl restart kubelet` skips the back-off";
+    return "kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off";
   }
   if (kind.stop.starts_with("kubectl scale")) {
-    return "kubelet starts it within 5 minutes; deleting etcd's pod skips the back-off";
+    return "kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off";
   }
-  if (kind.start.empty()) return "start it with its usual flags, unless a supervisor restarts it";
-  return fmt::format("start it, unless a supervisor restarts it: {}", kind.start);
+  if (kind.start.empty()) return "start etcd with its usual flags, unless a supervisor restarts it";
+  return fmt::format("start etcd, unless a supervisor restarts it: {}", kind.start);
 }
 
 }  // namespace rescue::rejoin

@@ -65,8 +65,9 @@ Status CheckNode(const datadir::Target& target) {
     return refuse("this is the disk of another node", "boot that node, and run rejoin there");
   }
   if (!layout.covered_by.empty()) {
-    return refuse(fmt::format("the volume {} is not mounted there", Printable(layout.covered_by)),
-                  "mount etcd's volume, then run this again");
+    return refuse(fmt::format("the volume {} is not mounted over this directory",
+                              Printable(layout.covered_by)),
+                  "mount etcd's volume, then run this command again");
   }
   if (!layout.instead.empty()) {
     return refuse(fmt::format("the node's etcd uses /{}", Printable(layout.instead)),
@@ -77,7 +78,7 @@ Status CheckNode(const datadir::Target& target) {
   return Fail(
       ErrorKind::kRefused, "force-new-cluster",
       "rejoin: etcd is started with --force-new-cluster, so it would leave the cluster",
-      fmt::format("remove {}, restart etcd, and run this again",
+      fmt::format("remove {}, restart etcd, and run this command again",
                   where == layout.etcd->where.end() ? "that flag" : Printable(where->second, 200)));
 }
 

@@ -19,8 +19,8 @@ Result<bool> AskAgain(const Status& sent) {
   if (sent) return false;
   if (!EtcdSaid(sent.error(), "unhealthy cluster")) return Fail(sent.error());
   return Fail(ErrorKind::kOther, kUnhealthy,
-              "etcd accepts no new member until it has been connected to the other voters for 5 "
-              "s; if one of them is down, start it or run rejoin there");
+              "etcd accepts no new member until it has been connected to the other voters for 5 s; "
+              "if a voter is down, start it or run rejoin on its node");
 }
 
 Status CheckTurn(const Cluster& cluster, const std::vector<std::string>& own_urls) {
@@ -89,8 +89,8 @@ Status Membership::WaitForTurn() {
         };
         if (std::ranges::any_of(cluster.members, has_changed)) {
           return Fail(ErrorKind::kRefused, "plan-stale",
-                      "rejoin: this member has come back since the plan was made",
-                      "run the same command again to check its health");
+                      "rejoin: this member has come back online since the plan was made",
+                      "run the same command again to check the member's health");
         }
         RETURN_IF_ERROR(CheckQuorum(cluster, old_id()));
         return true;
@@ -192,7 +192,7 @@ Status Membership::Promote(std::uint64_t id) {
 }
 
 Result<std::size_t> Membership::Verify(std::uint64_t id) {
-  waiter_.Say("comparing its hash with the leader's");
+  waiter_.Say("comparing the new member's hash with the leader's");
   std::size_t voters = 0;
   RETURN_IF_ERROR(Repeat([&](const Cluster& cluster) -> Result<bool> {
     ASSIGN_OR_RETURN(ClusterMember own, FindNewMember(cluster, id));
@@ -214,8 +214,8 @@ Result<std::size_t> Membership::Verify(std::uint64_t id) {
     return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
                 fmt::format("rejoin: the new member's hash differs from that of {}",
                             report::NameOf(reference.member)),
-                "one of them is corrupt: `etcdctl endpoint hashkv --cluster` shows which members "
-                "agree. Run rejoin on the member that differs");
+                "one of the two members is corrupt: `etcdctl endpoint hashkv --cluster` shows "
+                "which members agree. Run rejoin on the member that differs");
   }));
   return voters;
 }

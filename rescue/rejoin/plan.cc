@@ -59,16 +59,18 @@ Status CheckHasLearners(const Cluster& cluster) {
 
 std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
                            const ClusterMember* own, Health health) {
-  if (health == Health::kCorrupt) return "its data differs from that of the other members";
-  if (health == Health::kLagging) return "it does not catch up with the leader";
-  if (!local.has_data) return "it has no data";
+  if (health == Health::kCorrupt)
+    return "this member's data differs from that of the other members";
+  if (health == Health::kLagging) return "this member is not catching up with the leader";
+  if (!local.has_data) return "this member has no data";
   if (local.cluster_id != 0 && local.cluster_id != cluster.id) {
-    return "its data belongs to another cluster";
+    return "this member's data belongs to another cluster";
   }
   if (own == nullptr || (local.id != 0 && local.id != own->member.id)) {
-    return "it was removed from the cluster";
+    return "this member was removed from the cluster";
   }
-  return own->status ? "it does not follow the cluster's leader" : "it does not respond";
+  return own->status ? "this member does not follow the cluster's leader"
+                     : "this member does not respond";
 }
 
 std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& cluster,
@@ -76,8 +78,9 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
   std::vector<std::string> warnings;
   // This is no refusal, because the version may come from an image tag that is not etcd's.
   if (const unsigned own = etcd::MinorOf(local.version); own != 0 && own < VersionOf(cluster)) {
-    warnings.push_back(fmt::format("this node seems to start {}, which cannot join a cluster of {}",
-                                   etcd::ReleaseOf(own), etcd::ReleaseOf(VersionOf(cluster))));
+    warnings.push_back(fmt::format(
+        "this node appears to be configured to run {}, which cannot join a cluster of {}",
+        etcd::ReleaseOf(own), etcd::ReleaseOf(VersionOf(cluster))));
   }
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id) continue;
@@ -85,11 +88,13 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
     if (each.member.is_learner) {
       warnings.push_back(fmt::format("{} is joining; this member waits for its turn", name));
     } else if (!cluster.FollowsLeader(each)) {
-      warnings.push_back(fmt::format(
-          "{} is down too. Older etcd releases refuse to add a member until it is back or removed",
-          name));
+      warnings.push_back(
+          fmt::format("{} is down too. Older etcd releases refuse to add a member until the "
+                      "unreachable member is back or removed",
+                      name));
     } else if (cluster.IsCorrupt(each.member.id)) {
-      warnings.push_back(fmt::format("{} has a CORRUPT alarm: run rejoin there afterwards", name));
+      warnings.push_back(
+          fmt::format("{} has a CORRUPT alarm: run rejoin on that member afterwards", name));
     }
   }
   if (cluster.IsCorrupt(0)) {
@@ -145,15 +150,15 @@ Status CheckQuorum(const Cluster& cluster, std::uint64_t own_id) {
     message += fmt::format("; {}: {}", report::NameOf(each.member), each.error->message);
   }
   return Fail(ErrorKind::kRefused, "no-quorum", message,
-              "start the other members first. If they are lost, run `etcd-rescue plan` on the "
-              "member with the newest data");
+              "start the other members first. If those members are lost, run `etcd-rescue plan` on "
+              "the member with the newest data");
 }
 
 std::unexpected<Error> OnlyMember() {
   return Fail(ErrorKind::kRefused, "only-member",
               "rejoin: this is the only member, so there is no cluster to copy the data from",
-              "run `etcd-rescue diagnose` to find a repair in place. If the cluster runs on other "
-              "machines, specify one of them with --endpoints");
+              "run `etcd-rescue diagnose` to find out how to repair this member from its own data. "
+              "If the cluster runs on other machines, specify one of them with --endpoints");
 }
 
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health) {
@@ -181,8 +186,8 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
       return Fail(ErrorKind::kRefused, "member-healthy",
                   fmt::format("rejoin: {} is a healthy member with the same data as the others",
                               Printable(plan.name, 40)),
-                  "nothing needs to be done here. To move it into another cluster, specify a "
-                  "member of that cluster with --endpoints");
+                  "nothing needs to be done here. To move this member into another cluster, "
+                  "specify a member of that cluster with --endpoints");
     }
     RETURN_IF_ERROR(CheckQuorum(cluster, own_id));
     RETURN_IF_ERROR(CheckAlarms(cluster, own_id));
@@ -198,7 +203,7 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.db_size = cluster.leader().status->db_size;
   plan.has_data = local.has_data;
   plan.kills_etcd = local.is_running && !plan.continues;
-  plan.reason = plan.continues ? "it has already been added, but has not been verified yet"
+  plan.reason = plan.continues ? "this member has already been added, but has not been verified yet"
                                : DescribeReason(local, cluster, own, health);
   plan.warnings = FindWarnings(local, cluster, own_id);
   return plan;

@@ -106,9 +106,10 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   };
   const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
   if (layout != nullptr && !layout->moved_manifest.empty()) {
-    return say(fmt::format(
-        "its manifest was moved to {}, but kubelet has not stopped it; apply kills it with SIGKILL",
-        Printable(layout->moved_manifest, 200)));
+    return say(
+        fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
+                    "kills it with SIGKILL",
+                    Printable(layout->moved_manifest, 200)));
   }
   const std::string stop(outcome.kind->stop);
   if (!CanTakeOver(*outcome.plan)) {
@@ -361,7 +362,7 @@ Status CheckUndo(const Outcome& outcome) {
   if (perhaps) return {};
   return Fail(ErrorKind::kRefused, "changed-since",
               "undo: etcd has used the data since the rescue, and its new writes would be lost",
-              "keep the rescue, and run `etcd-rescue next` to see the remaining steps");
+              "keep the recovered data, and run `etcd-rescue next` to see the remaining steps");
 }
 
 std::string AddedFlags(const Outcome& outcome) {

@@ -80,11 +80,12 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
   const std::uint64_t most = survivor.backend + survivor.log_only;
   switch (Compare(listing.newest.revision, survivor)) {
     case WhoHasMore::kBackup:
-      Row(lines, "newer data", "the backup, by at least {} revisions",
+      Row(lines, "newer data", "the backup is ahead by at least {} revisions",
           listing.newest.revision - most);
       break;
     case WhoHasMore::kSurvivor:
-      Row(lines, "newer data", "the survivor, by {} to {} revisions, which a restore would lose",
+      Row(lines, "newer data",
+          "the survivor is ahead by {} to {} revisions, which a restore would lose",
           survivor.backend - listing.newest.revision, most - listing.newest.revision);
       break;
     case WhoHasMore::kSame:

@@ -61,8 +61,8 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   const bool other = question.profile == disk::Profile::kLuks2 || opened;
   if (other && !LooksLikeConstellation(question)) {
     safety.because.emplace_back(
-        "neither the LUKS token nor the layout belongs to a kind of node whose boot checks are "
-        "known");
+        "neither the LUKS token nor the directory layout matches a distribution whose boot checks "
+        "etcd-rescue knows");
     return safety;
   }
   safety.because = disk::NodeObjections(*question.header);

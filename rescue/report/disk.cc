@@ -191,8 +191,8 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
 }
 
 std::string Describe(const disk::UnlockCost& cost) {
-  return fmt::format("unlocking needs {} of memory; key slots: {}", FormatSize(cost.memory),
-                     cost.key_slots);
+  return fmt::format("unlocking needs {} of memory and tries up to {} key slot(s)",
+                     FormatSize(cost.memory), cost.key_slots);
 }
 
 }  // namespace rescue::report

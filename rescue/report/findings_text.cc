@@ -167,7 +167,7 @@ TextLines ToText(const etcd::KeyListing& range) {
       range.keys.size() == range.matching
           ? fmt::format("{} keys", range.matching)
           : fmt::format("the first {} of {} keys", range.keys.size(), range.matching);
-  lines.push_back(fmt::format("{} at revision {}; history has revisions {} to {}", count,
+  lines.push_back(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
                               range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
                               range.latest_revision));
   return lines;
@@ -213,7 +213,7 @@ TextLines ToText(const etcd::MembershipAudit& audit) {
   }
   lines.push_back(MemberLine("as of Raft index", "", cells));
   lines.emplace_back();
-  lines.emplace_back("* the survivor; ! the membership records differ");
+  lines.emplace_back("* marks the survivor; ! marks a member whose records differ");
   for (const auto& row : audit.rows) {
     if (row.peer_urls.empty()) continue;
     lines.push_back(fmt::format("{} {}", Hex16(row.id), fmt::join(row.peer_urls, ", ")));

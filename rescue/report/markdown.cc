@@ -155,8 +155,8 @@ std::string Page(const KeptReport& report, bool runs) {
     return fmt::format(
         "# The last rescue has no report\n"
         "\n"
-        "It started on {} and stopped before it wrote its report.\n"
-        "To check whether it completed, run `etcd-rescue verify` while etcd is stopped.\n",
+        "The rescue started on {} and stopped before it wrote its report.\n"
+        "To check whether the rescue completed, run `etcd-rescue verify` while etcd is stopped.\n",
         FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"));
   }
   if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};

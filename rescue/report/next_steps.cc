@@ -13,8 +13,8 @@ using raftlog::Member;
 // `rejoin` needs learners, which etcd has had since 3.4.
 constexpr std::string_view kWithoutLearners =
     "here:  etcdctl member add NAME --peer-urls=URL\n"
-    "there: start etcd (same version) with an empty data directory and the settings that this "
-    "prints";
+    "there: start etcd (same version) with an empty data directory and the settings that member "
+    "add prints";
 
 // Returns the commands that bring the lost members back.
 std::string JoinCommands(const Outcome& outcome, const Member& survivor,
@@ -153,8 +153,8 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
     const bool runs_target =
         etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
     steps.push_back(fmt::format(
-        "{}wait 10 seconds for etcd to finish the downgrade to {}: a member added earlier cannot "
-        "join",
+        "{}wait 10 seconds for etcd to finish the downgrade to {}: a member that is added during "
+        "the downgrade cannot join",
         runs_target ? "" : "once this member runs the older version, ", found->DowngradeTarget()));
   }
   if (IsFull(outcome)) {

@@ -68,7 +68,7 @@ constexpr ManagedKind kManagedKinds[] = {
      "here:  k8s remove-node --force NAME\n"
      "there: snap remove --purge k8s, then install it again from the same channel\n"
      "here:  k8s get-join-token NAME\n"
-     "there: k8s join-cluster with the token that this prints"},
+     "there: k8s join-cluster with the token that the previous step prints"},
     {{"charmed-kubernetes"},
      "Juju",
      "on the Juju client: juju remove-unit --force etcd/N, with this unit's number\n"

@@ -39,7 +39,7 @@ std::string FinishJoin(const WayBack& way, const Member& survivor, const MemberN
   const std::string name = NameOf(added.member);
   // Without quorum, etcd can neither remove that member nor let it join again.
   if (!way.diagnosis.serves) {
-    return fmt::format("start {}, which was added as a voting member; if that is impossible:\n{}",
+    return fmt::format("start {}, which was added as a voting member; if it cannot be started:\n{}",
                        name, way.plan);
   }
   Member member = added.member;
@@ -47,8 +47,11 @@ std::string FinishJoin(const WayBack& way, const Member& survivor, const MemberN
   std::string step = fmt::format("{} was added and has not started:\n{}", name,
                                  JoinCommands(way, survivor, member));
   if (!added.member.name.empty() || !way.kind->compacts) return step;
-  return fmt::format("{}\nif it cannot be started at that address:\n{}{} member remove {}", step,
-                     kHere, way.etcdctl, raftlog::FormatMemberId(added.member.id));
+  return fmt::format(
+      "{}\n"
+      "if the member cannot be started at that address:\n"
+      "{}{} member remove {}",
+      step, kHere, way.etcdctl, raftlog::FormatMemberId(added.member.id));
 }
 
 // Whether the diagnosis has to be acted on before members can come back.

@@ -128,7 +128,7 @@ std::expected<Call, BadCall> ReadCall(Record record) {
   const json& message = *parsed;
   if (message.is_array()) {
     return Bad(kInvalidRequest, nullptr, "no-batches",
-               "batches are not supported; send one call per record");
+               "JSON-RPC batches are not supported; send one request per record");
   }
   if (!message.is_object())
     return Bad(kInvalidRequest, nullptr, "bad-call", "expected a JSON object");

@@ -69,7 +69,7 @@ Result<std::string> ChoosePort(const PortFacts& facts) {
               asked == kRpc ? "cannot find a port for JSON-RPC: the machine has no serial port"
                             : "cannot find a port for JSON-RPC: the virtio-serial port "
                               "org.etcd-rescue.0 does not exist, and no other port was specified",
-              "add the port to the machine, or specify a device with --port");
+              "add the port to the virtual machine, or specify a device with --port");
 }
 
 Line::~Line() { Close(); }

@@ -32,7 +32,7 @@ std::unexpected<Error> BadKey(std::string_view why) {
 std::unexpected<Error> BadSignatures(std::string_view why) {
   return Fail(ErrorKind::kCannotUnlock, "bad-image-signature",
               fmt::format("cannot read the rescue image's PCR signatures: {}", why),
-              "build the image with a signing key, as image/build does");
+              "build the rescue image with a signing key, as the image/build script does");
 }
 
 // Of an RSA key: one of its two numbers.

@@ -149,12 +149,12 @@ Result<SealedBlob> DecodeBlob(ByteView bytes) {
   }
   if (header->version != kBlobVersion) {
     return BadBlob(
-        fmt::format("it has format version {}, but this program supports only version {}",
+        fmt::format("the data has format version {}, but this program supports only version {}",
                     header->version.Get(), kBlobVersion));
   }
   if (bytes.size() > kMaxBlob || header->size < sizeof(Header) + sizeof(PolicyDigest) ||
       header->size > bytes.size()) {
-    return BadBlob(fmt::format("it is truncated: found {} bytes, expected {}", bytes.size(),
+    return BadBlob(fmt::format("the data is truncated: found {} bytes, expected {}", bytes.size(),
                                header->size.Get()));
   }
   // What follows is not part of it: an NV index may be larger than what it holds.
@@ -165,10 +165,10 @@ Result<SealedBlob> DecodeBlob(ByteView bytes) {
   }
   constexpr std::uint8_t kFlags = kFlagPin | kFlagImage | kFlagIdentity;
   if (!IsKnown(header->kind) || (header->flags & ~kFlags) != 0) {
-    return BadBlob("it needs a newer version of etcd-rescue");
+    return BadBlob("its format requires a newer version of etcd-rescue");
   }
   if ((header->literal >> kPcrKernelConfig & 1) == 0 || header->literal >> kPcrCount != 0) {
-    return BadBlob("it is not bound to PCR 12");
+    return BadBlob("the secret is not bound to PCR 12");
   }
   return ReadFields(*header, covered.subspan(sizeof(Header)));
 }

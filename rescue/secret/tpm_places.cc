@@ -29,7 +29,8 @@ std::unexpected<Error> FailEsp(std::string_view what, int error) {
   if (error == EROFS || error == EACCES) {
     return Fail(ErrorKind::kRefused, "read-only",
                 fmt::format("cannot {} the EFI system partition: the boot disk is read-only", what),
-                "attach the boot disk read-write, or seal the secret to nv or console");
+                "attach the boot disk read-write, or store the sealed secret elsewhere (--to nv or "
+                "--to console)");
   }
   return Fail(ErrorKind::kOther, "esp",
               fmt::format("cannot {} the EFI system partition: {}", what, std::strerror(error)));
@@ -204,7 +205,7 @@ Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
     return Fail(ErrorKind::kRefused, "exists",
                 fmt::format("cannot write {} on the EFI system partition: the file already exists",
                             kBlobOnEsp),
-                "replace it with --replace (in a job: \"replace\": true)");
+                "to overwrite the file, add --replace (in a job file: \"replace\": true)");
   }
   const std::string folder = ParentPath(path);
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return FailEsp("write to", errno);

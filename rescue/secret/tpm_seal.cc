@@ -110,11 +110,11 @@ Status CheckTpm(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob) {
   }
   if (identity) {
     return Refused(
-        "tpm-other", "it was sealed to the TPM of another machine",
-        "use it on the machine where it was sealed, or seal the secret again on this machine");
+        "tpm-other", "the secret was sealed to the TPM of another machine",
+        "use the secret on the machine where it was sealed, or seal it again on this machine");
   }
   return Refused("tpm-other",
-                 "it was sealed to another TPM, or this TPM has been cleared since then",
+                 "the secret was sealed to another TPM, or this TPM was cleared after sealing",
                  "supply the secret without the TPM, and seal it again");
 }
 
@@ -142,9 +142,9 @@ Status CheckLiteralPcrs(const PcrValues& now, const PcrValues& sealed) {
                     words.empty() ? "" : "; ", number, Meaning(number), ToHex(is), ToHex(value));
   }
   if (code.empty()) return {};
-  return Refused(
-      code, words,
-      "boot the image exactly as it was booted when the secret was sealed, with nothing added");
+  return Refused(code, words,
+                 "boot the rescue image with the settings that were used when the secret was "
+                 "sealed, and add nothing");
 }
 
 Status CheckImageKey(const ImageKey& key, const SealedBlob& blob) {
@@ -284,7 +284,8 @@ std::unexpected<Error> ExplainUnseal(const Tpm& tpm, TSS2_RC code) {
     }
     case TPM2_RC_POLICY_FAIL:
     case TPM2_RC_POLICY:
-      return Refused("bad-tpm-blob", "it has been modified and no longer matches its TPM policy",
+      return Refused("bad-tpm-blob",
+                     "the sealed data has been modified and no longer matches its TPM policy",
                      kSealAgain);
     default:
       return FailTpm("unseal the secret", code);
@@ -295,7 +296,8 @@ Result<TpmHandle> LoadObject(const Tpm& tpm, ESYS_TR storage_key, const SealedBl
   TPM2B_PUBLIC public_area{};
   TPM2B_PRIVATE private_area{};
   const auto changed = [] {
-    return Refused("bad-tpm-blob", "it has been modified since the TPM created it", kSealAgain);
+    return Refused("bad-tpm-blob", "the sealed data has been modified since the TPM created it",
+                   kSealAgain);
   };
   if (!Unmarshalled(Tss2_MU_TPM2B_PUBLIC_Unmarshal, blob.public_area, public_area) ||
       !Unmarshalled(Tss2_MU_TPM2B_PRIVATE_Unmarshal, blob.private_area, private_area)) {
@@ -313,7 +315,7 @@ Result<TpmHandle> LoadObject(const Tpm& tpm, ESYS_TR storage_key, const SealedBl
 Status SetPin(const Tpm& tpm, ESYS_TR object, const UnsealOptions& options) {
   if (!options.pin) {
     return Refused(
-        "tpm-pin-needed", "it was sealed with a PIN, and none was given",
+        "tpm-pin-needed", "the secret was sealed with a PIN, and none was given",
         "run this command in a terminal to type the PIN, or pass the PIN with --pin FILE");
   }
   ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
@@ -362,10 +364,10 @@ Result<PcrValues> LiteralValues(const Tpm& tpm, const SealOptions& options) {
     return tpm.ReadPcrs(numbers);
   }
   if (options.secure_boot) {
-    return Fail(
-        ErrorKind::kUsage, "no-pcr-value",
-        "cannot seal the secret: the value of PCR 7 in the rescue image's boot is unknown here",
-        "seal the secret from within the booted rescue image, or do not bind it to PCR 7");
+    return Fail(ErrorKind::kUsage, "no-pcr-value",
+                "cannot seal the secret: this system cannot predict the value that PCR 7 has when "
+                "the rescue image boots",
+                "seal the secret from within the booted rescue image, or do not bind it to PCR 7");
   }
   return PcrValues{{kPcrKernelConfig, PcrValue{}}};
 }

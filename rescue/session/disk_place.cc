@@ -147,10 +147,11 @@ Result<std::string> Disk::Find() {
 Status Disk::CheckConsent() {
   const std::string& consent = asked().consent_uuid;
   if (!consent.empty() && !disk::HasUuid(found_, consent)) {
-    return Fail(ErrorKind::kRefused, "no-consent",
-                fmt::format("refusing to use {}: its UUID is {}, but the job's consent is for {}",
-                            found_.path, found_.inside.uuid, consent),
-                "correct the UUID in the consent field, or attach the disk with that UUID");
+    return Fail(
+        ErrorKind::kRefused, "no-consent",
+        fmt::format("refusing to use {}: its UUID is {}, but the job file's consent is for {}",
+                    found_.path, found_.inside.uuid, consent),
+        "correct the UUID in the consent field, or attach the disk with that UUID");
   }
   if (!found_.unwritable) {
     ASSIGN_OR_RETURN(const auto beside, disk::FindBeside(found_));
@@ -227,7 +228,7 @@ Status Disk::FindKey() {
   if (encrypted_.front().unlocked->own_data_only && RestoresBackup(context_.request)) {
     return Fail(ErrorKind::kRefused, "own-data-only",
                 "refusing to restore a backup with a secret that was sealed to the TPM without a "
-                "PIN: anyone who can submit jobs to this machine could supply the backup",
+                "PIN: anyone who can submit rescue jobs to this machine could supply the backup",
                 "provide the master secret directly, or seal it with a PIN");
   }
   if (MayHoldVolumes()) {
@@ -270,7 +271,7 @@ Status Disk::FindInside(Status closed) {
       if (!one.unlocked) shut.push_back(one.disk.path);
     }
     Error& error = closed.error();
-    error.message = fmt::format("{}; it may be on {}, which this secret does not unlock",
+    error.message = fmt::format("{}; etcd's data may be on {}, which this secret does not unlock",
                                 inside.error().message, fmt::join(shut, ", or "));
     error.hint =
         "also enter the passphrase of that disk; on the command line, use --key-file FILE with one "

@@ -118,8 +118,8 @@ std::string UnfinishedMove(const datadir::Target& target, const report::Outcome&
   if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
   const node::NodeKind& kind = *target.places.kind;
   return fmt::format(
-      "{} still exists and has all the data: the migration from SQLite to etcd did not finish, "
-      "because {} renames that file when it does. To try again: {}; move {} away; {}",
+      "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
+      "renames that file after a complete migration). To try again: {}; move {} away; {}",
       target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
 }
 

@@ -46,14 +46,15 @@ constexpr Option kOptions[] = {
      "the disk with etcd's data, or 'auto' if there is only one; can be a device, an image file, a "
      "logical volume (VG/LV), UUID=, LABEL= or SERIAL=",
      [](Request& request) -> Slot { return DiskName{&DiskOf(request).name}; },
-     "the disk with etcd's data; default: the only such disk"},
+     "the disk with etcd's data; default: detected, if only one disk has etcd data"},
     {"", "consent", "", kOfJobs,
-     "the only disk that the job may change, identified by the UUID of its LUKS header, file "
-     "system, partition, partition table, logical volume or volume group",
+     "the only disk that the rescue job may change, identified by the UUID of its LUKS header, "
+     "file system, partition, partition table, logical volume or volume group",
      [](Request& request) -> Slot { return DiskUuid{&DiskOf(request).consent_uuid}; }},
     {"wal-dir", "wal-dir", "DIR", kPlace | kForExperts,
      "etcd's WAL directory, if it is outside the data directory; with --disk, a path on that disk; "
-     "with several targets, give it once for each, in the same order ('' for the default)",
+     "with several data directories or disks, give this option once for each, in the same order "
+     "('' for the default)",
      [](Request& request) -> Slot { return &request.log_directory; },
      "etcd's WAL directory, as a path on the disk; default: member/wal, or the path in the node's "
      "etcd manifest"},
@@ -128,7 +129,8 @@ constexpr Option kOptions[] = {
      "the recovery strategy; force-new-cluster keeps the IDs and continues the WAL, restore "
      "creates a new cluster from the survivor's database and its newer WAL entries, and rebuild "
      "keeps the IDs and re-creates the database from a WAL that goes back to the first entry. "
-     "Without this option, plan recommends a strategy, while apply and jobs use force-new-cluster",
+     "Without this option, plan recommends a strategy, while apply and job files use "
+     "force-new-cluster",
      [](Request& request) -> Slot {
        return Choice(
            request.change.options.strategy,
@@ -170,9 +172,10 @@ constexpr Option kOptions[] = {
      [](Request& request) -> Slot { return &request.change.options.keep_ids; }},
     {"from", "backup.from", "BACKUP", kAnyBackup | kBackupPlace,
      "a snapshot file, backup directory or object store; plan and apply restore it instead of "
-     "using the survivor's database. A copy of a database file also works. With --disk, the path "
-     "can be on that disk or on this machine. For another disk, use LABEL=NAME:/PATH (or UUID=, "
-     "SERIAL=, or a device). For an object store, use s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
+     "using the survivor's database. The backup can also be a copy of a database file. With "
+     "--disk, the path can be on that disk or on this machine. For a backup on another disk, use "
+     "LABEL=NAME:/PATH (or UUID=, SERIAL=, or a device). For an object store, use "
+     "s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
      [](Request& request) -> Slot { return &request.change.backup.from; }},
     {"store-secret", "backup.store-secret", "PATH", kStore,
      "the object store's credentials, as a JSON file or a directory with one file for each field; "

@@ -59,8 +59,8 @@ DirectoryVerdict JudgeFindings(const etcd::Findings& findings, Validation valida
   if (survivor.backend + survivor.log_only < backup_revision) {
     return Verdict(
         DirectoryState::kBehindBackup,
-        fmt::format("the database is at revision {} (at most {} with the WAL), but the backup is "
-                    "at revision {}",
+        fmt::format("the database is at revision {} (at most {} after the WAL is replayed), but "
+                    "the backup is at revision {}",
                     survivor.backend, survivor.backend + survivor.log_only, backup_revision));
   }
   if (validation == Validation::kFull) {

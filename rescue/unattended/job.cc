@@ -21,7 +21,7 @@ std::unexpected<Error> BadJob(std::string_view field, std::string_view reason) {
   return Fail(
       ErrorKind::kUsage, "bad-job",
       fmt::format("{}{}{}{}", kReadJob, field, field.empty() ? "" : ": ", reason),
-      "run etcd-rescue run --schema to list all fields, and run --check to validate the job");
+      "list all fields with `etcd-rescue run --schema`, and validate the job file with --check");
 }
 
 // What a job has besides a request.
@@ -61,7 +61,7 @@ constexpr JobField kJobFields[] = {
      "be etcd's disk",
      [](Job& job) -> Slot { return DiskName{&job.report.disk}; }},
     {"report.path",
-     "save the report on that disk as PATH.txt and PATH.json; default: etcd-rescue-report",
+     "save the report on report.disk as PATH.txt and PATH.json; default: etcd-rescue-report",
      [](Job& job) -> Slot { return &job.report.path; }},
     {"at-end",
      "what the rescue image does after the job succeeds; default: power-off (wait, if the job was "
@@ -303,7 +303,8 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
     return BadJob("seal.to", "missing; set it to \"nv\", \"esp\" or \"console\"");
   }
   for (const char* field : {"disk", "consent", "report", "backup"}) {
-    if (document.contains(field)) return BadJob(field, "not allowed in a job that seals a secret");
+    if (document.contains(field))
+      return BadJob(field, "not allowed in a job file that seals a secret");
   }
   if (disk.secret_from == "tpm" || disk.use_token) {
     return BadJob(

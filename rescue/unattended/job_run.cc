@@ -12,9 +12,10 @@ using nlohmann::json;
 
 Result<disk::FoundDisk> FindReportDisk(const ReportOptions& wanted) {
   const auto wrong = [&](const std::string& reason) {
-    return Fail(ErrorKind::kUsage, "bad-report-disk",
-                fmt::format("cannot save the report on {}: {}", Printable(wanted.disk, 80), reason),
-                "attach a vfat or ext4 disk for the report, or remove report.disk from the job");
+    return Fail(
+        ErrorKind::kUsage, "bad-report-disk",
+        fmt::format("cannot save the report on {}: {}", Printable(wanted.disk, 80), reason),
+        "attach a vfat or ext4 disk for the report, or remove report.disk from the job file");
   };
   auto found = disk::ExamineDisk(wanted.disk);
   if (!found) return wrong(found.error().message);

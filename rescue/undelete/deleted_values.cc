@@ -30,12 +30,11 @@ Status RefuseOtherPast(const FileView& data, const ReadableFile& snapshot, std::
   const auto kinship = backup::Compare(ours, theirs);
   // What etcd writes meanwhile may be in the way; then nothing speaks against it.
   if (!kinship || *kinship == backup::Kinship::kSamePast) return {};
-  return Fail(
-      ErrorKind::kUsage, "other-past",
-      fmt::format(
-          "cannot use {}: it is from another cluster, or from a history that a restore discarded",
-          name),
-      "specify a backup of this cluster");
+  return Fail(ErrorKind::kUsage, "other-past",
+              fmt::format("cannot use {}: the backup is from another cluster, or from a history "
+                          "that was discarded by an earlier restore",
+                          name),
+              "specify a backup of this cluster");
 }
 
 class BorrowedFile final : public ReadableFile {

@@ -209,21 +209,21 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
     if (!reported.emplace(range.from, range.end).second) continue;
     const std::int64_t time = values.wal().clock.At(range.entry).time;
     missing.gaps.push_back(fmt::format(
-        "all keys from {} up to {} were deleted{}; those older than the WAL may have been "
-        "compacted, "
-        "and only --from with an earlier snapshot can list them",
+        "all keys from {} up to {} were deleted{}; keys written before the first WAL entry may "
+        "have been compacted, and only --from with an earlier snapshot can list them",
         Printable(range.from), Printable(range.end), time == 0 ? "" : " at " + ShortTime(time)));
   }
   const std::optional<RangeDeletion>& lease = values.wal().old_lease;
   // Of Kubernetes' keys, only those that are meant to expire have leases.
   if (lease && values.MayHideKeys(*lease) && kubernetes::PrefixIn(key_prefix).empty()) {
     missing.gaps.emplace_back(
-        "a lease that is older than the WAL expired or was revoked; its keys may have been "
-        "compacted, and only --from with an earlier snapshot can list them");
+        "a lease that was granted before the first WAL entry expired or was revoked; its keys may "
+        "have been compacted, and only --from with an earlier snapshot can list them");
   }
   if (missing.scope.coverage.is_wal_corrupt) {
     missing.gaps.emplace_back(
-        "the WAL is corrupt, so its later deletions are unknown: see etcd-rescue check");
+        "the WAL is corrupt, so deletions after the corrupt record are unknown: see etcd-rescue "
+        "check");
   }
   if (missing.scope.other_deletions > 0 && !missing.scope.is_selection) {
     missing.notes.push_back(

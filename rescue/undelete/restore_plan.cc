@@ -117,7 +117,7 @@ void Planner::NoteBlockers(const DeletedObject& container) {
                        (object.row.detail.empty() ? "" : " (" + object.row.detail + ")"));
   }
   const std::string cause = blockers.empty() ? container.row.detail : DescribeFields(blockers);
-  Note(fmt::format("{} is still terminating{}{}. Nothing can be restored into it until it is gone",
+  Note(fmt::format("{} is still terminating{}{}; nothing can be restored into it until it is gone",
                    container.row.Title(), cause.empty() ? "" : " and waits for: ", cause));
 }
 
@@ -176,8 +176,8 @@ bool Planner::IsReady(const DeletedObject& object, const json& value) {
   });
   if (state == lost_state_.end() || IsNamed(object)) return true;
   Note(fmt::format(
-      "{} is held back, because its controller might replace {} with a new one: restore that "
-      "first, or select the object with --kind {}",
+      "{} is held back, because its controller might replace {} with a new one: restore the latter "
+      "first, or select the held-back object with --kind {}",
       object.row.Title(), (*state)->row.Title(), ShellWord(Printable(object.name.resource))));
   return false;
 }
@@ -236,8 +236,8 @@ void Planner::AddVolumeRelease(const DeletedObject& claim) {
   const DeletedObject* const volume = deleted_.Lookup(kVolumes, "", claim.volume);
   if (volume != nullptr && IsLeftOut(*volume)) {
     return Note(fmt::format(
-        "the data of volume {} was deleted with it (reclaimPolicy Delete), so PVC {} gets a new, "
-        "empty volume. If the storage still exists, restore the volume by name first",
+        "volume {} was deleted together with its data (reclaimPolicy Delete), so PVC {} gets a "
+        "new, empty volume. If the storage still exists, restore the volume by name first",
         Printable(claim.volume), Printable(claim.row.place)));
   }
   if (volume != nullptr && !volume->exists()) return;  // it is restored without the old uid
@@ -299,8 +299,8 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
     }
     if (kubernetes::IsUninstalledRelease(value)) {
       Note(
-          fmt::format("Helm release {0} was found only as \"uninstalling\": run `helm rollback {0} "
-                      "{1} -n {2}` afterwards",
+          fmt::format("Helm release {0} was found only in the state \"uninstalling\": run `helm "
+                      "rollback {0} {1} -n {2}` afterwards",
                       ShellWord(Printable(object.release)),
                       ShellWord(Printable(kubernetes::LabelOf(value, "version"))),
                       ShellWord(Printable(object.name.space))));
@@ -310,7 +310,8 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
   if (!settings.empty() && (is_ready || is_recreated)) {
     plan_.missing.then.push_back(MergePatchCommand(object.name, settings));
     Note(fmt::format(
-        "a controller may recreate {} without its settings: `kubectl patch` adds them{}",
+        "a controller may recreate {} without its settings: `kubectl patch` restores the "
+        "settings{}",
         object.row.Title(),
         object.Is("serviceaccounts") ? ", but only for pods that are created afterwards" : ""));
   } else if (is_recreated || object.presence == Presence::kUninstalled) {

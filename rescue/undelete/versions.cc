@@ -186,7 +186,7 @@ Result<std::pair<std::string, Bytes>> KeyVersions::ReadStored(const std::string&
   }
   return Fail(
       ErrorKind::kUsage, "no-such-version", fmt::format("version {} was not found", Printable(id)),
-      "run --older without --at to list the versions, or add --from to search a snapshot too");
+      "use --older without --at to list the versions, or add --from to search a snapshot too");
 }
 
 Result<Document> KeyVersions::MakeDocument(const DeletedObjects& cluster,

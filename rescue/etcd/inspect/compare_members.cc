@@ -127,7 +127,7 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   const Survivors& all = comparison.survivors;
   const Health health = HealthOf(worse, all);
   if (health > HealthOf(best, all) && health != Health::kDamaged) {
-    if (health == Health::kCorruptAlarm) return "etcd has raised a CORRUPT alarm for it";
+    if (health == Health::kCorruptAlarm) return "etcd has raised a CORRUPT alarm for this member";
     return fmt::format("its data differs from that of the majority{}",
                        HasCorruptAlarm(worse, all) ? ", and it has a CORRUPT alarm" : "");
   }
@@ -208,7 +208,7 @@ void WarnAboutRecommended(Comparison& comparison) {
     if (&other == &best || !LogAhead(other, best)) continue;
     comparison.warnings.push_back(
         fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
-                    "only there would be lost",
+                    "only in that log would be lost",
                     other.label, LogEnd(other)));
   }
   if (best.removed) {
@@ -246,7 +246,7 @@ void WarnAboutPairs(Comparison& comparison) {
     if (MayHaveDiverged(a.server_version)) {
       comparison.warnings.push_back(
           fmt::format("{} was written by etcd {}, in which a crash can make members inconsistent: "
-                      "compare the hashes",
+                      "compare the members' hashes",
                       a.label, a.server_version));
     }
     for (std::size_t j = i + 1; j < survivors.size(); ++j) {

@@ -27,9 +27,10 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
   if (!findings.backend) return;
   const Backend& backend = *findings.backend;
   if (findings.missing_bytes > 0) {
-    out.push_back({"bolt-truncated", kDamage,
-                   fmt::format("the last {} of {} are missing; the file may be an incomplete copy",
-                               FormatSize(findings.missing_bytes), findings.backend_path)});
+    out.push_back(
+        {"bolt-truncated", kDamage,
+         fmt::format("{} of data is missing from the end of {}; the file may be an incomplete copy",
+                     FormatSize(findings.missing_bytes), findings.backend_path)});
   }
   if (!findings.recovery.cause.empty()) {
     out.push_back(

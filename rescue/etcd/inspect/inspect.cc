@@ -86,8 +86,8 @@ void CheckAppliedIndex(Findings& findings) {
   if (backend.consistent_index != 0 || backend.latest.main <= 1) return;
   findings.backend_error =
       Error{ErrorKind::kDataDamaged, "applied-index-missing",
-            fmt::format("cannot use {}: it is at revision {}, but its consistent index (the last "
-                        "applied WAL entry) is missing",
+            fmt::format("cannot use {}: the database is at revision {}, but its consistent index "
+                        "(the last applied WAL entry) is missing",
                         findings.backend_path, backend.latest.main),
             "use another survivor or a backup; or copy this file and restore from the copy (apply "
             "--from COPY), which loses the writes that exist only in the WAL"};
@@ -190,7 +190,7 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
     findings.newer_writes = findings.snaps.front().metadata.index - last;
     findings.newer_past = fmt::format(
         "recent writes may be missing: {} was created at entry {}, but the WAL and database end at "
-        "entry {}, so an older backup may have replaced them",
+        "entry {}, so an older backup may have replaced both",
         raftlog::FormatSnapName(findings.snaps.front().name), findings.snaps.front().metadata.index,
         last);
   }
@@ -204,7 +204,7 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
     if (!aside || aside->latest.main <= newest) continue;
     findings.newer_past = fmt::format(
         "{} has newer data (revision {}) than this member (revision {}). To use the newer data, "
-        "swap that directory with member/ and plan again",
+        "swap the newer directory with member/ and plan again",
         Printable(entry.name, 60), aside->latest.main, newest);
     findings.newer_writes = WritesBetween(own, aside->latest.main);
     newest = aside->latest.main;

@@ -25,7 +25,8 @@ std::string FindCorruptStructure(const Findings& findings) {
     const auto& problems = findings.check->problems;
     const auto first = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
     if (first != problems.end()) return fmt::format("page {} is corrupt", first->page);
-    if (findings.check->unreadable_count > 0) return "it holds records that etcd cannot read";
+    if (findings.check->unreadable_count > 0)
+      return "the database holds records that etcd cannot read";
   }
   if (findings.check && HasNestedBuckets(*findings.check))
     return "a bucket holds a stale root page";
@@ -35,7 +36,7 @@ std::string FindCorruptStructure(const Findings& findings) {
 // Returns what the inspection has found against the content, or an empty string.
 std::string FindWrongContent(const Findings& findings) {
   if (LogIsForeign(findings)) return findings.history->reason;
-  if (findings.has_skipped) return "it is missing writes that are in the WAL";
+  if (findings.has_skipped) return "the database is missing writes that are in the WAL";
   if (findings.mended.corrected + findings.mended.changed > 0) {
     return "some records differ from the writes in the WAL";
   }
@@ -155,7 +156,7 @@ class Recoverer {
     const bool can_start = (snapshot == nullptr || snapshot->index <= newest.consistent_index) &&
                            found_.log->CanReplayAfter(newest.consistent_index);
     if (can_start && change(previous, newest).empty()) return {};
-    return "its last commit is older than the previous one";
+    return "the database's last commit is older than the previous one";
   }
 
   Recovery RecoveryBy(Recovery::Method method) const {

@@ -21,8 +21,8 @@ const GroupRow kBucketGroups[] = {
     {BucketGroup::kSettings, {"meta", "cluster"}, ""},
     {BucketGroup::kLeases,
      {"lease"},
-     "Leases were re-created from the WAL and the keys. Leases that are older than the WAL expire "
-     "in one hour"},
+     "Leases were re-created from the WAL and the keys. Leases that were granted before the first "
+     "WAL entry expire in one hour"},
     {BucketGroup::kMembers, {"members", "members_removed"}, ""},
     {BucketGroup::kUsers,
      {"auth", "authUsers", "authRoles"},

@@ -77,8 +77,8 @@ class HistoryComparison {
       ASSIGN_OR_RETURN(const Alignment later, AlignUpTo(log_.last_index()));
       // What is missing there is newer than the backend.
       if (later.found > later.missing) {
-        Answer(Continuity::kUnknown, fmt::format("the database contains writes from the WAL that "
-                                                 "are newer than its consistent index {}",
+        Answer(Continuity::kUnknown, fmt::format("the database contains writes from WAL entries "
+                                                 "above the database's consistent index {}",
                                                  applied_));
         return history_;
       }
@@ -392,9 +392,10 @@ class HistoryComparison {
     } else if (rest_ == 0 && both_.found == 0 && both_.undecided == 0) {
       Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");
     } else if (both_.missing > 0) {
-      Answer(Continuity::kUnknown,
-             fmt::format("of {} writes in the WAL up to entry {}, the database has only {}",
-                         both_.found + both_.missing, applied_, both_.found));
+      Answer(
+          Continuity::kUnknown,
+          fmt::format("the WAL has {} writes up to entry {}, but the database has only {} of them",
+                      both_.found + both_.missing, applied_, both_.found));
     } else {
       Answer(
           Continuity::kUnknown,

@@ -99,8 +99,10 @@ Result<std::string> CompareDiffRecords(const ReadableFile& file, const bolt::Buc
   }
   ASSIGN_OR_RETURN(const std::uint64_t live,
                    FindUnsuperseded(newest, std::move(obsolete), compacted));
-  return live == 0 ? ""
-                   : fmt::format("its last commit wrongly dropped or restored revision {}", live);
+  return live == 0
+             ? ""
+             : fmt::format("the database's last commit wrongly dropped or restored revision {}",
+                           live);
 }
 
 }  // namespace
@@ -125,12 +127,12 @@ Result<std::string> FindImpossibleChange(const bolt::Database& newest,
   ASSIGN_OR_RETURN(const auto old_records, ReadDiffRecords(file, newest.meta(), (*leaves)[0]));
   if (!old_records) return std::string();
   ASSIGN_OR_RETURN(auto new_records, ReadDiffRecords(file, newest.meta(), (*leaves)[1]));
-  if (!new_records) return std::string("a page of its last commit is stale");
+  if (!new_records) return std::string("a page of the database's last commit is stale");
   appended += std::erase_if(*new_records, [&](const auto& it) { return *latest < it.first; });
 
   if (appended == 0 &&
       std::ranges::equal(*old_records | std::views::keys, *new_records | std::views::keys)) {
-    return std::string("the changes of its last commit are missing");
+    return std::string("the changes of the database's last commit are missing");
   }
   ASSIGN_OR_RETURN(const RevisionBounds bounds, ReadRevisionBounds(newest));
   return CompareDiffRecords(file, *after, *old_records, *new_records, bounds.compacted);

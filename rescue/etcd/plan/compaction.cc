@@ -142,8 +142,8 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
   }
   if (tail.needs_alarm) {
     plan.warnings.emplace_back(
-        "the NOSPACE alarm stays set until etcd starts, because it may have rejected some requests "
-        "in the WAL. etcd replays those requests and then clears the alarm");
+        "the NOSPACE alarm stays set until etcd starts, because the alarm may have blocked some "
+        "requests in the WAL. etcd replays those requests and then clears the alarm");
   }
   return tail;
 }

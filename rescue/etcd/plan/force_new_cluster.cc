@@ -335,8 +335,8 @@ std::string RestoreHint(const Findings& findings) {
     if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
   }
   return fmt::format(
-      "use --strategy restore with --name and this member's name{}{}; it creates a new WAL and "
-      "loses the writes that exist only in the old WAL",
+      "use --strategy restore with --name set to this member's name{}{}; that strategy creates a "
+      "new WAL and loses the writes that exist only in the old WAL",
       names.empty() ? "" : ": ", names);
 }
 
@@ -358,7 +358,7 @@ Status NeedNoRejectedV2Data(const Findings& findings) {
   const std::string reason = FindRejectedV2Data(findings, StartingRule(findings));
   if (reason.empty()) return {};
   return Unsuitable(Strategy::kForceNewCluster, "v2-data",
-                    fmt::format("this node starts {}, which exits because {}",
+                    fmt::format("this node is configured to run {}, which exits because {}",
                                 findings.StartingRelease(), reason),
                     "use the restore strategy with --keep-ids, which drops the v2 data");
 }
@@ -369,8 +369,8 @@ void NoteForeignLog(const Findings& findings, Plan& plan) {
   plan.loss.unknown = true;
   plan.drops_entries_after = 0;
   plan.lost.push_back(
-      fmt::format("the writes in the WAL that conflict with the database, because their histories "
-                  "have diverged: {}",
+      fmt::format("the WAL writes that conflict with the database, because the WAL and the "
+                  "database have diverged: {}",
                   findings.history->reason));
 }
 
@@ -450,8 +450,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
     plan.kept.emplace_back("everything: the survivor is already the only member");
     if (log.end.kind != raftlog::LogEndKind::kClean) {
       plan.warnings.emplace_back(
-          "the WAL ends with an incomplete record, which etcd truncates when it starts. That write "
-          "was never acknowledged, unless the disk lost data after an fsync");
+          "the WAL ends with an incomplete record, which etcd truncates when it starts. The write "
+          "in that record was never acknowledged, unless the disk lost data after an fsync");
     }
     return plan;
   }

@@ -55,7 +55,8 @@ std::string MainCause(const Findings& findings, const Loss& loss) {
   if (FindRejectedV2Data(findings, StartingRule(findings)).empty()) {
     return "this strategy keeps v3 data only";
   }
-  return fmt::format("this node starts {}, which exits on v2 data", findings.StartingRelease());
+  return fmt::format("this node is configured to run {}, which exits if it finds v2 data",
+                     findings.StartingRelease());
 }
 
 std::string ErrorCodeOf(const Findings& findings, const Loss& loss) {

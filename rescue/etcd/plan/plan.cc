@@ -345,7 +345,8 @@ void Explain(const Findings& findings, Advice& advice) {
   if (*advice.recommended == kForce) {
     reasons.push_back(
         force.needs_acceptance
-            ? "this strategy keeps the cluster and member IDs, and loses no more than any other"
+            ? "this strategy keeps the cluster and member IDs, and loses no more data than any "
+              "other strategy"
             : "the WAL matches the database, so this strategy keeps the IDs and every entry");
   } else if (*advice.recommended == kRebuild) {
     reasons.emplace_back(

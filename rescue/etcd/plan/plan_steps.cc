@@ -195,7 +195,7 @@ std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
                         ReleaseOf(minor + 1), target);
   return fmt::format(
       "a downgrade to {} is still in progress, and no member can join until it is finished. To "
-      "finish it, {}. etcdctl 3.6 or later can cancel it",
+      "finish the downgrade, {}. etcdctl 3.6 or later can cancel the downgrade",
       target, finish);
 }
 
@@ -205,8 +205,8 @@ std::string DescribeRecovery(const Findings& findings) {
   return fmt::format(
       "the database is corrupt, possibly from a power cut: {}. {}{}", recovery.cause,
       recovery.method == Recovery::Method::kPreviousCommit
-          ? "The plan uses its previous commit, which is intact"
-          : "The plan reassembles it from its pages",
+          ? "The plan uses the database's previous commit, which is intact"
+          : "The plan reassembles the database from its pages",
       replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at startup", replayed));
 }
 
@@ -265,8 +265,8 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "nothing: as far back as the WAL goes, no write was acknowledged without this member";
   } else if (has_all) {
     lost = plan.at_risk = fmt::format(
-        "nothing since this member was forced to become a single-member cluster at WAL entry {}. "
-        "Earlier writes that reached only other members are lost",
+        "nothing since WAL entry {}, at which this member was forced to become a single-member "
+        "cluster. Earlier writes that reached only other members are lost",
         findings.LedAloneFrom());
   } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
     lost =
@@ -390,7 +390,7 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
     if (is_usual) return {};
     plan.warnings.push_back(
         fmt::format("the revision is not bumped again: it was already bumped to {}, and nothing "
-                    "was written since",
+                    "was written after that bump",
                     latest));
     return {};
   }
@@ -421,8 +421,8 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan&
     if (!may_have_rejected || (plan.compaction && clears(alarm))) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(
-        "the plan sets the alarm again until the WAL clears it; otherwise etcd 3.4 would replay "
-        "writes that it had rejected for lack of space");
+        "the plan sets the NOSPACE alarm again until a replayed WAL entry clears it; otherwise "
+        "etcd 3.4 would replay writes that it had rejected for lack of space");
   }
   for (const auto& alarm : findings.backend->alarms) {
     if (!clears(alarm)) continue;
@@ -510,7 +510,7 @@ Status NeedFree(const FileView& data, std::string_view path) {
   if (!taken) return {};
   return Fail(ErrorKind::kRefused, "name-taken",
               fmt::format("cannot restore: {} already exists", path),
-              "check its contents and move it away");
+              "check what that path contains, then move it elsewhere");
 }
 
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,

@@ -42,8 +42,8 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
   };
   const auto lacks = [&](std::uint64_t index, std::string_view what) {
     return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      fmt::format("the WAL does not contain all of the cluster's writes: up to "
-                                  "entry {} it creates at most {} revisions, but {}",
+                      fmt::format("the WAL does not contain all of the cluster's writes: its "
+                                  "entries up to {} create at most {} revisions, but {}",
                                   index, reachable - 1, what),
                       kUseBackup);
   };

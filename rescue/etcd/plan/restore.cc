@@ -37,10 +37,10 @@ Result<NewIds> ChooseIds(const PlanOptions& options, const Identity& identity,
                 "--keep-ids and --initial-cluster-token cannot be used together");
   }
   if (identity.cluster_id == 0 || self.id == 0) {
-    return Unsuitable(
-        Strategy::kRestore, "ids-unknown",
-        "the IDs cannot be kept, because they are stored only in this member's own WAL",
-        "restore without --keep-ids");
+    return Unsuitable(Strategy::kRestore, "ids-unknown",
+                      "the cluster and member IDs cannot be kept, because they are stored only in "
+                      "this member's own WAL",
+                      "restore without --keep-ids");
   }
   return NewIds{self.id, identity.cluster_id};
 }
@@ -266,8 +266,8 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   }
   if (!rejected_v2.empty()) {
     plan.warnings.push_back(
-        fmt::format("this node starts {}, which would exit because {}. The plan drops the v2 data; "
-                    "to keep it, configure the node to start {} and plan again",
+        fmt::format("this node is configured to run {}, which would exit because {}. The plan "
+                    "drops the v2 data; to keep it, configure the node to run {} and plan again",
                     findings.StartingRelease(), rejected_v2, findings.Release()));
   }
   plan.carried_entries = plan.tail_entries = carried.entries;
