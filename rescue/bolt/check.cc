@@ -12,7 +12,7 @@ Status CheckMemory(const Meta& meta, const CheckOptions& options) {
   return Fail(ErrorKind::kRefused, "bolt-too-large",
               fmt::format("check bbolt file: {} pages need {} bytes of memory, but the limit is {}",
                           meta.high_water_mark, needed, options.max_memory),
-              "use a machine with more memory and a higher limit");
+              "use etcd's own tools for a database of this size");
 }
 
 // Counts used and free pages, and keeps the longest free runs.

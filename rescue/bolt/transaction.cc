@@ -157,7 +157,7 @@ Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
     return Fail(ErrorKind::kRefused, "bolt-too-large",
                 fmt::format("{} pages need {} bytes of memory, but the limit is {}",
                             meta.high_water_mark, needed, options.max_memory),
-                "use a machine with more memory");
+                "use etcd's own tools for a database of this size");
   }
   PageTable table(meta.high_water_mark);
   CheckReport report;

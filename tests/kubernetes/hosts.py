@@ -188,7 +188,7 @@ def wait_for_api(host, seconds=180):
 # How a control plane of kubeadm's grows; a rescue prints the same.
 GROW = ["here:  k=$(kubeadm init phase upload-certs --upload-certs | tail -1)",
         "here:  kubeadm token create --print-join-command --certificate-key $k",
-        "there: run the command that this prints"]
+        "there: run the join command that the previous step prints"]
 
 
 def follow(commands, here, there, more=""):
@@ -199,7 +199,7 @@ def follow(commands, here, there, more=""):
         if place == "here":
             printed = here.type(script).strip().splitlines()[-1]
         elif place == "there":
-            there.type(printed + more if script == "run the command that this prints" else script)
+            there.type(printed + more if script == "run the join command that the previous step prints" else script)
         else:
             raise LabError("where is this to be typed? " + script)
 

@@ -289,7 +289,7 @@ def bring_back(survivor, others, commands):
             if place == "here":
                 printed = survivor.type(re.sub(r"delete node \S+", "delete node " + node.name, text))
             else:
-                node.type(printed.strip().splitlines()[-1] if text == "run the command that this prints" else text)
+                node.type(printed.strip().splitlines()[-1] if text == "run the join command that the previous step prints" else text)
 
 
 # -- who they are
