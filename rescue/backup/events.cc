@@ -222,7 +222,7 @@ class EventOrder {
     const bool is_new = event.create_revision == event.main;
     const std::uint64_t most = event.main - event.create_revision + 1;
     if (event.version == 0 || event.version > most || is_new != (event.version == 1)) {
-      return refuse(fmt::format("invalid version {} for a key created at revision {}",
+      return refuse(fmt::format("version {} is impossible for a key created at revision {}",
                                 event.version, event.create_revision));
     }
     return {};

@@ -36,10 +36,12 @@ Result<KeyspaceWriter> KeyspaceWriter::Open(FileSystem& files, std::string path)
 Status KeyspaceWriter::Apply(const Event& event) {
   const etcd::Revision revision{event.main, event.sub};
   if (revision <= reached_) {
-    return Fail(ErrorKind::kDataDamaged, "delta-order",
-                fmt::format("write revision {}.{}: out of order after revision {}.{}", event.main,
-                            event.sub, reached_.main, reached_.sub),
-                "use another backup");
+    return Fail(
+        ErrorKind::kDataDamaged, "delta-order",
+        fmt::format(
+            "write revision {}.{}: it is out of order, because revision {}.{} is already written",
+            event.main, event.sub, reached_.main, reached_.sub),
+        "use another backup");
   }
   const auto encoded = etcd::EncodeRevision(revision);
   const ByteView key =

@@ -156,7 +156,7 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
                     plan.loss.revisions, most, reached));
   } else {
     plan.lost.emplace_back(
-        "all writes after the backup; this member's data has none of those writes either");
+        "all writes after the backup; this member does not have those writes either");
   }
   return {};
 }
@@ -223,8 +223,8 @@ void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
     return;
   }
   restore.plan.warnings.push_back(
-      fmt::format("the revision goes backwards, so clients that watched the old cluster would miss "
-                  "changes; recommended: {}",
+      fmt::format("the restore moves the revision backwards, so clients that watched the old "
+                  "cluster would miss changes; the recommended options are {}",
                   flags));
   options.bump_revision = 0;
 }
@@ -341,8 +341,8 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
   if (has_member) {
     plan.kept.push_back(
-        fmt::format("the old member directory, renamed to {}; undo needs it, so delete it only "
-                    "when the cluster is healthy",
+        fmt::format("the old member directory, renamed to {}; the undo command needs it, so delete "
+                    "it only when the cluster is healthy",
                     std::get<edit::Rename>(plan.edits.back()).to));
   }
   return restore;

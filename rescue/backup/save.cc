@@ -42,7 +42,7 @@ Status RefuseTail(const SavedSnapshot& saved) {
   if (saved.entries == 0) return {};
   return Fail(
       ErrorKind::kRefused, "tail-not-in-snapshot",
-      fmt::format("cannot save a snapshot with --with-tail: entries {} to {} ({} possible writes) "
+      fmt::format("cannot save a snapshot with --with-tail: entries {} to {} (up to {} writes) "
                   "exist only in the WAL, and a snapshot cannot contain WAL entries",
                   saved.first_index, saved.last_index, saved.may_write),
       "recover the member with apply, start etcd and run etcdctl snapshot save; or omit "
@@ -134,7 +134,7 @@ class PartFile {
     if (stale && ::flock(stale.get(), LOCK_EX | LOCK_NB) != 0) {
       return Fail(ErrorKind::kRefused, "in-use",
                   fmt::format("save to {}: another process is saving to this file", path),
-                  "wait for it to finish, or specify another file");
+                  "wait for the other process to finish, or specify another file");
     }
     return ::unlink(path.c_str()) == 0 ? Status() : FailErrno("remove", path, errno);
   }

@@ -53,8 +53,8 @@ void SetDamaged(SnapshotFile& found, std::string reason) {
 
 std::string Describe(const bolt::CheckReport& check) {
   const auto& first = check.problems.front();
-  return fmt::format("{} corrupt page(s); the first is page {}: {}", check.problem_count,
-                     first.page, first.reason);
+  return fmt::format("the database has {} corrupt page(s); the first is page {}: {}",
+                     check.problem_count, first.page, first.reason);
 }
 
 Status Walk(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {

@@ -328,7 +328,7 @@ class Decoded final : public ByteSource {
   Status ExpectNothingBehind() const {
     if (stored_position() == end_) return {};
     return Fail(Broken("object-trailing-bytes", options_.name,
-                       fmt::format("{} unexpected bytes after the end of the {} data",
+                       fmt::format("the file has {} unexpected bytes after the end of the {} data",
                                    end_ - stored_position(), Name(options_.compression))));
   }
 

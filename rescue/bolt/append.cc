@@ -58,7 +58,7 @@ Status BucketAppender::LoadRightEdge(const Bucket& bucket) {
     const std::uint64_t size = ImageSize(node.items);
     levels_.insert(levels_.begin() + 1, Level{std::move(node.items), size});
   }
-  return Damaged(page, fmt::format("the tree is more than {} levels deep", kMaxTreeDepth));
+  return Damaged(page, fmt::format("the B+tree is more than {} levels deep", kMaxTreeDepth));
 }
 
 Status BucketAppender::Append(ByteView key, ByteView value) {

@@ -390,9 +390,9 @@ class FreelistVerifier {
     }
     PageSummary& summary = table_[page];
     if ((summary.flags & PageSummary::kListedFree) != 0) {
-      Problem(page, "is in the freelist twice");
+      Problem(page, "the page is in the freelist twice");
     } else if ((summary.flags & PageSummary::kUsed) != 0) {
-      Problem(page, "is in the freelist, but is also in use");
+      Problem(page, "the page is in the freelist, but is also in use");
     }
     summary.flags |= PageSummary::kListedFree;
   }
@@ -407,7 +407,8 @@ class FreelistVerifier {
     }
     if (count > 0) {
       Problem(first,
-              fmt::format("is neither in use nor in the freelist ({} such pages in total)", count));
+              fmt::format("the page is neither in use nor in the freelist ({} such pages in total)",
+                          count));
     }
   }
 

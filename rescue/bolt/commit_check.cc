@@ -34,7 +34,7 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
     ASSIGN_OR_RETURN(const ByteView view, page.Key(i, scratch));
     key = ToBytes(view);
     if (i == 0 && KeyLess(key, at.limits.from))
-      return DamagedPage("starts with a key below the range of its parent page");
+      return DamagedPage("the page starts with a key below the range of its parent page");
     if (!page.is_leaf()) {
       if (i > 0) below.back().limits.until = key;
       below.push_back({page.At(i).child, {at.limits.bucket, key, at.limits.until}});
@@ -42,7 +42,7 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
       ASSIGN_OR_RETURN(const ByteView value, page.Value(i, scratch));
       ByteReader reader(value);
       const auto header = reader.Read<BucketHeader>();
-      if (!header) return DamagedPage("has a bucket without a header");
+      if (!header) return DamagedPage("the page has a bucket without a header");
       const std::uint64_t root = header->root_page;
       if (root != 0) below.push_back({root, {at.limits.bucket + "/" + ToHex(key), {}, {}}});
       if (root != 0) continue;
@@ -51,7 +51,7 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
     }
   }
   const bool ends = page.count() == 0 || at.limits.until.empty() || KeyLess(key, at.limits.until);
-  if (!ends) return DamagedPage("ends with a key above the range of its parent page");
+  if (!ends) return DamagedPage("the page ends with a key above the range of its parent page");
   return below;
 }
 

@@ -72,9 +72,9 @@ Result<MetaSlot> ReadSlot(const ReadableFile& file, int slot, std::uint64_t offs
                           std::uint64_t expected_page_size) {
   ASSIGN_OR_RETURN(const std::optional<MetaBody> body, ReadBody(file, offset));
   if (!body) {
-    return MetaSlot(
-        Unusable(slot, "bolt-meta-missing",
-                 fmt::format("missing, because the file ends at byte {}", file.size())));
+    return MetaSlot(Unusable(
+        slot, "bolt-meta-missing",
+        fmt::format("the page is missing, because the file ends at byte {}", file.size())));
   }
   return Judge(*body, slot, expected_page_size);
 }

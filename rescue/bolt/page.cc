@@ -16,8 +16,8 @@ Status FillFrom(const ReadableFile& file, std::uint64_t offset, Bytes& bytes, st
 
 std::unexpected<Error> DamagedPage(std::string reason) {
   return Fail(ErrorKind::kDataDamaged, "bolt-page", std::move(reason),
-              "run the status command to list the corrupt pages, and plan to see what dropping "
-              "them would lose");
+              "run the status command to list the corrupt pages, then run plan to see what "
+              "dropping them would lose");
 }
 
 std::unexpected<Error> TooDeep(std::uint64_t page) {
@@ -47,17 +47,18 @@ std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_
     case PageDamage::kNone:
       return "no corruption";
     case PageDamage::kIdentity:
-      return fmt::format("has the wrong page ID {} in its header", info.id);
+      return fmt::format("the page has the wrong page ID {} in its header", info.id);
     case PageDamage::kType:
-      return fmt::format("has invalid type 0x{:x} (expected a branch or leaf page)", info.flags);
+      return fmt::format("the page has invalid type 0x{:x} (expected a branch or leaf page)",
+                         info.flags);
     case PageDamage::kExtent:
-      return fmt::format("has {} overflow pages, which extend past the last used page",
+      return fmt::format("the page has {} overflow pages, which extend past the last used page",
                          info.overflow);
     case PageDamage::kEmptyBranch:
-      return "is a branch page without children";
+      return "the page is a branch page without children";
     case PageDamage::kElementTable:
-      return fmt::format("claims to have {} elements, which do not fit in its {} bytes", info.count,
-                         info.extent());
+      return fmt::format("the page claims to have {} elements, which do not fit in its {} bytes",
+                         info.count, info.extent());
     case PageDamage::kKeySize:
       return fmt::format("element {}: key is empty or longer than {} bytes", element, kMaxKeySize);
     case PageDamage::kValueSize:
@@ -105,7 +106,7 @@ Result<LoadedPage> LoadedPage::Load(const ReadableFile& file, const Meta& meta,
                                     std::uint64_t page) {
   if (page < 2 || page >= meta.high_water_mark) {
     return DamagedPage(
-        fmt::format("does not exist (valid pages are 2 to {})", meta.high_water_mark - 1));
+        fmt::format("the page does not exist (valid pages are 2 to {})", meta.high_water_mark - 1));
   }
   LoadedPage loaded;
   RETURN_IF_ERROR(loaded.ReadAndScan(file, meta, page));

@@ -54,7 +54,7 @@ Result<Node> TreeChanger::Load(std::uint64_t page, const Limits& limits, int dep
   if ((limits.lower && KeyLess(node->items.front().key, *limits.lower)) ||
       (limits.until && !KeyLess(node->items.back().key, *limits.until))) {
     return DamagedPage(
-        fmt::format("page {}: contains keys outside the range of its parent page", page));
+        fmt::format("page {}: the page contains keys outside the range of its parent page", page));
   }
   return node;
 }
@@ -98,7 +98,7 @@ Status TreeChanger::CutNode(Node& node, std::uint64_t page, const Limits& limits
                             const CutPlan& cuts, int depth) {
   if (cut_level_ >= kMaxLevels) {
     return DamagedPage(
-        fmt::format("page {}: is nested more than {} levels deep", page, kMaxLevels));
+        fmt::format("page {}: the page is nested more than {} levels deep", page, kMaxLevels));
   }
   ++cut_level_;
   auto status =

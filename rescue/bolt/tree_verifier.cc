@@ -73,7 +73,7 @@ class TreeVerifier {
   void VerifyPage(std::uint64_t page, const Place& place, BucketWalk& walk) {
     if (page < 2 || page >= meta_.high_water_mark) {
       Problem(ProblemKind::kReference, place.parent,
-              fmt::format("points to page {}, outside the valid range 2 to {}", page,
+              fmt::format("the page points to page {}, outside the valid range 2 to {}", page,
                           meta_.high_water_mark - 1),
               place, walk, page);
       return;
@@ -97,8 +97,8 @@ class TreeVerifier {
     PageSummary& summary = table_[page];
     if ((summary.flags & PageSummary::kUsed) != 0) {
       Problem(ProblemKind::kReference, page,
-              fmt::format("is referenced twice, the second time by page {}", place.parent), place,
-              walk);
+              fmt::format("the page is referenced twice, the second time by page {}", place.parent),
+              place, walk);
       return false;
     }
     summary.flags |= PageSummary::kUsed;
@@ -110,8 +110,8 @@ class TreeVerifier {
     for (std::uint64_t i = from; i <= to; ++i) {
       if ((table_[page + i].flags & PageSummary::kUsed) != 0) {
         Problem(ProblemKind::kReference, page,
-                fmt::format("overflows into page {}, which is already in use", page + i), place,
-                walk);
+                fmt::format("the page overflows into page {}, which is already in use", page + i),
+                place, walk);
         return false;
       }
       table_[page + i].flags |= PageSummary::kUsed;
@@ -207,7 +207,8 @@ class TreeVerifier {
     if (node.count == 0) {
       if (place.depth == 0) return;  // an empty bucket
       Problem(ProblemKind::kReference, page,
-              fmt::format("is an empty leaf page under page {}", place.parent), place, walk);
+              fmt::format("the page is an empty leaf page under page {}", place.parent), place,
+              walk);
       return;
     }
     VerifyLimits(page, node, place, walk);
@@ -255,7 +256,7 @@ class TreeVerifier {
       const auto limit = ExactKey(place.lower.page, place.lower.element);
       if (first && limit && KeyLess(*first, *limit)) {
         Problem(ProblemKind::kKeyOrder, page,
-                fmt::format("starts with key {}, but page {} requires keys of at least {}",
+                fmt::format("the page starts with key {}, but page {} requires keys of at least {}",
                             Printable(*first), place.lower.page, Printable(*limit)),
                 place, walk);
       }
@@ -267,8 +268,8 @@ class TreeVerifier {
     const auto limit = ExactKey(place.upper.page, place.upper.element);
     if (last && limit && !KeyLess(*last, *limit)) {
       Problem(ProblemKind::kKeyOrder, page,
-              fmt::format("ends with key {}, but page {} requires keys below {}", Printable(*last),
-                          place.upper.page, Printable(*limit)),
+              fmt::format("the page ends with key {}, but page {} requires keys below {}",
+                          Printable(*last), place.upper.page, Printable(*limit)),
               place, walk);
     }
   }

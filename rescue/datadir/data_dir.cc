@@ -246,7 +246,7 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
     if (meant == directory.parent_path() && directory.filename() != "member") {
       const std::string word = ShellWord(directory.string());
       return refuse(
-          fmt::format("this looks like a copy of member/: run `mkdir {0}.etcd && mv {0} "
+          fmt::format("the directory looks like a copy of member/: run `mkdir {0}.etcd && mv {0} "
                       "{0}.etcd/member`, then specify {0}.etcd",
                       word));
     }

@@ -52,8 +52,8 @@ Status RefuseDeleted(const std::string& directory) {
                             ShellWord(ParentPath(file.path)), file.open, path);
       }
       return Fail(ErrorKind::kRefused, "deleted-files",
-                  fmt::format("cannot open {}: {} was deleted, and {} holds the only remaining "
-                              "copy open: do not stop that process",
+                  fmt::format("cannot open {}: {} was deleted, and the only remaining copy is held "
+                              "open by {}: do not stop that process",
                               directory, etcd::kBackendPath, host::ProcessName(process)),
                   fmt::format("copy the open files back, then let etcd restart: {} && kill -9 {}",
                               save, process));

@@ -41,7 +41,7 @@ Status SyncTree(FileSystem& data, std::string_view path) {
   return WalkTree(data, path, [&](const std::string& entry, FileType type) -> Status {
     if (type == FileType::kRegular) return data.SyncFile(entry);
     if (type == FileType::kDirectory) return data.SyncDirectory(entry);
-    return Unlike(entry, "not a regular file or directory");
+    return Unlike(entry, "the path is not a regular file or directory");
   });
 }
 
@@ -49,7 +49,8 @@ Result<std::vector<After>> DescribeTree(const FileView& data, std::string_view p
   std::vector<After> list;
   RETURN_IF_ERROR(WalkTree(data, path, [&](const std::string& entry, FileType type) -> Status {
     if (type == FileType::kDirectory) return {};
-    if (type != FileType::kRegular) return Unlike(entry, "not a regular file or directory");
+    if (type != FileType::kRegular)
+      return Unlike(entry, "the path is not a regular file or directory");
     ASSIGN_OR_RETURN(const FileStatus status, data.Stat(entry));
     After after{entry, status.size, status.modified, {}, {}};
     if (status.size > 0) {

@@ -396,8 +396,8 @@ Result<Draft> MakeDraft(const FileView& data, const EditList& edits, std::string
     if (!std::holds_alternative<BuildDirectory>(edit)) content += BytesWritten(edit);
   }
   if (content > kMaxContentBytes) {
-    return TooLarge(fmt::format("the plan writes {}, but the limit is {}", FormatSize(content),
-                                FormatSize(kMaxContentBytes)));
+    return TooLarge(fmt::format("the plan writes {} of data, but the limit is {}",
+                                FormatSize(content), FormatSize(kMaxContentBytes)));
   }
   Draft draft;
   JournalPlan& plan = draft.plan;
@@ -417,9 +417,9 @@ Result<Draft> MakeDraft(const FileView& data, const EditList& edits, std::string
     if (!ChangesNames(edits[index])) return {};
     ASSIGN_OR_RETURN(std::string now, NamesNow(overlay, plan.paths));
     if (now == plan.steps.back()) {
-      return Fail(
-          ErrorKind::kRefused, "plan-stale",
-          Describe(edits[index]) + ": undo could not detect whether this step was completed");
+      return Fail(ErrorKind::kRefused, "plan-stale",
+                  Describe(edits[index]) +
+                      ": a later undo would be unable to detect whether this step was completed");
     }
     plan.steps.push_back(std::move(now));
     return {};

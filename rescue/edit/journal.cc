@@ -173,8 +173,8 @@ Status ReadTail(const ReadableFile& file, Journal& journal) {
 
 std::unexpected<Error> Damaged(std::string_view reason) {
   return Fail(ErrorKind::kUnfinishedJournal, "journal-damaged", fmt::format("{}", reason),
-              "to keep the changes that this undo journal records, move the file out of the "
-              "journal directory");
+              "to keep the changes that this undo journal records, move the journal file out of "
+              "the journal directory");
 }
 
 constexpr std::string_view kSuffix = ".journal";
@@ -338,12 +338,13 @@ Result<Journal> ReadJournal(const ReadableFile& file) {
           "use the version of etcd-rescue that wrote the undo journal");
     }
     if (sound) journal.flags = header->flags;
-    if (!sound && prepared) return Damaged("the journal's header is corrupt");
+    if (!sound && prepared) return Damaged("the undo journal's header is corrupt");
     if (!sound) return journal;
   }
   if (!prepared) return journal;
   ASSIGN_OR_RETURN(const bool whole, ReadBody(file, journal));
-  if (!whole) return Damaged("the journal was written completely, but its records are now corrupt");
+  if (!whole)
+    return Damaged("the undo journal was written completely, but its records are now corrupt");
   RETURN_IF_ERROR(ReadTail(file, journal));
   journal.complete = true;
   return journal;
@@ -391,9 +392,10 @@ Result<NewJournal> ChoosePlace(FileSystem& files, std::string_view directory) {
     place.parent_modified = parent.modified;
   }
   if (number > kMaxNumber) {
-    return Fail(ErrorKind::kRefused, "too-many-journals",
-                fmt::format("apply: no undo journal numbers are left in {}", directory),
-                "specify another directory with --journal DIR");
+    return Fail(
+        ErrorKind::kRefused, "too-many-journals",
+        fmt::format("apply: all file numbers for undo journals are used up in {}", directory),
+        "specify another directory with --journal DIR");
   }
   place.name = fmt::format("{:04}{}", number, kSuffix);
   return place;

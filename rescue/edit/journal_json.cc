@@ -176,7 +176,7 @@ std::vector<Range> RangesFrom(const json& value, std::uint64_t size) {
     const Range range{pair.at(0).get<std::uint64_t>(), pair.at(1).get<std::uint64_t>()};
     Require(range.length > 0 && range.offset >= free_from && range.offset < size &&
                 range.length <= size - range.offset,
-            "a range is empty, out of order or outside its file");
+            "a recorded byte range is empty, out of order or outside its file");
     free_from = range.offset + range.length;
     ranges.push_back(range);
   }
@@ -234,15 +234,16 @@ Former FormerFrom(const json& value) {
   former.min_size = Unsigned(value, "min-size", former.status.size);
   former.max_size = Unsigned(value, "max-size", directory ? 0 : kMaxJournalledSize);
   Require(former.max_size >= former.status.size,
-          "the maximum size of a file is below its original size");
+          "the recorded maximum size of a file is below its original size");
   former.saved = RangesFrom(value.at("saved"), former.status.size);
   return former;
 }
 
 void CheckTables(const JournalPlan& plan) {
-  Require(plan.paths == NamedPaths(plan.edits), "the list of paths does not match the edits");
+  Require(plan.paths == NamedPaths(plan.edits),
+          "the journal's list of paths does not match its edits");
   Require(plan.steps.size() == NameEdits(plan.edits).size() + 1,
-          "the list of steps does not match the edits");
+          "the journal's list of steps does not match its edits");
   for (std::size_t i = 0; i < plan.steps.size(); ++i) {
     Require(plan.steps[i].size() == plan.paths.size() &&
                 plan.steps[i].find_first_not_of("-fd") == std::string::npos,
@@ -251,7 +252,7 @@ void CheckTables(const JournalPlan& plan) {
   }
   for (std::size_t i = 1; i < plan.former.size(); ++i) {
     Require(plan.former[i - 1].path < plan.former[i].path,
-            "the original file states are not sorted");
+            "the journal's list of original files is not sorted by path");
   }
 }
 
@@ -306,7 +307,7 @@ Result<JournalPlan> DecodePlan(std::string_view text) {
     // The first release's journals have none.
     if (value.contains("witnesses")) plan.witnesses = FilesFrom(value["witnesses"]);
     Require(plan.fingerprint == Fingerprint(plan.edits),
-            "the edits do not match their fingerprint");
+            "the journal's edits do not match their fingerprint");
     CheckTables(plan);
     return plan;
   });

@@ -208,7 +208,7 @@ class Overlay final : public FileView {
     ASSIGN_OR_RETURN(Node * source, Parent(e.from));
     ASSIGN_OR_RETURN(Node * moved, Entry(e.from));
     if (moved->status.type != FileType::kRegular && moved->status.type != FileType::kDirectory) {
-      return Stale(e.from, "not a regular file or directory");
+      return Stale(e.from, "the path is not a regular file or directory");
     }
     if (e.to == e.from || std::string_view(e.to).starts_with(e.from + "/")) {
       return Stale(e.to, "a directory cannot be moved into itself");
@@ -226,7 +226,7 @@ class Overlay final : public FileView {
       ASSIGN_OR_RETURN(const bool empty, IsEmpty(*node));
       if (!empty) return Stale(e.path, "the directory is not empty");
     } else if (node->status.type != FileType::kRegular) {
-      return Stale(e.path, "not a regular file or directory");
+      return Stale(e.path, "the path is not a regular file or directory");
     }
     parent->children[LastName(e.path)] = nullptr;
     return {};

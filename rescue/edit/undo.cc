@@ -8,11 +8,11 @@ namespace rescue::edit {
 namespace {
 
 std::unexpected<Error> Changed(std::string_view path, std::string_view reason) {
-  return Fail(
-      ErrorKind::kRefused, "changed-since",
-      fmt::format("cannot undo: {} {}", Printable(path), reason),
-      "undo would destroy data that was written after the change or belongs to another member; to "
-      "continue from the current state, run plan (this undo journal does not prevent a new plan)");
+  return Fail(ErrorKind::kRefused, "changed-since",
+              fmt::format("cannot undo: {} {}", Printable(path), reason),
+              "undo would destroy data that was written after the change being undone, or that "
+              "belongs to another member; to continue from the current state, run plan (this undo "
+              "journal does not prevent a new plan)");
 }
 
 std::unexpected<Error> NotRestored(std::string_view path, std::string_view reason) {
@@ -305,7 +305,7 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
         ForEachSaved(file, i, [&](std::uint64_t offset, const Bytes& bytes, bool) -> Status {
           ASSIGN_OR_RETURN(const Bytes there, ReadExactly(*current, offset, bytes.size()));
           if (there != bytes)
-            return NotRestored(former.path, "the content differs from the original");
+            return NotRestored(former.path, "the file's content differs from the original");
           return {};
         }));
   }

@@ -73,12 +73,13 @@ class LogScanner {
       if (name && entry.type != FileType::kDirectory && entry.type != FileType::kOther) {
         log_.segments.push_back(Segment{*name, JoinPath(log_.directory, entry.name), 0, 0, 0});
       } else if (entry.name.ends_with(".tmp")) {
-        log_.notes.push_back(fmt::format("ignored {}: preallocated space for the next WAL file",
-                                         Printable(entry.name)));
-      } else if (entry.name.ends_with(".broken")) {
         log_.notes.push_back(
-            fmt::format("ignored {}: a copy that etcd made when it repaired a torn WAL file",
+            fmt::format("ignored {}: the file is preallocated space for the next WAL file",
                         Printable(entry.name)));
+      } else if (entry.name.ends_with(".broken")) {
+        log_.notes.push_back(fmt::format(
+            "ignored {}: the file is a copy that etcd made when it repaired a torn WAL file",
+            Printable(entry.name)));
       } else {
         log_.notes.push_back(fmt::format("ignored {}: not a WAL file", Printable(entry.name)));
       }
@@ -312,7 +313,8 @@ class LogScanner {
     LogEnd& tail = log_.end;
     if (!damage_) {
       if (tail.nonzero_end == tail.offset) return {};
-      damage_ = Damage{LogEndKind::kTorn, "log-zeroed", "a zeroed range is followed by more data"};
+      damage_ =
+          Damage{LogEndKind::kTorn, "log-zeroed", "a range of zero bytes is followed by more data"};
     }
     FrameReader reader(file);
     // Also inside the bad frame: its length may be what is wrong.

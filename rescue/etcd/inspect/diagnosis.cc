@@ -12,7 +12,7 @@ using enum Severity;
 // What going back by one transaction costs: nothing, when the log leads on from there.
 std::string OlderStateCost(const Findings& findings) {
   const std::uint64_t ci = findings.ConsistentIndex();
-  if (!findings.log) return "there is no WAL to replay the last transaction from";
+  if (!findings.log) return "the last transaction cannot be replayed, because there is no WAL";
   const std::uint64_t last = findings.LastIndex();
   if (findings.log->CanReplayAfter(ci)) {
     return fmt::format("the WAL continues from entry {} to {}, so nothing is lost", ci, last);
@@ -125,10 +125,10 @@ void DiagnoseLog(const Findings& findings, Diagnoses& out) {
         findings.log->hard_state && findings.log->last_term() < findings.log->hard_state->term;
     out.push_back(
         {"entries-above-commit", kNote,
-         fmt::format("{} WAL entries are above the commit index on disk{}",
-                     findings.tail.above_commit,
-                     later ? "; a new leader was elected afterwards and may have discarded them"
-                           : ", which is normal after an unclean shutdown")});
+         fmt::format(
+             "{} WAL entries are above the commit index on disk{}", findings.tail.above_commit,
+             later ? "; a new leader was elected afterwards and may have discarded these entries"
+                   : ", which is normal after an unclean shutdown")});
   }
   if (findings.tail.entries > 0) {
     out.push_back({"tail-only-in-log", kNote,

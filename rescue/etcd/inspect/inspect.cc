@@ -117,7 +117,8 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
     note(raftlog::FormatSnapDatabaseName(index),
          "a snapshot from the leader that etcd has not installed yet");
   }
-  for (const auto& name : listing->broken) note(name, "renamed by etcd because it was unreadable");
+  for (const auto& name : listing->broken)
+    note(name, "a file that etcd renamed because it was unreadable");
   for (const auto& name : listing->leftovers) note(name, "an incomplete file that etcd deletes");
   for (const auto& name : listing->foreign) note(name, "not an etcd file");
   return std::move(listing->database_indexes);
@@ -456,8 +457,9 @@ std::uint64_t Findings::LedAloneFrom() const {
 
 std::string Findings::LastSign() const {
   return last_renewed > 0
-             ? "Kubernetes last renewed a lease in this data on " + FormatTime(last_renewed)
-             : "The files were last written or copied on " + FormatTime(last_written);
+             ? "According to this data, Kubernetes last renewed a lease on " +
+                   FormatTime(last_renewed)
+             : "The member's files were last written or copied on " + FormatTime(last_written);
 }
 
 bool Findings::HasV2Keys() const {

@@ -82,7 +82,8 @@ PlaceView BackendConfStateView(const Findings& findings) {
     return Absent(MembershipPlace::kBackendConfState, "the database cannot be read");
   }
   if (!findings.backend->conf_state) {
-    return Absent(MembershipPlace::kBackendConfState, "not present (etcd 3.4 does not write it)");
+    return Absent(MembershipPlace::kBackendConfState,
+                  "the record is not present (etcd 3.4 does not write it)");
   }
   return Configuration(MembershipPlace::kBackendConfState, *findings.backend->conf_state,
                        findings.ConsistentIndex());

@@ -29,7 +29,7 @@ std::string FindCorruptStructure(const Findings& findings) {
       return "the database holds records that etcd cannot read";
   }
   if (findings.check && HasNestedBuckets(*findings.check))
-    return "a bucket holds a stale root page";
+    return "a database bucket holds an outdated root page";
   return findings.backend->problems.empty() ? "" : findings.backend->problems.front();
 }
 
@@ -156,7 +156,7 @@ class Recoverer {
     const bool can_start = (snapshot == nullptr || snapshot->index <= newest.consistent_index) &&
                            found_.log->CanReplayAfter(newest.consistent_index);
     if (can_start && change(previous, newest).empty()) return {};
-    return "the database's last commit is older than the previous one";
+    return "the database's last commit holds older data than the previous commit";
   }
 
   Recovery RecoveryBy(Recovery::Method method) const {

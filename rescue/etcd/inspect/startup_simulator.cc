@@ -273,9 +273,10 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
   if (JoinerWouldLack(findings, state)) {
     return refuse(
         "joiner-incomplete",
-        fmt::format("a new member would silently miss data: it would replay the Raft log from "
-                    "entry 1, which has only {} requests, but the database is at revision {}",
-                    findings.applied_requests, findings.backend->latest.main));
+        fmt::format(
+            "a new member would silently miss data: it would replay the Raft log from entry 1, but "
+            "that log has only {} requests, while the database is at revision {}",
+            findings.applied_requests, findings.backend->latest.main));
   }
   verdict.leads_alone = true;
   return verdict;

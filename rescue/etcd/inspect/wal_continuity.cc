@@ -256,8 +256,8 @@ class HistoryComparison {
     // After a restore clients name what they had read before, until they have read it anew.
     if (is_restored && !most) history_.named = history_.unseen = 0;
     return most && !is_restored && log_.entries.front().index == 1 &&
-           Answer(Continuity::kDiffers, fmt::format("{} of {} revisions that the newest WAL "
-                                                    "requests refer to are not in the database",
+           Answer(Continuity::kDiffers, fmt::format("{} of {} revisions mentioned in the newest "
+                                                    "WAL requests are not in the database",
                                                     history_.unseen, kEnough));
   }
 
@@ -382,12 +382,12 @@ class HistoryComparison {
     // Somebody's old knowledge after a restore is normal; that most of it is wrong is not.
     if (true_ > 4 * false_) {
       Answer(Continuity::kContinues,
-             fmt::format("{} of {} revisions that recent WAL requests refer to match the database",
+             fmt::format("{} of {} revisions mentioned in recent WAL requests match the database",
                          true_, true_ + false_));
     } else if (false_ > 4 * true_ + 1) {  // one may be anybody's mistake
       Answer(Continuity::kDiffers,
              fmt::format(
-                 "{} of {} revisions that recent WAL requests refer to do not match the database",
+                 "{} of {} revisions mentioned in recent WAL requests do not match the database",
                  false_, true_ + false_));
     } else if (rest_ == 0 && both_.found == 0 && both_.undecided == 0) {
       Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");

@@ -167,7 +167,8 @@ void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
 Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes("key")));
   if (!bucket) {
-    backend.problems.emplace_back("bucket key: this bucket, which holds all keys, is missing");
+    backend.problems.emplace_back(
+        "the database's \"key\" bucket, which holds all keys, is missing");
     return {};
   }
   // The last one that can be read.
@@ -178,7 +179,8 @@ Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {
       return false;
     }
     if (!revision)
-      backend.problems.emplace_back("bucket key: the last key is not a valid revision");
+      backend.problems.emplace_back(
+          "the last key in the database's \"key\" bucket is not a valid revision");
     if (revision) backend.latest = *revision;
     backend.latest_is_marker = revision && value.empty();
     return backend.latest_is_marker;
@@ -186,7 +188,7 @@ Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {
   if (!damaged) {
     backend.problems.push_back(damaged.error().message);
   } else if (*damaged > 0) {
-    backend.problems.emplace_back("bucket key: its last page cannot be read");
+    backend.problems.emplace_back("the last page of the database's \"key\" bucket cannot be read");
   }
   return {};
 }

@@ -26,8 +26,9 @@ using BucketAction = std::function<Status(const std::string& name, const bolt::B
 Status VisitRecords(const bolt::Bucket& bucket, const RecordAction& act) {
   Status done;
   RETURN_IF_ERROR(bucket.ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-    Status one = is_bucket ? bolt::DamagedPage("a nested bucket, which etcd never creates")
-                           : act(key, value);
+    Status one =
+        is_bucket ? bolt::DamagedPage("the database has a nested bucket, which etcd never creates")
+                  : act(key, value);
     if (one) return true;
     done = std::move(one);
     return false;

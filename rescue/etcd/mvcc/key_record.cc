@@ -40,7 +40,7 @@ const std::byte* BehindNumber(const std::byte* at, const std::byte* end) {
 Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
   KeyRecord record;
   const auto revision = DecodeRevision(key);
-  if (!revision) return BadRecord(key, "its key is not a valid revision");
+  if (!revision) return BadRecord(key, "the record's key is not a valid revision");
   record.revision = *revision;
   record.tombstone = key.size() == kTombstoneSize;
   record.raw_key = key;
@@ -49,7 +49,7 @@ Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
       ReadMessage(value, "KeyValue", Field{1, record.key}, Field{2, record.create_revision},
                   Field{3, record.mod_revision}, Field{4, record.version}, Field{5, record.value},
                   Field{6, record.lease});
-  if (!read) return BadRecord(key, "its value is not a valid key-value message");
+  if (!read) return BadRecord(key, "the record's value is not a valid key-value message");
   return record;
 }
 
@@ -109,7 +109,7 @@ Result<RevisionBounds> ReadRevisionBounds(const bolt::Database& database) {
     ASSIGN_OR_RETURN(const auto last, bucket->Last());
     if (last) {
       const auto revision = DecodeRevision(last->first);
-      if (!revision) return BadRecord(last->first, "its key is not a valid revision");
+      if (!revision) return BadRecord(last->first, "the record's key is not a valid revision");
       bounds.latest = std::max(bounds.latest, revision->main);
     }
   }

@@ -54,7 +54,7 @@ Result<std::string> FindDamage(const FileView& data, std::string_view path) {
                        return !doubts.empty();
                      }));
     if (damaged == true)
-      return doubts.empty() ? "it is not a valid bbolt file" : doubts.front().second;
+      return doubts.empty() ? "the database is not a valid bbolt file" : doubts.front().second;
     if (doubts.empty()) return std::string();
     for (const auto& [from, reason] : doubts) {
       ASSIGN_OR_RETURN(const bool is_damaged, IsDamaged(data, path, from));

@@ -258,8 +258,8 @@ void Explain(const Findings& findings, Plan& plan) {
   }
   if (plan.rewritten_from > 0) {
     plan.kept.push_back(
-        fmt::format("the effect of the WAL entries from index {} on: they refer to revisions, so "
-                    "they are rewritten with the bumped revision numbers",
+        fmt::format("the effect of the WAL entries from index {} on: these entries refer to "
+                    "revisions, so they are rewritten with the bumped revision numbers",
                     plan.rewritten_from));
   }
   if (plan.cut_bytes > 0) {

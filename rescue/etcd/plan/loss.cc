@@ -45,7 +45,8 @@ bool IsAcknowledged(const Loss& loss) {
 std::string MainCause(const Findings& findings, const Loss& loss) {
   if (loss.diverged) return "the WAL and the database have diverged";
   if (loss.newer_data) return "the data directory has files that are newer than the member's data";
-  if (loss.skipped) return "the database is missing writes that etcd may have skipped";
+  if (loss.skipped)
+    return "the database is missing some writes, possibly because etcd skipped them";
   if (loss.pages > 0 || loss.records > 0 || loss.unproven) {
     return "the database is corrupt, so keys may be missing or outdated, and deleted keys may "
            "reappear";

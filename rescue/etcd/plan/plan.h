@@ -45,10 +45,11 @@ inline constexpr Acceptable kAcceptable[] = {
     {"survivor-removed", "all writes made after this member was removed from its cluster are lost"},
     {"unknown-version", "etcd does not start from the recovered data, or starts with older data"},
     {"other-directory", "etcd keeps using another data directory and ignores the recovered one"},
-    {"managed-etcd", "the system that manages this etcd changes or replaces the recovered data"},
+    {"managed-etcd", "the recovered data is changed or replaced by the system that manages etcd"},
     {"members-answer",
-     "running members shut down, and writes that only they acknowledged are lost"},
-    {"certificates-ended", "running members that cannot connect to this member are removed"},
+     "members that are still running shut down, and writes that only they acknowledged are lost"},
+    {"certificates-ended",
+     "members that are running but cannot connect to this member are removed"},
 };
 // Error: kUsage "unknown-accept", which names all of them.
 Status CheckAcceptable(std::string_view code);

@@ -191,7 +191,7 @@ std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
   const std::string finish =
       IsReadyToDowngrade(findings)
           ? "start " + target
-          : fmt::format("first run {} until it logs \"ready to downgrade\", and then {}",
+          : fmt::format("first run {} until it logs \"ready to downgrade\", and then start {}",
                         ReleaseOf(minor + 1), target);
   return fmt::format(
       "a downgrade to {} is still in progress, and no member can join until it is finished. To "
@@ -232,7 +232,7 @@ Status CheckAcceptable(std::string_view code) {
   }
   return Fail(ErrorKind::kUsage, "unknown-accept",
               fmt::format("invalid value for --accept: {}", Printable(code, 40)),
-              fmt::format("use one of these values (worst case in parentheses): {}; or "
+              fmt::format("use one of these values (worst case in parentheses): {}; or use "
                           "header:CODE, as shown in an error about a disk header",
                           known));
 }
@@ -510,7 +510,7 @@ Status NeedFree(const FileView& data, std::string_view path) {
   if (!taken) return {};
   return Fail(ErrorKind::kRefused, "name-taken",
               fmt::format("cannot restore: {} already exists", path),
-              "check what that path contains, then move it elsewhere");
+              "check what the existing path contains, then move it elsewhere");
 }
 
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,

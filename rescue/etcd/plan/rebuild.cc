@@ -55,7 +55,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
       const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
       if (std::ranges::any_of(named,
                               [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
-        return lacks(ref.index, "that entry refers to a higher revision");
+        return lacks(ref.index, "the last of these entries refers to a higher revision");
       }
     }
     // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
