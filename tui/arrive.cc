@@ -41,10 +41,11 @@ bool AsksForPin(Model& model, const Error& error) {
     model.notice.clear();
   } else if (error.code == "tpm-last-try") {
     model.spend_last_try = true;
-    model.notice = {Text("error: " + error.message, Style::kBad),
-                    Text("This is the last attempt. Type the PIN only if you are sure of it, or "
-                         "press Esc to go back. The TPM forgets failed attempts over time.",
-                         Style::kWarn)};
+    model.notice = {
+        Text("error: " + error.message, Style::kBad),
+        Text("This is the last attempt. Type the PIN only if you are sure of it, or press Esc to "
+             "go back. The TPM's count of failed attempts decreases over time.",
+             Style::kWarn)};
   } else {
     return false;
   }

@@ -38,20 +38,20 @@ View ShowHelp(const Model& model) {
       {"The best survivor is the one whose last Raft log entry has the highest term, and then the "
        "highest index. That survivor is missing the fewest acknowledged writes. Healthy members "
        "rank above corrupt ones.",
-       "Members with the same hash at the same revision have the same data. If members differ "
-       "where they should be equal, the screen shows DIVERGENCE, and you must decide which one to "
-       "keep."},
+       "Members with the same hash at the same revision have the same data. If the members' data "
+       "or committed entries conflict, the screen shows DIVERGENCE, and you must decide which "
+       "member to keep."},
       {"The first lines show whether this member can be recovered as a single-member cluster, and "
        "which data is at risk. Press d for details of the members, the database and the WAL.",
        "The recommended strategy has already been planned and rehearsed (tried in a dry run). "
        "Choosing a strategy does not write anything yet. Undo rolls back the last rescue, byte for "
        "byte."},
       {"Each strategy has been planned. If a strategy would lose data, the loss is shown below it.",
-       "The first strategy keeps the WAL and the cluster and member IDs. The other strategies "
+       "The first strategy keeps the WAL, the cluster ID and the member ID. The other strategies "
        "start a new WAL from this member's database and keep the entries of the old WAL. With new "
        "IDs, the old members can never reconnect."},
-      {"The values shown were read from the disk; change them only if you need to. Each field is a "
-       "command-line option, and is explained below its value.",
+      {"The values shown were read from the disk; change them only if you need to. Each field "
+       "matches a command-line option. An explanation appears below each value.",
        "Tab and the arrow keys move between fields, Space toggles a checkbox, and Enter continues. "
        "Letters that you type go into the selected field."},
       {"This screen shows the plan, which has already passed a rehearsal (a dry run). Details (F3) "
@@ -59,8 +59,8 @@ View ShowHelp(const Model& model) {
        "To apply the plan, type the requested confirmation and press Enter. The wizard then "
        "computes the plan again from the disk. If the plan has changed, or if your confirmation "
        "does not match, nothing is written.",
-       "PgUp, PgDn and the arrow keys scroll. Press Tab to leave the field and use the letter "
-       "shortcuts."},
+       "PgUp, PgDn and the arrow keys scroll. Letter shortcuts work after you press Tab to leave "
+       "the text field."},
       {"The plan is first applied and undone on a copy-on-write overlay in memory. Then the wizard "
        "opens the disk, saves the undo journal, writes the changes, verifies them and closes the "
        "disk.",
@@ -190,7 +190,8 @@ View ShowWork(const Model& model) {
         "This step cannot be interrupted. The changes are tested in a dry run before they are "
         "written, and verified afterwards. If the power fails, undo can roll back the changes.")};
   } else if (work.abandoned) {
-    view.notice = {Text("The wizard will go back when this step has finished.")};
+    view.notice = {
+        Text("The wizard will go back to the previous screen when this step has finished.")};
   } else {
     view.notice = {Text("This step does not change the disk.")};
     view.commands = {{Action::kBack, 'b', 0, "Stop and go back"}};

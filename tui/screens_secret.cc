@@ -69,20 +69,21 @@ std::vector<Source> Sources(const Model& model) {
   const disk::FoundDisk* const opened = EncryptedDisk(model);
   if (!IsConstellation(opened) &&
       (secret::IsTalosVolume(opened->partition) || disk::HasTpmToken(*opened->inside.header))) {
-    sources.push_back(
-        {kNothing,
-         Explained("keys available on this machine or the disk",
-                   "tries the TPM, the machine's UUID and any unencrypted configuration")});
+    sources.push_back({kNothing, Explained("keys available on this machine or on the disk",
+                                           "the wizard tries the TPM, the machine's UUID and any "
+                                           "unencrypted Talos configuration")});
   }
   if (const std::string& file = model.setup.secret_file; !file.empty()) {
     sources.push_back(
-        {kFile, Explained("the file " + file, "specified when the wizard was started"), file});
+        {kFile,
+         Explained("the file " + file, "this file was specified when the wizard was started"),
+         file});
   }
   if (const std::string& file = model.setup.credential; !file.empty()) {
-    sources.push_back(
-        {kFile,
-         Explained("the credential etcd-rescue.master-secret", "passed to this machine at startup"),
-         file});
+    sources.push_back({kFile,
+                       Explained("the credential etcd-rescue.master-secret",
+                                 "this credential was passed to the machine at startup"),
+                       file});
   }
   const bool sealed = !model.sealed || model.sealed->has_value();
   if (model.setup.tpm && sealed) sources.push_back({kTpm, DescribeTpm(model)});
@@ -118,8 +119,8 @@ void AskForSecret(const disk::FoundDisk* disk, View& view) {
       own_words
           ? "Type the disk's passphrase and press Enter. Your input is hidden, including its "
             "length. Press Ctrl-U to clear the input, or Esc to read the passphrase from a file."
-          : "Type or paste the secret and press Enter. Your input is hidden, including its "
-            "length, and may have several lines. Press Ctrl-U to clear it."));
+          : "Type or paste the secret and press Enter. Your input is hidden, including its length. "
+            "The secret may have several lines. Press Ctrl-U to clear it."));
   AddHiddenField(own_words ? "Passphrase" : "Secret", view);
 }
 

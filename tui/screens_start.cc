@@ -23,10 +23,10 @@ View ShowWelcome(const Model& model) {
       Text(""),
       Text(NeedsSecret(model)
                ? "If the disk is encrypted, have its passphrase or master secret ready."
-               : "If etcd is running here, it is killed (SIGKILL) before the write and then "
-                 "restarts."),
-      Text(
-          "All other members are removed permanently. Never start them again with their old data."),
+               : "If etcd is running on this machine, it is killed (SIGKILL) before the changes "
+                 "are written, and then restarts."),
+      Text("All other members are removed permanently. Never start those members again with their "
+           "old data."),
   };
   view.question = "Continue";
   view.commands = {{Action::kContinue, 0, 0, "Continue"}};

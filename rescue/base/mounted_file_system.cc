@@ -42,9 +42,10 @@ Result<RedirectedFileSystem::Place> MountedFileSystem::Find(std::string_view pat
 Status MountedFileSystem::CheckChangeable(std::string_view operation, std::string_view path) const {
   // `at` and every directory above it hold the place together.
   if (!IsWithin(at_, path) || path.empty()) return {};
-  return Fail(ErrorKind::kRefused, "mount-point",
-              fmt::format("{} {}: the path includes {}, which is stored in another location",
-                          operation, Printable(path), Printable(at_)));
+  return Fail(
+      ErrorKind::kRefused, "mount-point",
+      fmt::format("{} {}: the operation would affect {}, which is stored in another location",
+                  operation, Printable(path), Printable(at_)));
 }
 
 Result<std::vector<DirectoryEntry>> MountedFileSystem::List(std::string_view path) const {

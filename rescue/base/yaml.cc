@@ -27,7 +27,7 @@ json ScalarOf(const YAML::Node& node) {
 
 json Converted(const YAML::Node& node, int& left) {
   if (--left < 0)
-    throw YAML::RepresentationException(node.Mark(), "the document has too many values");
+    throw YAML::RepresentationException(node.Mark(), "the YAML document has too many values");
   if (node.IsScalar()) return ScalarOf(node);
   if (node.IsSequence()) {
     json list = json::array();

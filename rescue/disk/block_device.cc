@@ -174,7 +174,7 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   const std::string writer = host::WriterOf(state.device, state.inode);
   if (!writer.empty()) {
     return InUse(path, writer + " has it open for writing",
-                 "stop that process, or shut down the virtual machine that it runs");
+                 "stop the process that has the disk open, or shut down its virtual machine");
   }
   const std::string loop = state.is_image_file ? LoopDeviceOver(state.device, state.inode) : "";
   if (!loop.empty()) return InUse(path, "attached to " + loop, "losetup -d " + loop);
@@ -188,7 +188,7 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   // The kernel's own claim below ends at once, because the mapping needs it.
   if (!Lock(fd.get(), writable)) {
     return InUse(path, "another etcd-rescue process is working on the disk",
-                 "wait for that process to finish");
+                 "wait for the other etcd-rescue process to finish");
   }
   const UniqueFd exclusive(::open(path.c_str(), flags | O_EXCL));
   if (exclusive) return fd;

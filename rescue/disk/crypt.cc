@@ -238,11 +238,11 @@ Status CheckedHeader::Deactivate(const std::string& name) {
   cryptsetup_complaint.clear();
   const int code = crypt_deactivate_by_name(device_.get(), name.c_str(), 0);
   if (code >= 0 || code == -ENODEV) return {};
-  return Fail(
-      ErrorKind::kOther, "not-sealed", fmt::format("cannot close {}: {}", name, Complaint(code)),
-      fmt::format(
-          "find the process that uses it (fuser -v {}) and stop it, then run cryptsetup close {}",
-          MappingPath(name), name));
+  return Fail(ErrorKind::kOther, "not-sealed",
+              fmt::format("cannot close {}: {}", name, Complaint(code)),
+              fmt::format("find the process that uses the device (fuser -v {}) and stop it, then "
+                          "run cryptsetup close {}",
+                          MappingPath(name), name));
 }
 
 Result<std::uint64_t> AvailableMemory() {

@@ -282,11 +282,10 @@ Result<std::vector<FoundDisk>> FindBeside(const FoundDisk& disk, const SystemPat
 std::optional<Error> RefuseSuspended(std::span<const FoundDisk> disks) {
   const auto memory = std::ranges::find(disks, "swsuspend", &FoundDisk::content);
   if (memory == disks.end() || memory->in_use) return std::nullopt;
-  Error error =
-      ErrorFor("suspended",
-               fmt::format("the disk's machine is hibernated (image in {}): when that machine "
-                           "resumes, its stale file system state will corrupt anything written now",
-                           memory->path));
+  Error error = ErrorFor(
+      "suspended", fmt::format("the disk's machine is hibernated (memory image in {}): resuming "
+                               "that machine will corrupt anything that is written to the disk now",
+                               memory->path));
   const Content& swap = memory->inside;
   if (!swap.uuid.empty()) FillIn(error.hint, " DEVICE", fmt::format(" -U {} DEVICE", swap.uuid));
   if (!swap.label.empty()) {

@@ -33,7 +33,7 @@ Sha256Digest ChecksumOf(ByteView whole) {
 std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Found& found) {
   const auto start = Slice(area, offset, kBinaryHeaderSize);
   found.is_cut = !start;
-  if (!start) return "it starts beyond the end of the disk";
+  if (!start) return "the copy starts beyond the end of the disk";
   BinaryHeader& binary = found.binary;
   std::memcpy(&binary, start->data(), sizeof(binary));
   found.has_magic = binary.magic == magic;
@@ -41,11 +41,11 @@ std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Fou
   if (binary.version != 2) return fmt::format("its version is {}, not 2", binary.version.Get());
   if (!std::ranges::contains(kMetadataSizes, binary.metadata_size.Get()) ||
       binary.offset != offset || (offset != 0 && binary.metadata_size != offset)) {
-    return "its size or offset is invalid";
+    return "the copy has an invalid size or offset";
   }
   const auto whole = Slice(area, offset, binary.metadata_size);
   found.is_cut = !whole;
-  if (!whole) return "it extends beyond the end of the disk";
+  if (!whole) return "the copy extends beyond the end of the disk";
   if (Text(BytesOf(binary.checksum_alg)) != "sha256") {
     return "its checksum algorithm is not sha256";
   }
@@ -152,8 +152,8 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
     header.findings.push_back(
         {"copies-differ",
          fmt::format("the two copies of the LUKS2 header have the same sequence number {} but "
-                     "different contents, which indicates tampering. The first copy is used, as it "
-                     "would be on the node; {}",
+                     "different contents, which indicates tampering. The first copy is used, "
+                     "because the node would also use it; {}",
                      first, content)});
   } else if (first > second && first - second == 1) {
     header.findings.push_back(
@@ -165,7 +165,7 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
     header.findings.push_back(
         {"epoch-game", fmt::format("the two copies of the LUKS2 header have sequence numbers {} "
                                    "and {}, which indicates tampering, not an interrupted update. "
-                                   "The {} copy is used, as it would be on the node; {}",
+                                   "The {} copy is used, because the node would also use it; {}",
                                    first, second, first > second ? "first" : "second", content)});
   }
 }

@@ -152,10 +152,11 @@ class Checker {
 
   Status CheckConfiguration() {
     if (!header_.requirements.empty()) {
-      return Refusal("foreign-requirement",
-                     fmt::format("the header requires \"{}\", which indicates an unfinished "
-                                 "re-encryption or an attack that imitates one (CVE-2021-4122)",
-                                 Printable(header_.requirements.front(), 60)));
+      return Refusal(
+          "foreign-requirement",
+          fmt::format("the header lists the requirement \"{}\", which indicates an unfinished "
+                      "re-encryption or an attack that imitates one (CVE-2021-4122)",
+                      Printable(header_.requirements.front(), 60)));
     }
     for (const std::string& flag : header_.config_flags) {
       if (std::ranges::contains(rules_.flags, flag)) continue;
@@ -169,7 +170,7 @@ class Checker {
     }
     if (!header_.has_stray_bytes) return {};
     return Refuse("header-padding",
-                  "the binary header has data where LUKS2 requires zeros, which could hide a "
+                  "the binary header has data where LUKS2 requires zeros; this data could hide a "
                   "partition table or another format");
   }
 
@@ -329,7 +330,7 @@ class Checker {
     const std::size_t size = digest.hash == "sha512" ? 64 : 32;
     if (!IsSalt(digest.salt) || !value || value->size() != size) {
       return Refusal("foreign-digest",
-                     fmt::format("{} has a missing or invalid salt or value", name));
+                     fmt::format("{} has a missing or invalid salt or hash value", name));
     }
     if (digest.iterations >= 1 && digest.iterations <= kMaxHashIterations) return {};
     return Refuse("kdf-cost",
@@ -344,11 +345,10 @@ class Checker {
     const bool strict = policy_.profile == Profile::kConstellation;
     if (digest == nullptr || digest->segments.size() != 1 ||
         (strict && header_.digests.size() != 1)) {
-      return Refusal(
-          "foreign-digest",
-          fmt::format(
-              "the header has {} digests, but must have exactly one, bound only to segment 0",
-              header_.digests.size()));
+      return Refusal("foreign-digest",
+                     fmt::format("the header has {} digests, but must have exactly one, and that "
+                                 "digest must cover only segment 0",
+                                 header_.digests.size()));
     }
     for (const KeySlot& slot : header_.key_slots) {
       if (!strict || std::ranges::contains(digest->key_slots, slot.number)) continue;

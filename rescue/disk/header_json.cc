@@ -24,12 +24,12 @@ std::unexpected<Error> BadJson(std::string_view what) {
 Result<Json> ParseStrictly(std::string_view text) {
   for (const char c : text) {
     if ((c < ' ' && c != '\n' && c != '\r' && c != '\t') || c > '~') {
-      return BadJson("it contains bytes that are not ASCII text");
+      return BadJson("the JSON contains bytes that are not ASCII text");
     }
   }
   auto json = ParseJson(text, kMaxDepth);
   if (!json) return BadJson(json.error().message);
-  if (!json->is_object()) return BadJson("it is not a JSON object");
+  if (!json->is_object()) return BadJson("the top-level value is not a JSON object");
   return json;
 }
 
@@ -271,7 +271,7 @@ std::vector<std::string> DifferingFields(std::string_view a, std::string_view b,
                                          std::size_t limit) {
   const auto first = ParseStrictly(a);
   const auto second = ParseStrictly(b);
-  if (!first || !second) return {"the JSON text, which is invalid in one copy"};
+  if (!first || !second) return {"the JSON text (one header copy has invalid JSON)"};
   std::vector<std::string> found;
   for (const Json& step : Json::diff(*first, *second)) {
     if (found.size() == limit) break;

@@ -33,8 +33,7 @@ void AddUnknownFields(const Header& header, std::vector<std::string>& objections
   if (!header.requirements.empty()) field = "config.requirements";
   if (field.empty()) return;
   objections.push_back(fmt::format(
-      "the node would fail to boot, because its header check rejects the unknown LUKS2 field {}",
-      field));
+      "the node would fail to boot, because it rejects the unknown LUKS2 field {}", field));
 }
 
 // verifyLUKS2Header. Its bounds are wider than ours, so this only matters for what was accepted by

@@ -113,9 +113,9 @@ Status CheckKeysAreKnown(const FoundDisk& disk, const Header& header) {
 std::string WhatOpens(const FoundDisk& disk) {
   const Header& header = *disk.inside.header;
   if (const auto opener = OpenerOf(header)) return "encrypted: " + opener->what;
-  if (OpensOnlyWithTpm(header)) return "encrypted: it must be unlocked with the node's TPM";
+  if (OpensOnlyWithTpm(header)) return "encrypted: the disk must be unlocked with the node's TPM";
   return secret::IsTalosVolume(disk.partition)
-             ? "encrypted: needs the machine's UUID or a passphrase"
+             ? "encrypted: unlocking needs the machine's UUID or a passphrase"
              : "encrypted: needs a passphrase";
 }
 

@@ -70,7 +70,7 @@ Result<Bytes> FindLabel(const ReadAt& read) {
         Slice(*bytes, label->offset, kSector - std::min<std::uint64_t>(label->offset, kSector));
     if (rest) return ToBytes(*rest);
   }
-  return Damaged("the first four sectors contain no valid label");
+  return Damaged("the first four sectors contain no valid LVM label");
 }
 
 // A list that ends with a pair of zeros.
@@ -86,7 +86,7 @@ std::optional<std::vector<Place>> ReadPlaces(ByteReader& reader) {
 // The text in force; empty when there is none in this area. The area is a ring behind its header.
 Result<std::string> ReadText(const ReadAt& read, const Place& area, std::uint64_t device_size) {
   if (area.size <= kSector || area.size > device_size || area.offset > device_size - area.size) {
-    return Damaged("a metadata area is outside the disk");
+    return Damaged("a metadata area extends beyond the end of the disk");
   }
   ASSIGN_OR_RETURN(const Bytes block, read(area.offset, kSector));
   ByteReader reader(block);

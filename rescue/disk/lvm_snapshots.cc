@@ -37,10 +37,10 @@ std::optional<Error> RefuseWriting(const LvmGroup& group, const LvmVolume& volum
   if (waiting != group.volumes.end()) return RefuseMerging(group, *waiting);
   if (volume.snapshot.empty()) return std::nullopt;
   const std::string name = NameOf(group, volume.name);
-  Error error = ErrorFor(
-      "lvm-snapshot",
-      fmt::format("{} has the LVM snapshot {}, which a write that bypasses LVM would corrupt", name,
-                  Printable(volume.snapshot, 80)));
+  Error error =
+      ErrorFor("lvm-snapshot", fmt::format("{} has the LVM snapshot {}, and writing to the volume "
+                                           "without LVM would corrupt that snapshot",
+                                           name, Printable(volume.snapshot, 80)));
   NameVolume(":" + name, error.hint);
   return error;
 }

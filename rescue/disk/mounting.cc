@@ -93,7 +93,8 @@ Result<std::string> Mount(const std::string& device, const std::string& file_sys
     return Fail(
         ErrorKind::kRefused, "disk-in-use",
         fmt::format("cannot mount the {} file system: another machine has it mounted", file_system),
-        "unmount it on that machine, or shut that machine down, then run this command again");
+        "unmount the file system on the other machine, or shut that machine down, then run this "
+        "command again");
   }
   return RefuseDisk("mount-failed", fmt::format("cannot mount the {} file system: {}", file_system,
                                                 std::strerror(error)));

@@ -60,7 +60,7 @@ Result<RaidMember> CheckedMember(RaidMember member, std::uint64_t size) {
   const std::uint64_t sectors = size / kSector;
   const bool fits =
       member.size != 0 && member.start <= sectors && member.size <= sectors - member.start;
-  if (!fits) return NoMirror("the array is larger than its disk");
+  if (!fits) return NoMirror("the array is larger than this member disk");
   if (member.in_use.empty()) return NoMirror("the array has no active disks");
   return member;
 }

@@ -21,9 +21,9 @@ struct Refusal {
 inline constexpr std::string_view kActivate =
     "on a Linux machine with lvm2, run vgchange -ay VG, then run this command again";
 inline constexpr std::string_view kHeaderBackup =
-    "the header is corrupt or was tampered with, so nothing was opened. Restore a header backup on "
-    "a copy of the disk: cryptsetup luksHeaderRestore DEVICE --header-backup-file BACKUP; if that "
-    "fails, use dd if=BACKUP of=DEVICE conv=notrunc";
+    "the LUKS2 header is corrupt or was tampered with, so the disk was not opened. Restore a "
+    "header backup on a copy of the disk: cryptsetup luksHeaderRestore DEVICE --header-backup-file "
+    "BACKUP; if that fails, use dd if=BACKUP of=DEVICE conv=notrunc";
 
 inline constexpr Refusal kRefusals[] = {
     // What the disk is.
@@ -46,7 +46,8 @@ inline constexpr Refusal kRefusals[] = {
      "command again",
      "LVM2_thin"},
     {"lvm-snapshot",
-     "the volume is an LVM snapshot (an older state), or has a snapshot that a write would corrupt",
+     "the volume is an LVM snapshot (an older state), or it has a snapshot that would be corrupted "
+     "by writing to the volume",
      kActivate, "LVM2_snapshot"},
     {"lvm-merging",
      "the volume has a pending LVM merge: booting or running vgchange -ay reverts it to its "
@@ -59,8 +60,8 @@ inline constexpr Refusal kRefusals[] = {
      "this command again",
      "LVM2_pvmove"},
     {"lvm-shared", "the volume group is shared, so another machine may be using it",
-     "make sure that no other machine uses it; then, on a Linux machine with lvm2, run vgchange "
-     "--config global/use_lvmlockd=1 --lock-type none --lock-opt force VG",
+     "make sure that no other machine uses the volume group; then, on a Linux machine with lvm2, "
+     "run vgchange --config global/use_lvmlockd=1 --lock-type none --lock-opt force VG",
      "LVM2_shared"},
     {"lvm-kind", "only LVM itself can activate this type of logical volume", kActivate, "LVM2_*"},
     {"partition-bounds", "the partition extends beyond its disk or overlaps another partition",
@@ -76,8 +77,8 @@ inline constexpr Refusal kRefusals[] = {
      "--assemble --run /dev/md127 COPY, then use --disk /dev/md127",
      "raid_half"},
     {"drbd", "the disk is one side of a DRBD mirror, and the other side may have newer data",
-     "on a machine where the resource is configured, run drbdadm up RESOURCE and drbdadm primary "
-     "RESOURCE; then use --disk /dev/drbdN",
+     "on a machine where the DRBD resource is configured, run drbdadm up RESOURCE and drbdadm "
+     "primary RESOURCE; then use --disk /dev/drbdN",
      "drbd*"},
     {"luks1", "the disk uses LUKS1, and only LUKS2 is supported",
      "on a Linux machine, run cryptsetup open DEVICE etcd, then use --disk /dev/mapper/etcd (for "
@@ -91,13 +92,13 @@ inline constexpr Refusal kRefusals[] = {
      "--data-dir",
      "zfs_member"},
     {"bcache", "the disk is a bcache device",
-     "also attach its cache device, which may hold the newest data; when both are registered, use "
-     "--disk /dev/bcacheN",
+     "also attach the cache device, which may hold the newest data; when both are registered with "
+     "bcache, use --disk /dev/bcacheN",
      "bcache"},
     {"swap", "the disk is swap space", "run `etcd-rescue disks` to list the other disks", "swap"},
     {"suspended",
-     "the disk's machine is hibernated: when that machine resumes, its stale file system state "
-     "will corrupt anything written now",
+     "the disk's machine is hibernated: resuming that machine will corrupt anything that is "
+     "written to the disk now",
      "boot the hibernated machine once with the kernel option noresume; if it does not boot, erase "
      "the hibernation image with mkswap DEVICE",
      "swsuspend"},
@@ -107,8 +108,8 @@ inline constexpr Refusal kRefusals[] = {
      "use --disk disk.img",
      "older_image"},
     {"virtual-disk", "the file is a virtual disk in a hypervisor's own format",
-     "convert it to a raw image with qemu-img convert -O raw DEVICE disk.img; then use --disk "
-     "disk.img",
+     "convert the file to a raw image with qemu-img convert -O raw DEVICE disk.img; then use "
+     "--disk disk.img",
      "qcow2 qed vmdk vhd vhdx vdi"},
     {"packed-disk", "the file is compressed or is an archive",
      "unpack the file (tar -xf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x), then pass the result "
@@ -121,8 +122,8 @@ inline constexpr Refusal kRefusals[] = {
     {"vmfs", "the disk contains a VMware VMFS datastore",
      "attach the virtual disk that is stored in the datastore", "VMFS*"},
     {"partition-table", "the partition table is empty or corrupt",
-     "run sfdisk --list DEVICE to see what is left of the table; to find lost partitions, run "
-     "testdisk on a copy of the disk"},
+     "run sfdisk --list DEVICE to see what is left of the partition table; to find lost "
+     "partitions, run testdisk on a copy of the disk"},
     {"file-system-unsupported", "the disk has an unsupported file system",
      "mount the file system yourself and use --data-dir; etcd-rescue opens only LUKS2, ext2 to "
      "ext4, xfs and btrfs"},
@@ -149,22 +150,22 @@ inline constexpr Refusal kRefusals[] = {
     {"foreign-requirement",
      "the LUKS2 header shows an unfinished re-encryption, or an attack that imitates one",
      "if a re-encryption was started, finish it on a copy of the disk with cryptsetup reencrypt "
-     "--resume-only DEVICE; otherwise compare the header with a backup"},
+     "--resume-only DEVICE; otherwise compare the LUKS2 header with a header backup"},
     {"foreign-field",
      "the LUKS2 header has unknown fields",
      kHeaderBackup,
      {},
-     "header fields unknown to etcd-rescue and to the node"},
+     "LUKS2 header fields that neither etcd-rescue nor the node recognises"},
     {"foreign-token",
      "the LUKS2 header has an unexpected token",
      kHeaderBackup,
      {},
      "tokens other than Constellation's"},
     {"header-padding",
-     "the header has data where LUKS2 requires zeros",
+     "the LUKS2 header has data in an area that must contain only zeros",
      kHeaderBackup,
      {},
-     "data where the header should contain zeros"},
+     "data in LUKS2 header areas that should contain only zeros"},
     {"kdf-cost",
      "the key derivation cost of a key slot is outside the allowed range",
      kHeaderBackup,

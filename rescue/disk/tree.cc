@@ -215,12 +215,13 @@ class Volumes {
     std::vector<std::size_t> places(group.disks.size(), SIZE_MAX);  // in `below`
     std::vector<Stretch> stretches;
     std::string word = volume.kind.empty() ? "" : "LVM2_" + volume.kind;
-    std::string why = !volume.older_state_of.empty()
-                          ? fmt::format("the volume is an LVM snapshot, an older state of {}",
-                                        Printable(volume.older_state_of, 80))
-                      : volume.kind.empty()
-                          ? ""
-                          : fmt::format("the volume has the unsupported LVM type {}", volume.kind);
+    std::string why =
+        !volume.older_state_of.empty()
+            ? fmt::format("the volume is an LVM snapshot that holds an older state of {}",
+                          Printable(volume.older_state_of, 80))
+        : volume.kind.empty()
+            ? ""
+            : fmt::format("the volume has the unsupported LVM type {}", volume.kind);
     for (const Stretch& segment : volume.segments) {
       Stretch stretch{segment.start * group.text.extent,
                       segment.length * group.text.extent,

@@ -90,10 +90,9 @@ struct Volume::Parts {
     // Opening a cleanly closed disk and mounting it read-only writes nothing.
     ASSIGN_OR_RETURN(const std::uint64_t used, layers.Usage());
     if (used > 0) {
-      notes.push_back(
-          fmt::format("the node was not shut down cleanly: {} of disk journal data was replayed, "
-                      "in memory only",
-                      FormatSize(used)));
+      notes.push_back(fmt::format(
+          "the node was not shut down cleanly: {} of disk journal data was replayed in memory only",
+          FormatSize(used)));
     }
     return {};
   }
@@ -137,8 +136,9 @@ struct Volume::Parts {
     const std::string place = JoinPath(kMountPoints, name);
     ASSIGN_OR_RETURN(const bool mounted, IsMounted(place));
     if (mounted) {
-      return Fail(ErrorKind::kOther, "not-sealed", "this mount remains: " + place,
-                  "close the mount manually (umount, dmsetup remove) before you detach the disk");
+      return Fail(
+          ErrorKind::kOther, "not-sealed", "this mount remains: " + place,
+          "unmount the volume manually (umount, dmsetup remove) before you detach the disk");
     }
     return layers.ProveClosed();
   }

@@ -118,7 +118,7 @@ LiftedSecrets LiftSecrets(SecretBytes& message) {
 std::expected<Call, BadCall> ReadCall(Record record) {
   if (record.too_long) {
     return Bad(kInvalidRequest, nullptr, "record-too-long",
-               fmt::format("the record is larger than {} bytes", kMaxRecord));
+               fmt::format("the JSON-RPC record is larger than {} bytes", kMaxRecord));
   }
   Call call;
   call.mark = MarkOf(std::as_const(record.text).Reveal());
@@ -151,7 +151,7 @@ std::expected<Call, BadCall> ReadCall(Record record) {
   if (message.value("jsonrpc", json()) != "2.0") return bad("jsonrpc: must be \"2.0\"");
   const json method = message.value("method", json());
   if (!method.is_string() || method.get_ref<const std::string&>().size() > kMaxMethod) {
-    return bad("method: must be a method name");
+    return bad("method: must be a string that names a JSON-RPC method");
   }
   call.method = method;
   call.params = message.value("params", json::object());

@@ -162,7 +162,7 @@ std::optional<Answer> Service::AnswerNow(const Call& call) {
     return Refuse(kBusy, {ErrorKind::kRefused, "busy",
                           fmt::format("cannot start {}: {} is still running",
                                       Printable(call.method, 40), method_),
-                          "wait for the running call to finish, or cancel it"});
+                          "wait for the running JSON-RPC request to finish, or cancel it"});
   }
   if (call.method == "power") return Power(call.params);
   if (call.method == "seal") return Seal(call.params);
@@ -177,8 +177,8 @@ Answer Service::Seal(const json& params) {
   if (!params.empty()) return BadParams("seal takes no parameters");
   if (!job_open_ && !said_) {
     return Refuse(2, {ErrorKind::kUsage, "no-job", "cannot close the disk: no rescue job is open",
-                      "use the seal method only to end a rescue job that spans several requests; "
-                      "each request already closes the disk"});
+                      "each request already closes the disk; use the seal method only to end a "
+                      "rescue job that spans several requests"});
   }
   const json sealed = result_ ? result_->value("sealed", json()) : json();
   EndSteps("sealed: the disk is closed and its keys are wiped from memory");
@@ -211,7 +211,8 @@ json Service::State() const {
 Answer Service::Cancel() {
   if (!running_) return json{{"cancelling", false}, {"reason", "nothing is running"}};
   if (Enter(Phase::kCancelled)) return json{{"cancelling", true}};
-  return json{{"cancelling", false}, {"reason", "writing has started and cannot be interrupted"}};
+  return json{{"cancelling", false},
+              {"reason", "writing to the disk has started and cannot be interrupted"}};
 }
 
 bool Service::Enter(Phase phase) {

@@ -72,8 +72,8 @@ Result<std::string> ReadOwn(const std::string& path, const std::string& name,
   return Fail(ErrorKind::kCannotUnlock, "no-image-key",
               fmt::format("cannot read the rescue image's {}: {} does not exist", what,
                           path.empty() ? usual : path),
-              "boot a signed rescue image with UEFI on a machine with a TPM, or specify the file "
-              "explicitly");
+              "boot a signed rescue image with UEFI on a machine with a TPM, or specify the path "
+              "of the missing file");
 }
 
 // TPML_PCR_SELECTION with one bank, as it goes over the wire (Part 2, 10.9.7).
@@ -107,18 +107,18 @@ Result<ImageKey> ParseImageKey(std::string_view pem) {
   if (!input) return BadKey("out of memory");
   const OpensslPtr<EVP_PKEY> key(PEM_read_bio_PUBKEY(input.get(), nullptr, nullptr, nullptr),
                                  EVP_PKEY_free);
-  if (!key) return BadKey("it is not a public key in PEM format");
-  if (EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) return BadKey("it is not an RSA key");
+  if (!key) return BadKey("the file is not a public key in PEM format");
+  if (EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) return BadKey("the key is not an RSA key");
   unsigned char* der_raw = nullptr;
   const int der_size = i2d_PublicKey(key.get(), &der_raw);
-  if (der_size <= 0) return BadKey("it cannot be encoded");
+  if (der_size <= 0) return BadKey("the key cannot be encoded");
   const Bytes der = ToBytes(std::as_bytes(std::span(der_raw, static_cast<std::size_t>(der_size))));
   OPENSSL_free(der_raw);
   auto modulus = Number(key.get(), OSSL_PKEY_PARAM_RSA_N);
   const auto exponent = Number(key.get(), OSSL_PKEY_PARAM_RSA_E);
-  if (!modulus || !exponent) return BadKey("its modulus or exponent is missing");
+  if (!modulus || !exponent) return BadKey("the key's modulus or exponent is missing");
   if (modulus->size() < 256 || modulus->size() > TPM2_MAX_RSA_KEY_BYTES || exponent->size() > 4) {
-    return BadKey(fmt::format("a TPM does not support its size ({} bits) or its exponent",
+    return BadKey(fmt::format("a TPM does not support the key's size ({} bits) or its exponent",
                               modulus->size() * 8));
   }
   ImageKey read{Sha256Of({der}), *std::move(modulus), 0};
@@ -131,17 +131,17 @@ Result<ImageKey> ParseImageKey(std::string_view pem) {
 Result<std::vector<PcrSignature>> ParsePcrSignatures(std::string_view text) {
   if (text.size() > kMaxKeyFile) return BadSignatures("the file is too large");
   const json document = json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (!document.is_object()) return BadSignatures("it is not a JSON object");
+  if (!document.is_object()) return BadSignatures("the file is not a JSON object");
   const auto bank = document.find("sha256");
   if (bank == document.end() || !bank->is_array())
-    return BadSignatures("it has no \"sha256\" list");
-  if (bank->size() > kMaxSignatures) return BadSignatures("it has too many entries");
+    return BadSignatures("the file has no \"sha256\" list");
+  if (bank->size() > kMaxSignatures) return BadSignatures("the file has too many entries");
   std::vector<PcrSignature> signatures;
   for (const json& entry : *bank) {
-    if (!entry.is_object()) return BadSignatures("an entry is not an object");
+    if (!entry.is_object()) return BadSignatures("a signature entry is not a JSON object");
     if (entry.value("pcrs", json()) != json::array({kPcrImage})) continue;
     auto signature = ReadEntry(entry);
-    if (!signature) return BadSignatures("an entry has an invalid pkfp, pol or sig field");
+    if (!signature) return BadSignatures("a signature entry has an invalid pkfp, pol or sig field");
     signatures.push_back(*std::move(signature));
   }
   if (signatures.empty()) return BadSignatures("there is no signature for PCR 11");
@@ -171,7 +171,8 @@ Result<TpmName> NameOf(const ImageKey& key) {
   std::size_t size = 0;
   const TSS2_RC code =
       Tss2_MU_TPMT_PUBLIC_Marshal(&area.publicArea, wire.data(), wire.size(), &size);
-  if (code != TSS2_RC_SUCCESS) return FailTpm("compute the TPM name of the image's key", code);
+  if (code != TSS2_RC_SUCCESS)
+    return FailTpm("compute the TPM name of the rescue image's public key", code);
   const PolicyDigest digest = Sha256Of({std::as_bytes(std::span(wire).first(size))});
   TpmName name{std::byte{TPM2_ALG_SHA256 >> 8}, std::byte{TPM2_ALG_SHA256 & 0xff}};
   std::copy(digest.begin(), digest.end(), name.begin() + 2);

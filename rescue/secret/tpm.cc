@@ -35,9 +35,10 @@ TPM2B_PUBLIC StorageTemplate() {
 
 std::unexpected<Error> Absent(const std::string& path, int error) {
   if (error == EBUSY) {
-    return Fail(ErrorKind::kCannotUnlock, "tpm-busy",
-                fmt::format("cannot open the TPM {}: another program is using it", Printable(path)),
-                "stop that program, or use the TPM resource manager, /dev/tpmrm0");
+    return Fail(
+        ErrorKind::kCannotUnlock, "tpm-busy",
+        fmt::format("cannot open the TPM {}: another program is using it", Printable(path)),
+        "stop the program that is using the TPM, or use the TPM resource manager, /dev/tpmrm0");
   }
   return Fail(ErrorKind::kCannotUnlock, "tpm-absent",
               fmt::format("cannot open the TPM {}: {}", Printable(path), std::strerror(error)),

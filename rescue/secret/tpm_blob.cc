@@ -145,7 +145,7 @@ Bytes EncodeBlob(const SealedBlob& blob) {
 Result<SealedBlob> DecodeBlob(ByteView bytes) {
   const auto header = ByteReader(bytes).Read<Header>();
   if (!header || std::string_view(header->magic.data(), header->magic.size()) != kBlobMagic) {
-    return BadBlob("it was not created by etcd-rescue");
+    return BadBlob("the data was not created by etcd-rescue");
   }
   if (header->version != kBlobVersion) {
     return BadBlob(
@@ -161,11 +161,11 @@ Result<SealedBlob> DecodeBlob(ByteView bytes) {
   const ByteView file = bytes.first(header->size);
   const ByteView covered = file.first(file.size() - sizeof(PolicyDigest));
   if (!Equal(Sha256Of({covered}), file.last(sizeof(PolicyDigest)))) {
-    return BadBlob("it is corrupt (checksum mismatch)");
+    return BadBlob("the data is corrupt (checksum mismatch)");
   }
   constexpr std::uint8_t kFlags = kFlagPin | kFlagImage | kFlagIdentity;
   if (!IsKnown(header->kind) || (header->flags & ~kFlags) != 0) {
-    return BadBlob("its format requires a newer version of etcd-rescue");
+    return BadBlob("the data format requires a newer version of etcd-rescue");
   }
   if ((header->literal >> kPcrKernelConfig & 1) == 0 || header->literal >> kPcrCount != 0) {
     return BadBlob("the secret is not bound to PCR 12");

@@ -123,8 +123,8 @@ std::string_view Meaning(unsigned pcr) {
     case kPcrSecureBoot:
       return "Secure Boot state and keys";
     case kPcrKernelConfig:
-      return "additions from outside the image: kernel command line (SMBIOS), credentials and "
-             "add-ons on the ESP";
+      return "boot inputs from outside the rescue image: the kernel command line from SMBIOS, and "
+             "credentials and add-ons on the ESP";
     default:
       return "measured at boot";
   }
@@ -144,7 +144,7 @@ Status CheckLiteralPcrs(const PcrValues& now, const PcrValues& sealed) {
   if (code.empty()) return {};
   return Refused(code, words,
                  "boot the rescue image with the settings that were used when the secret was "
-                 "sealed, and add nothing");
+                 "sealed, without extra kernel arguments, credentials or add-ons");
 }
 
 Status CheckImageKey(const ImageKey& key, const SealedBlob& blob) {
@@ -153,7 +153,8 @@ Status CheckImageKey(const ImageKey& key, const SealedBlob& blob) {
       "tpm-other-image",
       fmt::format("the running image is signed with key {}, but the secret was sealed for key {}",
                   ToHex(key.fingerprint), ToHex(blob.signer)),
-      "boot an image that is signed with the key that the secret was sealed for");
+      "boot a rescue image that has the same signing key as the image for which the secret was "
+      "sealed");
 }
 
 // The signature that allows PCR 11 as it is now.
@@ -173,8 +174,8 @@ Result<PcrSignature> FindSignature(const std::vector<PcrSignature>& signatures,
                   ToHex(now), of_signer,
                   blob.image ? "; it was " + ToHex(*blob.image) + " when the secret was sealed"
                              : std::string()),
-      "reboot the unmodified image: the secret can be unsealed only once per boot, and something "
-      "else may have been measured into PCR 11");
+      "reboot the unmodified image: the secret can be unsealed only once per boot, and another "
+      "program may have extended PCR 11");
 }
 
 std::string ForgetText(const LockoutState& state) {
@@ -364,10 +365,11 @@ Result<PcrValues> LiteralValues(const Tpm& tpm, const SealOptions& options) {
     return tpm.ReadPcrs(numbers);
   }
   if (options.secure_boot) {
-    return Fail(ErrorKind::kUsage, "no-pcr-value",
-                "cannot seal the secret: this system cannot predict the value that PCR 7 has when "
-                "the rescue image boots",
-                "seal the secret from within the booted rescue image, or do not bind it to PCR 7");
+    return Fail(
+        ErrorKind::kUsage, "no-pcr-value",
+        "cannot seal the secret: this system cannot predict the value that PCR 7 has when "
+        "the rescue image boots",
+        "boot the rescue image before you seal the secret, or do not bind the secret to PCR 7");
   }
   return PcrValues{{kPcrKernelConfig, PcrValue{}}};
 }

@@ -321,9 +321,10 @@ class SecretReader {
       return TakeDocument(document["items"][0]);
     }
     if (kind == "List") {
-      return Fail(ErrorKind::kUsage, "bad-store-secret",
-                  "the file is a list that does not contain exactly one Secret",
-                  "export a single Secret with kubectl get secret NAME -o json");
+      return Fail(
+          ErrorKind::kUsage, "bad-store-secret",
+          "the credentials file is a Kubernetes List that does not contain exactly one Secret",
+          "export a single Secret with kubectl get secret NAME -o json");
     }
     if (kind != "Secret") return TakeFields("", document);
     Fields files;
@@ -521,7 +522,8 @@ std::string HintFor(const Access& access) {
         "--store-endpoint https://ACCOUNT.blob.core.windows.net",
         access.bucket);
   }
-  return "pass the backup job's mounted Secret directory, or its JSON file, with --store-secret";
+  return "set --store-secret to the directory where the backup job's Secret is mounted, or to the "
+         "Secret's JSON file";
 }
 
 }  // namespace rescue::store

@@ -180,12 +180,10 @@ class S3 : public Provider {
     const auto say = [&](std::size_t count, std::string_view what) {
       if (count > 0) listing.notes.push_back(fmt::format("{} objects were {}", count, what));
     };
-    say(deleted,
-        fmt::format(
-            "deleted, but their versions are still in the bucket and are used{}",
-            may_read_tags
-                ? ""
-                : " (the credentials are not allowed to read the tags that exclude backups)"));
+    say(deleted, fmt::format("deleted, but their versions are still in the bucket and are used{}",
+                             may_read_tags ? ""
+                                           : " (the credentials are not allowed to read the tags "
+                                             "that mark backups as excluded)"));
     say(replaced, "overwritten; their original versions are used");
     say(renewed,
         "overwritten; their latest versions are used, and older versions remain in the bucket");

@@ -220,8 +220,8 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
   if (!done.found.restore) return {};
   if (request.change.backup.from.empty() || done.found.backup.revision == 0) {
     return Fail(ErrorKind::kDataDamaged, "initialize-restore", Found(done.found),
-                "specify a backup with --from (none was found), or run plan to see what can be "
-                "recovered without one");
+                "no backup was found: specify one with --from, or run plan to see what can be "
+                "recovered without a backup");
   }
   // 3. Restore, or say what that would do.
   place.command = wanted.may_restore ? Command::kApply : Command::kPlan;

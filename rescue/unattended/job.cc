@@ -43,11 +43,11 @@ constexpr JobField kJobFields[] = {
      [](Job& job) -> Slot {
        return Choice(job.seal->to, {SealJob::To::kNv, SealJob::To::kEsp, SealJob::To::kConsole});
      }},
-    {"seal.disk-key", "seal only the key of the disk with this LUKS UUID",
+    {"seal.disk-key", "LUKS UUID of a disk; only that disk's key is sealed",
      [](Job& job) -> Slot { return &job.seal->disk_key; }},
     {"seal.any-system",
-     "seal without Secure Boot and without a PIN; in the worst case, anyone who boots another "
-     "system on this machine can read the secret",
+     "seal the secret without Secure Boot and without a PIN; in the worst case, anyone who boots "
+     "another system on this machine can read the secret",
      [](Job& job) -> Slot { return &job.seal->any_system; }},
     {"seal.pin", "protect the sealed secret with a PIN",
      [](Job& job) -> Slot { return &job.seal->pin; }},
@@ -64,8 +64,8 @@ constexpr JobField kJobFields[] = {
      "save the report on report.disk as PATH.txt and PATH.json; default: etcd-rescue-report",
      [](Job& job) -> Slot { return &job.report.path; }},
     {"at-end",
-     "what the rescue image does after the job succeeds; default: power-off (wait, if the job was "
-     "sent over JSON-RPC)",
+     "what the rescue image does after the job succeeds; default: power-off (for a job sent over "
+     "JSON-RPC, the default is wait)",
      [](Job& job) -> Slot { return EndWords(job.at_end); }},
     {"at-failure", "what the rescue image does after the job fails; default: wait",
      [](Job& job) -> Slot { return EndWords(job.at_failure); }},
@@ -84,7 +84,7 @@ Status ForEachField(Job& job, const Act& act) {
     RETURN_IF_ERROR(act(field.field, std::string(field.help), field.slot(job)));
   }
   std::string schema;
-  RETURN_IF_ERROR(act("$schema", "location of this schema, for editors", &schema));
+  RETURN_IF_ERROR(act("$schema", "location of this JSON schema, for use by text editors", &schema));
   bool ignored = false;
   for (const session::FormerOption& option : session::kFormerOptions) {
     RETURN_IF_ERROR(
@@ -175,8 +175,9 @@ struct FieldReader {
   }
   Status operator()(const DiskName& disk) const {
     if (value.size() != 1) {
-      return BadJob(field, value.empty() ? "must identify a disk"
-                                         : "must identify the disk by exactly one field");
+      return BadJob(field, value.empty()
+                               ? "must identify a disk"
+                               : "must contain exactly one field that identifies the disk");
     }
     for (const auto& [name, tag] : kDiskNames) {
       const auto found = value.find(name);
@@ -304,12 +305,12 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
   }
   for (const char* field : {"disk", "consent", "report", "backup"}) {
     if (document.contains(field))
-      return BadJob(field, "not allowed in a job file that seals a secret");
+      return BadJob(field, "this field is not allowed in a job file that seals a secret");
   }
   if (disk.secret_from == "tpm" || disk.use_token) {
-    return BadJob(
-        "secret.from",
-        "must be credential or prompt, because the secret to be sealed cannot come from the TPM");
+    return BadJob("secret.from",
+                  "must be \"credential\" or \"prompt\", because the secret to be sealed cannot "
+                  "come from the TPM");
   }
   return {};
 }
