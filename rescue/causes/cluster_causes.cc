@@ -116,7 +116,7 @@ Detected MemberNeverStarted(const Situation& s) {
   if (WaitsForAddedMembers(s)) {
     cause.summary =
         fmt::format("etcd on {} has lost quorum: a member was added and never started.", s.name);
-    cause.note = "if the added member can be started, start it instead";
+    cause.note = "if the added member can be started, start it instead of recovering the cluster";
     return WithQuorumCure(s, std::move(cause));
   }
   if (!s.serves) return {};
@@ -136,12 +136,14 @@ Detected QuorumLost(const Situation& s) {
       (s.self.member.is_learner ? 0 : 1) +
       static_cast<std::size_t>(std::ranges::count(s.waiting, false, &raftlog::Member::is_learner));
   return WithQuorumCure(
-      s,
-      {.summary = s.process.is_running
-                      ? fmt::format("etcd on {} has lost quorum.", s.name)
-                      : fmt::format("etcd on {} is not running, and would have no quorum.", s.name),
-       .evidence = fmt::format("{} of {} voting members {} available, and quorum requires {}", left,
-                               s.voters, left == 1 ? "is" : "are", s.voters / 2 + 1)});
+      s, {.summary =
+              s.process.is_running
+                  ? fmt::format("etcd on {} has lost quorum.", s.name)
+                  : fmt::format(
+                        "etcd on {} is not running, and would have no quorum if it were started.",
+                        s.name),
+          .evidence = fmt::format("{} of {} voting members {} available, and quorum requires {}",
+                                  left, s.voters, left == 1 ? "is" : "are", s.voters / 2 + 1)});
 }
 
 Detected MemberDown(const Situation& s) {

@@ -31,7 +31,7 @@ Detected UnfinishedRepair(const Situation& s) {
   if (s.access.unfinished_rejoin) {
     return s.WithRejoin(
         {.summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
-         .evidence = "the marker file of that rejoin is still in the data directory"});
+         .evidence = "the marker file of the unfinished rejoin is still in the data directory"});
   }
   if (!s.access.unfinished_apply) return {};
   return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),
@@ -66,7 +66,7 @@ Detected DatabaseBehindSnapshot(const Situation& s) {
   const Corruption& found = s.data.corruption;
   return Corrupt(s, found.behind_snapshot,
                  found.is_database_missing ? "its database is missing"
-                                           : "its database is older than its snapshot");
+                                           : "its database is older than its Raft snapshot");
 }
 
 Detected WalCorrupt(const Situation& s) {
@@ -138,7 +138,8 @@ Detected RevivedMembers(const Situation& s) {
       "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
       "voters";
   cause.next =
-      "stop all members, restore one with a new member list, and run rejoin on the others:\n" +
+      "stop all members, restore one of them with a new member list, and run rejoin on the "
+      "others:\n" +
       s.Command("plan") + " --strategy restore";
   return cause;
 }
@@ -167,7 +168,7 @@ Detected CorruptAlarm(const Situation& s) {
     cause.note = "replace the member whose hash differs, then disarm the alarm";
     cause.next = s.commands.etcdctl + " endpoint hashkv --cluster";
   } else {
-    cause.evidence = "the alarm does not refer to any other current member";
+    cause.evidence = "the CORRUPT alarm does not refer to any other current member";
     if (!s.process.is_running) cause.note = "first " + s.commands.start;
     cause.next = s.commands.etcdctl + " alarm disarm";
   }

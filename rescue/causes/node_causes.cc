@@ -109,7 +109,7 @@ Detected DataLocked(const Situation& s) {
   if (s.process.lock_holder.empty()) return {};
   return Cause{.summary = s.Failing("") + ": another process has locked its database.",
                .evidence = s.process.lock_holder + " holds the lock on member/snap/db",
-               .note = "etcd continues by itself when that process exits",
+               .note = "etcd continues by itself when the process that holds the lock exits",
                .next = fmt::format("kill {}", s.process.lock_holder_id)};
 }
 
@@ -186,7 +186,7 @@ Detected AddressChanged(const Situation& s) {
   const std::string update = fmt::format("member update {} --peer-urls={}",
                                          raftlog::FormatMemberId(s.self.member.id), ShellWord(now));
   cause.next = s.serves ? fmt::format("{} {}", s.commands.etcdctl, update)
-                        : fmt::format("on a member that has a leader:\n{} {}",
+                        : fmt::format("run this on a member that has a leader:\n{} {}",
                                       s.commands.etcdctl_of_others, update);
   return cause;
 }
@@ -249,8 +249,8 @@ Detected CertificateMismatch(const Situation& s) {
                             s.name),
       .evidence = problem->text,
       .next =
-          "reissue that certificate from the cluster's CA, for this member's addresses; then "
-          "restart etcd"};
+          "reissue the mismatched certificate from the cluster's CA, for this member's addresses; "
+          "then restart etcd"};
 }
 
 }  // namespace rescue::causes

@@ -101,8 +101,9 @@ Cause Situation::WithApply(Cause cause) const {
   std::ranges::copy(not_probed, std::back_inserter(lost));
   std::erase_if(lost, [](const raftlog::Member& member) { return member.name.empty(); });
   if (cause.note.empty() && !lost.empty()) {
-    cause.note = fmt::format("if {} can be started, do that instead, because apply removes {}",
-                             NamesOf(lost), Verb(lost, "it", "them"));
+    cause.note = fmt::format(
+        "if {} can be started, do that instead, because apply removes {} from the cluster",
+        NamesOf(lost), Verb(lost, "it", "them"));
   } else if (cause.note.empty() && serves) {
     cause.note = "stop etcd first" + (commands.stop.empty() ? "" : ": " + commands.stop);
   }
@@ -119,8 +120,8 @@ Cause Situation::WithRepair(Cause cause) const {
   // A member of two has a leader only as long as it runs itself.
   if (others_lead || (serves && voters > 1)) return WithRejoin(std::move(cause));
   if (!waiting.empty()) {
-    cause.note =
-        fmt::format("recover {} instead, then run `etcd-rescue rejoin` here", NamesOf(waiting));
+    cause.note = fmt::format(
+        "recover {} instead of this member, then run `etcd-rescue rejoin` here", NamesOf(waiting));
     cause.next = DiagnoseOn(waiting.front());
   } else if (!silent.empty()) {
     cause.next = fmt::format("restart etcd on {}, or power {} off; then run this command again",

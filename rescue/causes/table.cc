@@ -43,10 +43,11 @@ std::vector<Row> MakeRows() {
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
-       "Wait for that process to exit, or kill it. To identify the process, run:\n"
+       "Wait for the process that holds the lock to exit, or kill it. To identify the process, "
+       "run:\n"
        "    etcd-rescue diagnose",
        {{"db file is flocked by another process",
-         "A second etcd or a backup tool has the database open, and etcd waits for it."}}},
+         "A second etcd or a backup tool has the database open, and etcd waits for the lock."}}},
       {"disk-full",
        DiskFull,
        "The disk is full",
@@ -162,7 +163,7 @@ std::vector<Row> MakeRows() {
       {"v2-data",
        V2Data,
        "Keys of the v2 API break the upgrade to etcd 3.6",
-       "Start etcd 3.5 again with `--enable-v2`, delete the v2 keys, and upgrade after its next "
+       "Start etcd 3.5 again with `--enable-v2`, delete the v2 keys, and upgrade after etcd's next "
        "snapshot. If quorum is lost, the following command suggests a recovery that drops the v2 "
        "keys:\n"
        "    etcd-rescue diagnose",
@@ -185,8 +186,8 @@ std::vector<Row> MakeRows() {
        "member with the following command:\n"
        "    etcd-rescue apply",
        {{"prober detected unhealthy status",
-         "Another member does not respond. If that member was just added to a single-member "
-         "cluster, the cluster has no quorum until the new member starts."}}},
+         "Another member does not respond. If the unresponsive member was just added to a "
+         "single-member cluster, the cluster has no quorum until the new member starts."}}},
       {"quorum-lost",
        QuorumLost,
        "Quorum is lost",
@@ -198,8 +199,8 @@ std::vector<Row> MakeRows() {
          "If this message keeps repeating, the member cannot reach a quorum of the voting "
          "members."},
         {"etcdserver: request timed out",
-         "If etcd logs this timeout while it publishes its attributes at startup, etcd has no "
-         "quorum."},
+         "If etcd logs this timeout at startup, while it publishes its member attributes to the "
+         "cluster, etcd has no quorum."},
         {"Cluster not responding!",
          "The start script of Bitnami's chart found that the cluster has no quorum."}}},
       {"corrupt-alarm",
@@ -213,9 +214,10 @@ std::vector<Row> MakeRows() {
       {"quota-exceeded",
        QuotaExceeded,
        "The database has reached its quota (NOSPACE)",
-       "If the cluster has a leader, compact, defragment every member, then disarm the alarm. If "
-       "the cluster has no leader, `etcd-rescue apply --compact` compacts the database "
-       "[offline](compaction.md). To see what fills the database and which commands to use, run:\n"
+       "If the cluster has a leader, compact the key space, defragment every member, and then "
+       "disarm the alarm. If the cluster has no leader, `etcd-rescue apply --compact` compacts the "
+       "database [offline](compaction.md). To see what fills the database and which commands to "
+       "use, run:\n"
        "    etcd-rescue diagnose",
        {{"etcdserver: mvcc: database space exceeded",
          "The database has reached `--quota-backend-bytes`, and etcd rejects all writes."}}},
@@ -264,7 +266,7 @@ std::vector<Row> MakeRows() {
        "    etcd-rescue diagnose",
        {{"etcdserver: no leader", "The member has lost contact with its leader."},
         {"... lost leader ... at term N",
-         "The member that logs this has lost contact with its leader."}},
+         "The member that logs this message has lost contact with its leader."}},
        Applies::kWithoutOutage},
       {"undetermined",
        Undetermined,
@@ -293,8 +295,8 @@ constexpr OtherMessage kOtherMessages[] = {
      "members:\n"
      "    etcd-rescue diagnose"},
     {{"failed to find remote peer in cluster",
-      "This member was contacted by a member that is not in its member list. A few such lines are "
-      "normal while a member joins."},
+      "This member was contacted by a member that is not in its member list. A few of these log "
+      "messages are normal while a member joins."},
      "If the messages continue, the two members have different member lists. Run the following "
      "command on both members:\n"
      "    etcd-rescue diagnose"},

@@ -23,11 +23,10 @@ Result<etcd::SurvivorSummary> ReadInspected(const std::string& path,
       document->is_object() ? document->value("survivor", nlohmann::json()) : nlohmann::json());
   if (!summary) {
     const std::size_t line = LineOfField(AsText(*text), "survivor." + summary.error().message);
-    return Fail(
-        ErrorKind::kUsage, summary.error().code,
-        fmt::format(
-            "cannot read {}: {}not valid `inspect --json` output of this etcd-rescue version", path,
-            line == 0 ? "" : fmt::format("line {}: ", line)));
+    return Fail(ErrorKind::kUsage, summary.error().code,
+                fmt::format("cannot read {}: {}the file is not valid `inspect --json` output of "
+                            "this etcd-rescue version",
+                            path, line == 0 ? "" : fmt::format("line {}: ", line)));
   }
   summary->label = path;
   static const nlohmann::json::json_pointer kStop("/taken_over/stop");
@@ -57,7 +56,8 @@ void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Fo
   });
   if (all || !comparison.common) return;
   found.lines.push_back(
-      "The keys and values were not compared. To compare them, run this on each machine:");
+      "The keys and values were not compared. To compare them, run the following command on each "
+      "machine:");
   found.lines.push_back(fmt::format("  etcd-rescue inspect --json --hash-at {}:{}",
                                     revision != 0 ? revision : comparison.common->revision,
                                     comparison.common->compact_revision));

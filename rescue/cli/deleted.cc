@@ -85,7 +85,7 @@ struct DeletedCommand {
                    "widgets.example.com");
     const std::array filters = {
         app.add_option("--incident", selector.incidents,
-                       "select an incident by its number in the list")
+                       "select an incident (a group of deletions) by its number in the list")
             ->allow_extra_args(false)
             ->type_name("NUMBER"),
         app.add_option("--kind", selector.kinds, "select only these kinds, such as secret,pvc")
@@ -98,7 +98,8 @@ struct DeletedCommand {
             ->type_name("TIME"),
         app.add_option("--until", until, "select what was deleted up to this time")
             ->type_name("TIME"),
-        app.add_flag("--all", selector.all, "select all incidents, not only the latest")};
+        app.add_flag("--all", selector.all,
+                     "select all incidents (groups of deletions), not only the latest")};
     app.add_flag("--list", only_lists, "list the selected objects instead of printing manifests");
     places.Add(app, session::Option::kBackupPlace);
     Group(app, "Selection");
@@ -273,7 +274,7 @@ struct DeletedCommand {
     report::TextLines then = plan.missing.then;
     if (then.size() > kMaxListedCommands && !places.verbose) {
       then.resize(kMaxListedCommands);
-      then.push_back(fmt::format("and {} more (use -v to list them)",
+      then.push_back(fmt::format("and {} more commands (use -v to list them)",
                                  plan.missing.then.size() - kMaxListedCommands));
     }
     report::List(lines, "then", then);

@@ -23,9 +23,9 @@ struct KeysCommand {
         ->type_name("KEY");
     command.add_option("--from", from, "start the list at this key")->type_name("KEY");
     command
-        .add_option(
-            "--limit", limit,
-            "show at most this many keys, or all with 0; default: 20 on a terminal, otherwise all")
+        .add_option("--limit", limit,
+                    "show at most this many keys (0 means no limit); default: 20 on a terminal, "
+                    "otherwise all")
         ->check(CLI::NonNegativeNumber)
         ->type_name("N");
     command.add_flag("--values", values, "also show the values");

@@ -126,11 +126,11 @@ void StageLines::Progress(session::Stage stage, std::uint64_t done, std::uint64_
 void StageLines::HearSignals(session::Stage stage) {
   if (heard_ || !SignalsWait::HasCome()) return;
   heard_ = true;
-  console_.Line(
-      fmt::format("{:<9} {}", report::Name(stage),
-                  SignalsWait::AskToEnd()
-                      ? "interrupted: stopping after this stage, once the disk is closed"
-                      : "this stage cannot be interrupted; when it ends, undo can roll it back"));
+  console_.Line(fmt::format("{:<9} {}", report::Name(stage),
+                            SignalsWait::AskToEnd()
+                                ? "interrupted: stopping after this stage, once the disk is closed"
+                                : "this stage cannot be interrupted; after the stage ends, undo "
+                                  "can roll back its changes"));
 }
 
 void StageLines::Working(session::Stage stage, std::string_view object, std::uint64_t done,

@@ -94,7 +94,7 @@ void RejoinCommand::Declare(CLI::App& command) {
   command.add_flag("--dry-run", dry_run, "show the plan without changing anything");
   command.add_flag("--accept-loss", accept_loss,
                    "continue if this member has writes that the cluster lacks; at worst, those "
-                   "writes remain only in the old data");
+                   "writes remain only in the member's old data");
   command.add_flag("--yes", yes,
                    "do not ask for confirmation; at worst, a stopped but intact member has to copy "
                    "all data again");

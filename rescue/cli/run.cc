@@ -65,9 +65,9 @@ Result<unattended::Job> ReadJob(const std::vector<std::string>& jobs, bool check
 }
 
 std::string DescribeJob(const unattended::Job& job) {
-  if (job.seal) return "seals the secret to the machine's TPM";
+  if (job.seal) return "it seals the secret to the machine's TPM";
   const session::DiskRequest& disk = *job.request.disk;
-  return fmt::format("strategy {} on {}, if its UUID is {}",
+  return fmt::format("strategy {} on {}, if the disk's UUID is {}",
                      etcd::Name(job.request.change.options.strategy),
                      disk.name.empty() ? "the only disk with etcd data" : Printable(disk.name, 80),
                      Printable(disk.consent_uuid, 60));

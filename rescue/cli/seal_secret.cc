@@ -58,12 +58,12 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
   seal.secure_boot = seal.here && secret::SecureBootIsOn();
   seal.storage_key = sources.storage_key;
   if (!seal.secure_boot && !job.pin && !job.any_system) {
-    return Fail(
-        ErrorKind::kRefused, "any-system",
-        "refusing to seal the secret: without Secure Boot or a PIN, anyone who boots "
-        "another system on this machine can read it from the TPM",
-        "seal the secret in the rescue image with Secure Boot on, or add a PIN (--with-pin); to "
-        "accept the risk, add --any-system (in a job file: \"any-system\": true)");
+    return Fail(ErrorKind::kRefused, "any-system",
+                "refusing to seal the secret: without Secure Boot or a PIN, anyone who boots "
+                "another system on this machine can read it from the TPM",
+                "boot the rescue image with Secure Boot on and seal the secret from there, or add "
+                "a PIN (--with-pin); to accept the risk, add --any-system (in a job file: "
+                "\"any-system\": true)");
   }
   if (seal.here) {
     ASSIGN_OR_RETURN(seal.signatures, secret::ReadPcrSignatures(sources.image_signature));

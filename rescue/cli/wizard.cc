@@ -39,8 +39,8 @@ struct WizardCommand {
     Group(command, kOutput);
     command
         .add_option("--ui", ui,
-                    "use the full screen, or ask one question at a time; auto (default) asks line "
-                    "by line on limited terminals")
+                    "whether the wizard uses the full screen or asks one question at a time; auto "
+                    "(default) asks line by line on limited terminals")
         ->check(CLI::IsMember({"auto", "screen", "line"}));
     command.add_flag("--mono", options.mono,
                      "disable colors; setting NO_COLOR has the same effect");
@@ -51,7 +51,7 @@ struct WizardCommand {
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", setup.appliance,
-                     "run in rescue image mode; offers power-off and reboot");
+                     "run in rescue image mode; the wizard then offers to power off or reboot");
     // The appliance's own; nobody types it, so no help lists it.
     command.add_option("--after", setup.after)->group("");
   }

@@ -52,7 +52,8 @@ std::string Gauge(std::string_view name, std::string_view help, auto value) {
 
 std::string OutcomeMetrics(std::int64_t now, bool succeeded, std::size_t concerns) {
   return Gauge("check_time_seconds", "When etcd-rescue check last ran.", now) +
-         Gauge("check_success", "Whether the check could be completed.", succeeded ? 1 : 0) +
+         Gauge("check_success", "Whether etcd-rescue check could be completed.",
+               succeeded ? 1 : 0) +
          Gauge("concerns", "Number of problems that the check found.", concerns);
 }
 

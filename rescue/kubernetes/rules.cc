@@ -231,14 +231,15 @@ struct WarningRule {
 };
 
 constexpr std::string_view kGrantsAccess =
-    "role bindings grant access again: check that none of them was revoked on purpose";
+    "restored role bindings grant access again: check that none of them was revoked on purpose";
 constexpr WarningRule kWarningRules[] = {
     {"Service", IsLoadBalancer, "load balancers get new addresses"},
     {"RoleBinding", Always, kGrantsAccess},
     {"ClusterRoleBinding", Always, kGrantsAccess},
-    {"Job", Always, "Jobs that had not finished start from the beginning"},
+    {"Job", Always, "restored Jobs that had not finished start again from the beginning"},
     {kCustom, Always,
-     "operators may create new external resources, such as databases, for custom resources"},
+     "when custom resources are restored, their operators may create new external resources, such "
+     "as databases"},
 };
 
 }  // namespace

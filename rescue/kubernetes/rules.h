@@ -21,10 +21,11 @@ struct Omission {
 
 inline constexpr Omission kRecreated = {"recreated", "recreated by controllers",
                                         Omission::Unless::kNever};
-inline constexpr Omission kFinished = {"finished", "had finished and would run again"};
+inline constexpr Omission kFinished = {"finished",
+                                       "already finished, and would run again if restored"};
 inline constexpr Omission kProbablyFinished = {"probably-finished",
                                                "unchanged for a long time, so probably finished"};
-inline constexpr Omission kHook = {"hook", "would run a deployment hook again"};
+inline constexpr Omission kHook = {"hook", "a deployment hook that would run again if restored"};
 inline constexpr Omission kNode = {"node", "registered by kubelet"};
 inline constexpr Omission kCredential = {"short-lived", "short-lived credential"};
 inline constexpr Omission kStorageDeleted = {"storage-deleted",

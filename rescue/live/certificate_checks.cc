@@ -46,7 +46,7 @@ std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
   for (std::string& text : faults.refused)
     text += ", so other members may be running although they appear to be lost";
   for (const std::string& text : faults.client_faults) {
-    faults.refused.push_back(text + ": clients cannot connect until it is renewed");
+    faults.refused.push_back(text + ": clients cannot connect until the certificate is renewed");
   }
   // A file that a disk lacks may be on another disk. One warning is enough for a whole directory.
   if (!IsCopy(target) && !faults.warnings.empty()) {

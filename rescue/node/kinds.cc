@@ -191,8 +191,8 @@ constexpr NodeKind kKops = {
     .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
     .others = "there: start the machine with new, empty etcd volumes; it joins automatically",
     .undone_by =
-        "an old control plane node can undo the rescue if its volumes are attached again: first "
-        "delete the etcd volumes of all lost nodes in the cloud",
+        "if the volumes of an old control plane node are attached again, that node can revert the "
+        "rescue: first delete the etcd volumes of all lost nodes in the cloud",
     .etcdctl =
         "etcdctl --endpoints=ENDPOINT --cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
         "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
@@ -212,14 +212,15 @@ constexpr NodeKind kKinds[] = {
           // /root is on the read-only root file system.
           .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
           .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
-          .unlock = "the node waits for its disk key until you run constellation recover\n"
-                    "when its serial console shows \"Starting RecoveryServer\", run this on your "
-                    "workstation, in the directory with constellation-mastersecret.json, "
-                    "constellation-conf.yaml and constellation-state.yaml:\n"
-                    "constellation recover",
+          .unlock =
+              "the node waits for its disk key until you run constellation recover\n"
+              "when the node's serial console shows \"Starting RecoveryServer\", run this on your "
+              "workstation, in the directory with constellation-mastersecret.json, "
+              "constellation-conf.yaml and constellation-state.yaml:\n"
+              "constellation recover",
           .shell = "log in over emergency SSH (see constellation ssh --help):",
           .restart = "in the cloud: reboot the worker VMs, one at a time\n"
-                     "only if this node was not rebooted, over emergency SSH:\n"
+                     "only if this node was not rebooted, run over emergency SSH:\n"
                      "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet",
           .others = "only after kubectl works again:\n"
                     "in the cloud: delete the VM of NAME with its state disk\n"
@@ -482,8 +483,8 @@ constexpr NodeKind kKinds[] = {
      .data_directory = "/new.etcd",
      .stop = "kubectl scale statefulset etcd-main --replicas=0",
      .is_stopped = "kubectl get pods lists no etcd-main-N",
-     .start = "run only the survivor's pod (ordinal N), which first waits a minute for the other "
-              "members:\n"
+     .start = "run only the survivor's pod (ordinal N); at startup, the pod waits a minute for the "
+              "other members:\n"
               "kubectl patch statefulset etcd-main --type=merge -p "
               "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
      .others = "kubectl delete pvc main-etcd-etcd-main-N, for each lost member\n"
@@ -550,7 +551,7 @@ constexpr NodeKind kKinds[] = {
               "empty the volumes of the lost members, and create the directory server/db/etcd in "
               "the volume of pod 0; without that directory, pod 0 would start a new cluster\n"
               "kubectl -n k3k-system scale deployment k3k --replicas=1\n"
-              "the controller then starts the pods, and they join",
+              "k3k's controller then starts the pods, and they join the cluster",
           .undone_by = "k3k's controller reverts changes to the StatefulSet",
           .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
           .tombstone = "tombstone"}),

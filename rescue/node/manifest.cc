@@ -114,11 +114,12 @@ class Guard final : public YAML::EventHandler {
 
 // `line` counts from 0, as the parser's marks do; -1: it is about the whole file.
 std::unexpected<Error> Damaged(std::string_view path, std::string_view reason, int line = -1) {
-  return Fail(ErrorKind::kDataDamaged, "manifest-damaged",
-              line < 0 ? fmt::format("read {}: {}", Printable(path), reason)
-                       : fmt::format("line {} of {}: {}", line + 1, Printable(path), reason),
-              "the data can be repaired without this file, but restore a valid manifest before the "
-              "node starts");
+  return Fail(
+      ErrorKind::kDataDamaged, "manifest-damaged",
+      line < 0 ? fmt::format("read {}: {}", Printable(path), reason)
+               : fmt::format("line {} of {}: {}", line + 1, Printable(path), reason),
+      "the data can be repaired without the manifest, but restore a valid manifest before the "
+      "node starts");
 }
 
 // Text of a scalar; empty for anything else.
@@ -274,14 +275,14 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
 
 Result<Manifest> FromPod(const YAML::Node& pod, std::string_view path, ManifestForm form) {
   const YAML::Node kind = Field(pod, "kind");
-  if (!kind.IsDefined()) return Damaged(path, "it has no \"kind: Pod\" line");
+  if (!kind.IsDefined()) return Damaged(path, "the manifest has no \"kind: Pod\" line");
   if (Text(kind) != "Pod") {
     return Damaged(path, fmt::format("the kind is {}, not Pod", Printable(Text(kind), 40)),
                    kind.Mark().line);
   }
   const YAML::Node container =
       form == ManifestForm::kApiServer ? OnlyContainer(pod) : EtcdContainer(pod);
-  if (!container.IsDefined()) return Damaged(path, "it has no container that runs etcd");
+  if (!container.IsDefined()) return Damaged(path, "the manifest has no container that runs etcd");
 
   const Variables variables = ReadVariables(container);
   std::vector<std::string> words = Texts(Field(container, "command"));

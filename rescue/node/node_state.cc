@@ -10,7 +10,7 @@ using nlohmann::json;
 constexpr std::uint64_t kMaxStateBytes = std::uint64_t{64} * 1024;  // a real one has about 100
 constexpr std::string_view kPath = "constellation/node_state.json";
 constexpr std::string_view kConsequence =
-    "the node will stop during boot and will not rejoin; restore the file from a backup";
+    "the node will stop during boot and will not rejoin; restore node_state.json from a backup";
 
 // Go's encoding/json finds fields without regard to case. Null: there is none.
 json FindField(const json& object, std::string_view lower_name) {

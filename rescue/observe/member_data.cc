@@ -59,7 +59,7 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
       keep_first(corruption.behind_snapshot, "member/snap/db is missing");
     } else if (code == "snapshot-ahead-of-backend") {
       keep_first(corruption.behind_snapshot,
-                 fmt::format("the snapshot is at entry {}, and the database at entry {}",
+                 fmt::format("the snapshot is at entry {}, but the database is only at entry {}",
                              mark->index, findings.ConsistentIndex()));
     } else if (code.starts_with("log-") ||
                (findings.log_error && code == findings.log_error->code)) {

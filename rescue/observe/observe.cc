@@ -156,7 +156,7 @@ class Observer {
       seen().self = StateOf(*survey_.local);
     } else if (is_running) {
       seen().self.reason =
-          options_.probe ? "its peer port cannot be probed from here" : "it was not probed";
+          options_.probe ? "etcd's peer port cannot be probed from here" : "it was not probed";
     }
     seen().self.member = survey_.self;
     for (const live::Peer& peer : survey_.others) seen().others.push_back(StateOf(peer));

@@ -97,7 +97,7 @@ std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
       {"", fmt::format("{} is one of {} voters, and its hash matches the leader's.",
                        OwnName(*outcome.plan), outcome.voters)}};
   for (const std::string& directory : outcome.kept) {
-    lines.push_back({"old data", directory + "; delete it when you no longer need it"});
+    lines.push_back({"old data", directory + "; delete this directory when you no longer need it"});
   }
   return lines;
 }

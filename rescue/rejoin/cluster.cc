@@ -267,7 +267,7 @@ Result<Cluster> ClusterWatcher::Survey() {
 Result<bool> ClusterWatcher::HashesMatch(const std::string& endpoint,
                                          const std::string& other) const {
   Error error(ErrorKind::kOther, "hashes-unknown",
-              "the members' compact revisions differed in every attempt");
+              "in every attempt to compare hashes, the members had different compact revisions");
   int mismatches = 0;
   for (int attempt = 0; attempt < kMaxHashAttempts; ++attempt) {
     const auto matches = CompareOnce(client_, {endpoint, other});

@@ -24,7 +24,7 @@ Result<std::string> FindDirectory() {
     return Fail(ErrorKind::kUsage, "no-target",
                 fmt::format("rejoin: this machine has several data directories: {}",
                             fmt::join(*found, ", ")),
-                "specify one of them: etcd-rescue rejoin DIR");
+                "specify one of the data directories: etcd-rescue rejoin DIR");
   }
   const auto place = node::FindPlaceForData(*node::MachineFiles());
   if (place) return "/" + place->data_directory;
@@ -62,7 +62,8 @@ Status CheckNode(const datadir::Target& target) {
                 fmt::format("rejoin {}: {}", target.name, reason), hint);
   };
   if (layout.is_mounted) {
-    return refuse("this is the disk of another node", "boot that node, and run rejoin there");
+    return refuse("the directory is on the disk of another node",
+                  "boot the node that owns the disk, and run rejoin there");
   }
   if (!layout.covered_by.empty()) {
     return refuse(fmt::format("the volume {} is not mounted over this directory",
@@ -77,7 +78,7 @@ Status CheckNode(const datadir::Target& target) {
   const auto where = layout.etcd->where.find("force-new-cluster");
   return Fail(
       ErrorKind::kRefused, "force-new-cluster",
-      "rejoin: etcd is started with --force-new-cluster, so it would leave the cluster",
+      "rejoin: etcd is configured with --force-new-cluster, so it would leave the cluster",
       fmt::format("remove {}, restart etcd, and run this command again",
                   where == layout.etcd->where.end() ? "that flag" : Printable(where->second, 200)));
 }

@@ -86,7 +86,8 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
     if (each.member.id == own_id) continue;
     const std::string name = report::NameOf(each.member);
     if (each.member.is_learner) {
-      warnings.push_back(fmt::format("{} is joining; this member waits for its turn", name));
+      warnings.push_back(
+          fmt::format("{} is joining the cluster; this member has to wait for its turn", name));
     } else if (!cluster.FollowsLeader(each)) {
       warnings.push_back(
           fmt::format("{} is down too. Older etcd releases refuse to add a member until the "
@@ -158,7 +159,7 @@ std::unexpected<Error> OnlyMember() {
   return Fail(ErrorKind::kRefused, "only-member",
               "rejoin: this is the only member, so there is no cluster to copy the data from",
               "run `etcd-rescue diagnose` to find out how to repair this member from its own data. "
-              "If the cluster runs on other machines, specify one of them with --endpoints");
+              "If the cluster runs on other machines, specify one of its members with --endpoints");
 }
 
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health) {

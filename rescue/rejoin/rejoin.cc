@@ -67,7 +67,7 @@ Result<LostWrites> Rejoin::CompareWithCluster(const Cluster& cluster) {
     if (state) return *state;
     if (EtcdSaid(state.error(), "compacted")) return std::nullopt;
     if (EtcdSaid(state.error(), "future revision")) return etcd::KeyState();
-    return Fail(Error(state.error()).Within("compare this member's keys with the cluster"));
+    return Fail(Error(state.error()).Within("cannot compare this member's keys with the cluster"));
   };
   return FindLostWrites(ReadLocalWrites(*machine_.target.data, findings, through), shares_history,
                         read);

@@ -116,7 +116,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
     say("stop it first, because it would not notice the new WAL");
     if (!stop.empty()) lines.push_back({"", stop, true});
   } else if (layout != nullptr && layout->stays_stopped) {
-    say("apply kills it with SIGKILL; nothing restarts it, so start it afterwards");
+    say("apply kills it with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
     say("apply kills it with SIGKILL, and its supervisor restarts it");
     lines.push_back({"",
@@ -251,7 +251,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
   Say(lines, "corrupt", damage);
   if (findings.last_written != 0) {
-    lines.push_back({"modified", fmt::format("{} (file time; copying can reset it)",
+    lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
                                              FormatTime(findings.last_written))});
   }
   SayBoot(outcome, lines);

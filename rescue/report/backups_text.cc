@@ -95,7 +95,9 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
       Row(lines, "newer data", "unknown, because not every WAL entry creates a revision");
       break;
   }
-  Row(lines, "", "(this comparison is valid only if both have the same cluster history)");
+  Row(lines, "",
+      "(this comparison is valid only if the backup and the survivor have the same cluster "
+      "history)");
 }
 
 }  // namespace

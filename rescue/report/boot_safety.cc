@@ -10,10 +10,10 @@ bool LooksLikeConstellation(const BootQuestion& question) {
 
 void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>& because) {
   if (question.file_system != "ext4") {
-    because.push_back(
-        fmt::format("the volume has {} instead of an intact ext4, so the node would create a new, "
-                    "empty file system",
-                    question.file_system.empty() ? "no file system" : question.file_system));
+    because.push_back(fmt::format(
+        "the volume has {} instead of an intact ext4 file system, so the node would create a new, "
+        "empty file system",
+        question.file_system.empty() ? "no file system" : question.file_system));
   }
   if (question.layout != nullptr && !question.layout->kind->checks_disk) {
     because.push_back(
@@ -61,8 +61,8 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   const bool other = question.profile == disk::Profile::kLuks2 || opened;
   if (other && !LooksLikeConstellation(question)) {
     safety.because.emplace_back(
-        "neither the LUKS token nor the directory layout matches a distribution whose boot checks "
-        "etcd-rescue knows");
+        "the node's boot checks are unknown: neither the LUKS token nor the directory layout "
+        "matches a distribution with known checks");
     return safety;
   }
   safety.because = disk::NodeObjections(*question.header);

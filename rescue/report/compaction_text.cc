@@ -12,7 +12,7 @@ std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
   if (compaction.quota == std::numeric_limits<std::int64_t>::max()) return "the quota is disabled";
   return fmt::format(compaction.is_quota_known
                          ? fmt::runtime("the quota is {}")
-                         : fmt::runtime("the quota is not known here (etcd's default is {})"),
+                         : fmt::runtime("the configured quota is unknown (etcd's default is {})"),
                      FormatSize(compaction.quota));
 }
 
@@ -72,7 +72,8 @@ std::string RemoveOldDatabaseStep(const Outcome& outcome) {
   if (!outcome.plan || !outcome.plan->compacts_database()) return {};
   const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
   return fmt::format(
-      "once etcd serves the data, free {} by removing the old database: {} in the data directory",
+      "once etcd is serving requests, free {} by removing the old database: {} in the data "
+      "directory",
       FormatSize(compaction.size_before), compaction.old_files);
 }
 

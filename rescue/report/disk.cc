@@ -87,11 +87,11 @@ void AddFormerNames(const DiskFacts& facts, json& document) {
 }
 
 std::string_view BasisText(BootSafety::Basis basis) {
-  return WordFor(basis,
-                 {"based on the LUKS header only", "based on the LUKS header only",
-                  "the header, token, file system and node state meet the node's requirements",
-                  "checked again after closing the disk: the header, token, file system and node "
-                  "state meet the node's requirements"});
+  return WordFor(
+      basis, {"based on the LUKS header only", "based on the LUKS header only",
+              "the LUKS header, token, file system and node state meet the node's requirements",
+              "checked again after closing the disk: the LUKS header, token, file system and node "
+              "state meet the node's requirements"});
 }
 
 }  // namespace

@@ -133,9 +133,10 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   Row(lines, "storage", "{}",
       status.storage_version.empty() ? "no version (before 3.6)" : status.storage_version);
   Row(lines, "SHA-256", "{}",
-      WordFor(status.trailer, {"not in the file: this is a database file or a truncated snapshot",
-                               "matches: the file is unchanged since it was saved",
-                               "MISMATCH: the file or the SHA-256 at its end was changed"}));
+      WordFor(status.trailer,
+              {"the file has no checksum: it is a database file or a truncated snapshot",
+               "matches: the file is unchanged since it was saved",
+               "MISMATCH: the file or the SHA-256 at its end was changed"}));
   if (!status.check) {
     Row(lines, "pages", "not checked");
   } else if (status.check->clean()) {
@@ -262,8 +263,8 @@ TextLines ToText(const etcd::Comparison& comparison) {
   SurvivorTable(comparison, lines);
   lines.emplace_back();
   if (comparison.common) {
-    Row(lines, "", "hash: at revision {}, as if compacted at {}", comparison.common->revision,
-        comparison.common->compact_revision);
+    Row(lines, "", "hash: computed at revision {}, as if compacted at {}",
+        comparison.common->revision, comparison.common->compact_revision);
   }
   for (std::size_t i = 0; i < comparison.survivors.size(); ++i) {
     for (const auto& damage : comparison.survivors[i].damage) {

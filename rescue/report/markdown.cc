@@ -175,11 +175,12 @@ std::string Page(const KeptReport& report, bool runs) {
     if (!text.ends_with('.')) text += '.';
     AddParagraph(page, text);
   }
-  AddParagraph(page,
-               fmt::format("How this was determined: all of the data on the disk of {} was read "
-                           "and checked. The change and etcd's next start were simulated before "
-                           "anything was written, and the result was verified afterwards.",
-                           survivor));
+  AddParagraph(
+      page,
+      fmt::format("How these results were determined: all of the data on the disk of {} was read "
+                  "and checked. The change and etcd's next start were simulated before "
+                  "anything was written, and the result was verified afterwards.",
+                  survivor));
   AddParagraph(page, "## What was changed");
   AddParagraph(page, WhatChanged(report, runs));
   AddParagraph(page, "## What is left to do");

@@ -61,8 +61,9 @@ std::string ChangeVersion(const Outcome& outcome) {
   const bool downgrade =
       findings.backend && starts == etcd::MinorOf(findings.backend->downgrade) && starts != 0;
   if (starts == 0 || starts >= findings.MinorVersion() || downgrade) return {};
-  return fmt::format("configure the node to run {}: it is set to run {}, which rejects this data",
-                     findings.Release(), outcome.server_version);
+  return fmt::format(
+      "configure the node to run {}: the node is set to run {}, which rejects this data",
+      findings.Release(), outcome.server_version);
 }
 
 // On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.

@@ -118,7 +118,7 @@ void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
       requests.empty() ? "" : fmt::format(" ({})", requests),
       findings.tail.above_commit == 0
           ? ""
-          : fmt::format("; {} above the commit index on disk", findings.tail.above_commit));
+          : fmt::format("; {} of them above the commit index on disk", findings.tail.above_commit));
 }
 
 void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {

@@ -13,7 +13,7 @@ constexpr std::uint64_t kJournalOverhead = 12 * kKiB;
 std::string HowToMakeRoom(const datadir::Target& target) {
   const std::string earlier = JoinPath("member", etcd::kBeforeCompaction);
   return fmt::format(
-      "free up the missing space on this disk{}, or copy the data directory to a larger disk and "
+      "free up enough space on this disk{}, or copy the data directory to a larger disk and "
       "compact the copy",
       Exists(*target.data, earlier).value_or(false)
           ? fmt::format(" ({} is left over from an earlier compaction)", earlier)

@@ -274,8 +274,8 @@ Status Disk::FindInside(Status closed) {
     error.message = fmt::format("{}; etcd's data may be on {}, which this secret does not unlock",
                                 inside.error().message, fmt::join(shut, ", or "));
     error.hint =
-        "also enter the passphrase of that disk; on the command line, use --key-file FILE with one "
-        "line for each disk";
+        "also enter the passphrase of the disk that is still locked; on the command line, use "
+        "--key-file FILE with one line for each disk";
     return closed;
   }
   if (!inside) return Fail(std::move(inside).error());

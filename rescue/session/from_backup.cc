@@ -144,7 +144,7 @@ Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
       fmt::format("not enough free space to restore {}: up to {} needed, {} free, {} missing; "
                   "nothing was changed",
                   source_.label, FormatSize(needed), FormatSize(free), FormatSize(needed - free)),
-      fmt::format("free up the missing space, or restore into a directory on another disk: "
+      fmt::format("free up enough space, or restore into a directory on another disk: "
                   "--data-dir DIRECTORY --name {}{}",
                   ShellWord(member.name), FormatOptions("--peer-url", member.peer_urls)));
 }

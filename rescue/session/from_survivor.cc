@@ -338,8 +338,8 @@ Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
 
 std::unexpected<Error> IsStale(std::string_view than) {
   return Fail(ErrorKind::kRefused, "plan-stale",
-              fmt::format("the plan is out of date: planning again on the current data gives a "
-                          "different plan from the one that was {}",
+              fmt::format("the plan is out of date: the current data gives a different plan from "
+                          "the one that was {}",
                           than),
               "run plan again and review the new plan; the data may have changed in the meantime");
 }

@@ -213,7 +213,7 @@ Result<OpenBackups> OpenBackups::Open(const BackupOptions& options) {
   const auto status = open.files_->Stat(open.path_);
   if (!status) return NotFound(from, status.error().message);
   if (status->type != FileType::kRegular && status->type != FileType::kDirectory) {
-    return NotFound(from, "not a regular file or directory");
+    return NotFound(from, "the path is not a regular file or directory");
   }
   open.is_file_ = status->type == FileType::kRegular;
   return open;

@@ -104,8 +104,8 @@ constexpr Option kOptions[] = {
      "is used as the PIN",
      [](Request& request) -> Slot { return &DiskOf(request).use_token; }},
     {"profile", "profile", "", kUnlocking | kForExperts,
-     "which LUKS2 header settings are allowed: constellation (default), or luks2 for the disks of "
-     "other nodes",
+     "which LUKS2 header settings are allowed: constellation (default), or luks2 for disks that "
+     "are not from a Constellation node",
      [](Request& request) -> Slot {
        return Choice(DiskOf(request).policy.profile,
                      {disk::Profile::kConstellation, disk::Profile::kLuks2});
@@ -123,7 +123,7 @@ constexpr Option kOptions[] = {
      [](Request& request) -> Slot {
        return Codes{disk::AcceptableCodes(), &DiskOf(request).policy.accepted};
      }},
-    {"quick", "quick", "", kReading | kForExperts, "skip the check of every database page",
+    {"quick", "quick", "", kReading | kForExperts, "skip the page-by-page check of the database",
      [](Request& request) -> Slot { return &request.quick; }},
     {"strategy", "strategy", "", kOfPlan,
      "the recovery strategy; force-new-cluster keeps the IDs and continues the WAL, restore "
@@ -168,7 +168,7 @@ constexpr Option kOptions[] = {
      "random",
      [](Request& request) -> Slot { return &request.change.options.token; }},
     {"keep-ids", "keep-ids", "", kExpertsPlan | kRestoreOnly,
-     "keep the cluster ID and member ID with the restore strategy",
+     "make the restore strategy keep the cluster ID and member ID",
      [](Request& request) -> Slot { return &request.change.options.keep_ids; }},
     {"from", "backup.from", "BACKUP", kAnyBackup | kBackupPlace,
      "a snapshot file, backup directory or object store; plan and apply restore it instead of "

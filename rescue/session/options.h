@@ -93,7 +93,7 @@ struct FormerOption {
 inline constexpr FormerOption kFormerOptions[] = {
     {"--discard-old", "backup.discard-old", "old data is never deleted"},
     {"--pcr7", "seal.pcr7",
-     "when Secure Boot is enabled, the secret is always bound to its state"}};
+     "the secret is always bound to the Secure Boot state if Secure Boot is enabled"}};
 
 // Puts what was typed into a form where it belongs: "yes" for a flag, one of its words, a number,
 // peer URLs with commas between them. Errors (kUsage) say what is wrong with it.

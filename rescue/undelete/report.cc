@@ -32,7 +32,7 @@ std::string Describe(const MissingObject& object) {
       return fmt::format("latest version found{}", lease);
     case ObjectState::kOlder:
       return fmt::format(
-          "only an older version found, from {}{}; --older restores it",
+          "only an older version was found, from {}{}; --older restores it",
           object.written_at.empty() ? "before its last change" : Printable(object.written_at),
           lease);
     case ObjectState::kClosed:
@@ -40,7 +40,7 @@ std::string Describe(const MissingObject& object) {
     case ObjectState::kAbsent:
       break;
   }
-  return fmt::format("value{} not found; add --from with an earlier snapshot",
+  return fmt::format("value{} not found; add --from to search an earlier snapshot",
                      object.revision == 0 ? "" : fmt::format(" (revision {})", object.revision));
 }
 
@@ -53,7 +53,7 @@ std::string DescribeGroup(std::span<const MissingObject* const> members) {
   text += fmt::format("{} in their latest version", count(ObjectState::kLast));
   const std::pair<ObjectState, const char*> others[] = {
       {ObjectState::kOlder, "in an older version (--older restores them)"},
-      {ObjectState::kAbsent, "not found (add --from with an earlier snapshot)"},
+      {ObjectState::kAbsent, "not found (add --from to search an earlier snapshot)"},
       {ObjectState::kClosed, "unreadable (-v shows why)"}};
   for (const auto& [state, words] : others) {
     if (count(state) > 0) text += fmt::format("; {} {}", count(state), words);
@@ -217,7 +217,7 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
   // Of Kubernetes' keys, only those that are meant to expire have leases.
   if (lease && values.MayHideKeys(*lease) && kubernetes::PrefixIn(key_prefix).empty()) {
     missing.gaps.emplace_back(
-        "a lease that was granted before the first WAL entry expired or was revoked; its keys may "
+        "a lease expired or was revoked (it was granted before the first WAL entry); its keys may "
         "have been compacted, and only --from with an earlier snapshot can list them");
   }
   if (missing.scope.coverage.is_wal_corrupt) {

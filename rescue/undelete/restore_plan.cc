@@ -101,10 +101,9 @@ void Planner::NoteEarlierIncidents() {
   Note(request_.selector.empty()
            ? "earlier deletions may have been deliberate: select them by name, or with --incident "
              "NUMBER"
-           : fmt::format(
-                 "not selected, because they were deleted earlier and perhaps deliberately: {}; "
-                 "--all includes them",
-                 DescribeFields(titles)));
+           : fmt::format("these objects were not selected, because they were deleted earlier and "
+                         "perhaps deliberately: {}; --all includes them",
+                         DescribeFields(titles)));
 }
 
 void Planner::NoteBlockers(const DeletedObject& container) {

@@ -184,7 +184,7 @@ Status FindEtcds(std::vector<FoundDisk>& disks, const OpenView& open) {
   for (FoundDisk& disk : disks) {
     if (disk.in_use || disk.inside.kind != ContentKind::kFileSystem) continue;
     if (disk.size < kSmallest) {
-      disk.why = "too small to hold etcd data";
+      disk.why = "the disk is too small to hold etcd data";
     } else {
       volumes.push_back(&disk);
     }
