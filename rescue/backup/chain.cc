@@ -209,7 +209,8 @@ class Choice {
           OptionFor(*other_)));
     } else if (!chain.gap && deltas_.last() > chain.reachable) {
       chain.warnings.push_back(fmt::format(
-          "some delta snapshots reach revision {}, but they do not continue from {}",
+          "some delta snapshots reach revision {}, but they are not a continuation of the snapshot "
+          "{}",
           deltas_.last(), chain.deltas.empty() ? chain.full.path : chain.deltas.back().path));
     }
     chain.passed_over = std::move(passed_over_);

@@ -154,10 +154,11 @@ Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
   options.max_buckets = 0;
   const std::uint64_t needed = PageTable::MemoryNeeded(meta.high_water_mark);
   if (needed > options.max_memory) {
-    return Fail(ErrorKind::kRefused, "bolt-too-large",
-                fmt::format("{} pages need {} bytes of memory, but the limit is {}",
-                            meta.high_water_mark, needed, options.max_memory),
-                "use etcd's own tools for a database of this size");
+    return Fail(
+        ErrorKind::kRefused, "bolt-too-large",
+        fmt::format("processing {} database pages needs {} bytes of memory, but the limit is {}",
+                    meta.high_water_mark, needed, options.max_memory),
+        "use etcd's own tools for a database of this size");
   }
   PageTable table(meta.high_water_mark);
   CheckReport report;

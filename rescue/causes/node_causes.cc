@@ -70,9 +70,9 @@ Detected Sqlite(const Situation& s) {
   if (s.serves || s.voters > 1) return {};
   return Cause{
       .summary = "The migration from SQLite to etcd on this node did not finish.",
-      .evidence =
-          s.access.sqlite +
-          " still exists and has all the data; a finished migration would have renamed that file",
+      .evidence = s.access.sqlite +
+                  " still exists and has all the data; a finished migration to etcd would have "
+                  "renamed this SQLite file",
       .next = fmt::format("stop the server, move etcd's data away, and start the server again:\n"
                           "{0}; mv {1} {1}.unfinished\n{2}",
                           s.commands.stop, s.commands.directory, s.commands.start)};

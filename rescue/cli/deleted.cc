@@ -265,10 +265,10 @@ struct DeletedCommand {
       report::Row(lines, "bring back", "{} --incident {}{} | kubectl create -f -", command,
                   plan.incident, older ? " --older" : "");
       if (!plan.waiting.empty()) {
-        report::Row(
-            lines, "",
-            "then run the same command again for {} objects whose CRD or owner must exist first",
-            plan.waiting.size());
+        report::Row(lines, "",
+                    "then run the same command again to restore {} objects that need their CRD or "
+                    "owner first",
+                    plan.waiting.size());
       }
     }
     report::TextLines then = plan.missing.then;

@@ -46,8 +46,8 @@ struct WizardCommand {
                      "disable colors; setting NO_COLOR has the same effect");
     command
         .add_option("--console", options.consoles,
-                    "use this terminal; if repeated, the first terminal with a key press controls "
-                    "the wizard and the others mirror it")
+                    "run the wizard on this terminal; with several terminals, the first one on "
+                    "which a key is pressed controls the wizard, and the others mirror it")
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", setup.appliance,

@@ -98,11 +98,12 @@ Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
   const bool one = members.size() == 1;
   const std::string reason =
       most == Presence::kServes
-          ? fmt::format("the cluster is running: {} {} a leader", names, one ? "has" : "have")
+          ? "the cluster is running: " + names + (one ? " has a leader" : " have a leader")
       : most == Presence::kAnswers
-          ? fmt::format("{} {} running and may have newer data", names, one ? "is" : "are")
-          : fmt::format("{} {} connections but {} not respond, and may have newer data", names,
-                        one ? "accepts" : "accept", one ? "does" : "do");
+          ? names + (one ? " is running and may have newer data"
+                         : " are running and may have newer data")
+          : names + (one ? " accepts connections but does not respond, and may have newer data"
+                         : " accept connections but do not respond, and may have newer data");
   // Without data, an override could only start an empty second cluster, so none is offered.
   const bool is_empty = !HasWal(findings) && (findings == nullptr || !findings->backend ||
                                               findings->backend->latest.main <= 1);

@@ -16,10 +16,10 @@ void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>&
         question.file_system.empty() ? "no file system" : question.file_system));
   }
   if (question.layout != nullptr && !question.layout->kind->checks_disk) {
-    because.push_back(
-        fmt::format("the volume has the {} layout instead of Constellation's, so the node would "
-                    "not find its state",
-                    question.layout->kind->name));
+    because.push_back(fmt::format(
+        "the volume has the {} directory layout instead of Constellation's, so the node would "
+        "not find its data at boot",
+        question.layout->kind->name));
   }
   if (question.node_state != nullptr && question.node_state->stops_boot) {
     because.push_back(question.node_state->problems.front());
@@ -52,7 +52,7 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   }
   if (question.header == nullptr) {
     safety.because.emplace_back(
-        "the disk is not encrypted, so it has no LUKS header for the node to check");
+        "the disk is not encrypted, so it has no LUKS header for the node to check at boot");
     return safety;
   }
   const bool opened = question.basis == BootSafety::Basis::kVolume ||
@@ -61,8 +61,8 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   const bool other = question.profile == disk::Profile::kLuks2 || opened;
   if (other && !LooksLikeConstellation(question)) {
     safety.because.emplace_back(
-        "the node's boot checks are unknown: neither the LUKS token nor the directory layout "
-        "matches a distribution with known checks");
+        "etcd-rescue does not know how the node checks its disk at boot: neither the LUKS token "
+        "nor the directory layout matches a distribution whose checks are known");
     return safety;
   }
   safety.because = disk::NodeObjections(*question.header);

@@ -176,9 +176,11 @@ void Service::OpenJob() {
 Answer Service::Seal(const json& params) {
   if (!params.empty()) return BadParams("seal takes no parameters");
   if (!job_open_ && !said_) {
-    return Refuse(2, {ErrorKind::kUsage, "no-job", "cannot close the disk: no rescue job is open",
-                      "each request already closes the disk; use the seal method only to end a "
-                      "rescue job that spans several requests"});
+    return Refuse(
+        2,
+        {ErrorKind::kUsage, "no-job", "cannot close the disk: no rescue job is open",
+         "a standalone request closes the disk when it finishes; use the seal method only to end a "
+         "rescue job that spans several requests"});
   }
   const json sealed = result_ ? result_->value("sealed", json()) : json();
   EndSteps("sealed: the disk is closed and its keys are wiped from memory");
@@ -258,7 +260,8 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   call.params.emplace("version", 1);
   auto job = unattended::ReadJob(call.params, method->use);
   if (!job) return Refuse(kInvalidParams, job.error());
-  if (job->seal && call.method != "run") return BadParams("seal: only allowed with the run method");
+  if (job->seal && call.method != "run")
+    return BadParams("seal: only allowed with the JSON-RPC method run");
   const bool unlocks = call.method == "unlock";
   // Only clients of version 2 give a secret to another method, and they say everything each time.
   if (call.secret && !unlocks) ForgetSteps();
@@ -285,7 +288,8 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   request.command = method->command;
   request.diagnose = !report::WritesData(method->command);
   request.look = [](const datadir::Target&) -> Result<std::string> {
-    return "the disk was unlocked and closed again; its key is kept for this rescue job";
+    return "the disk was unlocked and closed again; the disk key is kept until this rescue job "
+           "ends";
   };
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");
   return Work(

@@ -126,8 +126,8 @@ constexpr Option kOptions[] = {
     {"quick", "quick", "", kReading | kForExperts, "skip the page-by-page check of the database",
      [](Request& request) -> Slot { return &request.quick; }},
     {"strategy", "strategy", "", kOfPlan,
-     "the recovery strategy; force-new-cluster keeps the IDs and continues the WAL, restore "
-     "creates a new cluster from the survivor's database and its newer WAL entries, and rebuild "
+     "the recovery strategy; 'force-new-cluster' keeps the IDs and appends to the WAL; 'restore' "
+     "creates a new cluster from the survivor's database and its newer WAL entries; 'rebuild' "
      "keeps the IDs and re-creates the database from a WAL that goes back to the first entry. "
      "Without this option, plan recommends a strategy, while apply and job files use "
      "force-new-cluster",
@@ -156,7 +156,7 @@ constexpr Option kOptions[] = {
      "each key, and needs free space for the new database file",
      [](Request& request) -> Slot { return &request.change.options.compact; }},
     {"commit", "commit", "", kExpertsPlan,
-     "which WAL entries to keep: log-end (default) keeps all, known drops those after the last "
+     "which WAL entries to keep: 'log-end' (default) keeps all; 'known' drops those after the last "
      "known commit index",
      [](Request& request) -> Slot {
        return Choice(request.change.options.commit,

@@ -83,7 +83,7 @@ PlaceView BackendConfStateView(const Findings& findings) {
   }
   if (!findings.backend->conf_state) {
     return Absent(MembershipPlace::kBackendConfState,
-                  "the record is not present (etcd 3.4 does not write it)");
+                  "the database has no ConfState record (etcd 3.4 writes none)");
   }
   return Configuration(MembershipPlace::kBackendConfState, *findings.backend->conf_state,
                        findings.ConsistentIndex());

@@ -127,7 +127,8 @@ Result<std::string> FindImpossibleChange(const bolt::Database& newest,
   ASSIGN_OR_RETURN(const auto old_records, ReadDiffRecords(file, newest.meta(), (*leaves)[0]));
   if (!old_records) return std::string();
   ASSIGN_OR_RETURN(auto new_records, ReadDiffRecords(file, newest.meta(), (*leaves)[1]));
-  if (!new_records) return std::string("a page of the database's last commit is stale");
+  if (!new_records)
+    return std::string("a page of the database's last commit still has its old content");
   appended += std::erase_if(*new_records, [&](const auto& it) { return *latest < it.first; });
 
   if (appended == 0 &&

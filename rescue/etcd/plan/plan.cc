@@ -31,7 +31,7 @@ Status CheckEntriesKept(const FileView& data, const Findings& before, const File
   if (!after.log) return RehearsalFailed("the WAL would be unreadable");
   const raftlog::Metadata expected{plan.survivor.id, plan.cluster_id};
   if (after.log->metadata != expected) {
-    return RehearsalFailed("the WAL would belong to another member");
+    return RehearsalFailed("after the rescue, the WAL would belong to another member");
   }
   if (!before.log || plan.tail_entries == 0) return {};
   raftlog::EntryReader old_entries(data, *before.log);
@@ -65,11 +65,12 @@ Status CheckMembership(const Plan& plan, const BootVerdict& verdict) {
   const auto& state = verdict.state;
   const auto& own = state.store.members.at(verdict.self);
   if (own.peer_urls != plan.survivor.peer_urls || own.is_learner) {
-    return RehearsalFailed("the survivor's member record would be wrong");
+    return RehearsalFailed("the survivor would have the wrong peer URLs or be a learner");
   }
   for (const auto& [id, member] : state.backend_store.members) {
     if (id == verdict.self) continue;
-    return RehearsalFailed(fmt::format("the database would still list member {}", Hex16(id)));
+    return RehearsalFailed(
+        fmt::format("after the rescue, the database would still list member {}", Hex16(id)));
   }
   return {};
 }

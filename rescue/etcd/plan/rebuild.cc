@@ -42,8 +42,8 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
   };
   const auto lacks = [&](std::uint64_t index, std::string_view what) {
     return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      fmt::format("the WAL does not contain all of the cluster's writes: its "
-                                  "entries up to {} create at most {} revisions, but {}",
+                      fmt::format("the WAL does not contain all of the cluster's writes: the WAL "
+                                  "entries up to index {} create at most {} revisions, but {}",
                                   index, reachable - 1, what),
                       kUseBackup);
   };
@@ -55,7 +55,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
       const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
       if (std::ranges::any_of(named,
                               [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
-        return lacks(ref.index, "the last of these entries refers to a higher revision");
+        return lacks(ref.index, "the entry at that index refers to a higher revision");
       }
     }
     // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
@@ -97,7 +97,7 @@ Status NeedWholeLog(const FileView& data, const Findings& findings) {
   if (BeganWithARestore(log)) {
     return Unsuitable(
         Strategy::kRebuild, "log-lacks-base",
-        "the cluster was restored from a backup, whose data is not in the WAL",
+        "the cluster was restored from a backup, and the backup's data is not in the WAL",
         "restore from that backup (--from); newer writes in the WAL are replayed on top of it");
   }
   if (findings.ConsistentIndex() > findings.LastIndex()) {
@@ -310,9 +310,9 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   if (LogIsForeign(findings) && !IsMemberOfBackend(findings)) {
     return Unsuitable(Strategy::kRebuild, "log-foreign",
                       "the WAL belongs to a member that is not listed in the database, so the "
-                      "result would be another cluster's data",
-                      "put this member's own WAL in place, or use the restore strategy, which "
-                      "keeps the database");
+                      "rebuilt database would contain another cluster's data",
+                      "replace the WAL with the one that belongs to this database, or use the "
+                      "restore strategy, which keeps the database");
   }
   if (!BackendIsLost(findings)) {
     if (WasRebuilt(findings)) return PlanForceNewCluster(data, findings, Onward(given));
