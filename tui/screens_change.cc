@@ -301,8 +301,8 @@ View ShowReport(const Model& model) {
       Labelled("target", model.place.Name() + (model.result.closed ? " (safely closed)" : "")));
   Field path{.label = "report", .value = model.report_path};
   path.note = model.report_saved      ? "saved as .txt and .json"
-              : model.setup.appliance ? "report file name on the disk; .txt and .json are appended"
-                                      : ".txt and .json are appended to this path";
+              : model.setup.appliance ? "file name on the disk, without the .txt or .json suffix"
+                                      : "report path, without the .txt or .json suffix";
   // An appliance has no place of its own where a report would stay.
   const bool can_save = !model.setup.appliance || !OtherDisks(model).empty();
   if (can_save) view.fields.push_back(std::move(path));

@@ -27,8 +27,8 @@ struct InitializeCommand {
     Group(command, "Changes");
     command
         .add_flag("--yes", yes,
-                  "restore the backup if necessary; at worst, older data replaces the member's "
-                  "data and you must run undo")
+                  "restore the backup if necessary; if older data replaces the member's "
+                  "data by mistake, run undo")
         ->needs(command.get_option("--from"));
     places.Add(command, session::Option::kJournal);
   }

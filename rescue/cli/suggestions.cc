@@ -29,7 +29,7 @@ std::vector<Suggestion> Suggestions() {
       {{"repair", "fix", "recover", "rescue", "heal"}, {kDiagnose, kApply, kRejoin}},
       {{"force-new-cluster"}, {kDiagnose, kApply}},
       {{"defrag", "defragment", "compact", "compaction", "alarm"},
-       {{"diagnose", "show the commands for a running cluster"},
+       {{"diagnose", "show which commands to use on a running cluster"},
         {"apply --compact", "compact and defragment the database offline"}}},
       {{"restore"}, {kRestore, kDeleted, {"undo", "roll back the last apply"}}},
       {{"snapshot restore"}, {kRestore}},

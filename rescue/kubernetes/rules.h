@@ -21,10 +21,10 @@ struct Omission {
 
 inline constexpr Omission kRecreated = {"recreated", "recreated by controllers",
                                         Omission::Unless::kNever};
-inline constexpr Omission kFinished = {"finished",
-                                       "already finished, and would run again if restored"};
-inline constexpr Omission kProbablyFinished = {"probably-finished",
-                                               "unchanged for a long time, so probably finished"};
+inline constexpr Omission kFinished = {
+    "finished", "the workload has finished, and would run again if restored"};
+inline constexpr Omission kProbablyFinished = {
+    "probably-finished", "the workload has probably finished: it has not changed for a long time"};
 inline constexpr Omission kHook = {"hook", "a deployment hook that would run again if restored"};
 inline constexpr Omission kNode = {"node", "registered by kubelet"};
 inline constexpr Omission kCredential = {"short-lived", "short-lived credential"};
@@ -32,7 +32,8 @@ inline constexpr Omission kStorageDeleted = {"storage-deleted",
                                              "storage deleted by reclaimPolicy Delete"};
 inline constexpr Omission kOldRelease = {"old-release", "pruned from Helm's history",
                                          Omission::Unless::kReleaseRestored};
-inline constexpr Omission kOwnerLeftOut = {"owner-left-out", "owned by an object that is left out"};
+inline constexpr Omission kOwnerLeftOut = {"owner-left-out",
+                                           "the owner object is not being restored"};
 
 // Returns the reason to leave out an object, or null. The object must include its status.
 const Omission* FindOmission(const nlohmann::json& object);

@@ -108,7 +108,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   if (layout != nullptr && !layout->moved_manifest.empty()) {
     return say(
         fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
-                    "kills it with SIGKILL",
+                    "kills etcd with SIGKILL",
                     Printable(layout->moved_manifest, 200)));
   }
   const std::string stop(outcome.kind->stop);
@@ -116,7 +116,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
     say("stop it first, because it would not notice the new WAL");
     if (!stop.empty()) lines.push_back({"", stop, true});
   } else if (layout != nullptr && layout->stays_stopped) {
-    say("apply kills it with SIGKILL; nothing restarts etcd, so start it afterwards");
+    say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
     say("apply kills it with SIGKILL, and its supervisor restarts it");
     lines.push_back({"",

@@ -85,14 +85,15 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
       break;
     case WhoHasMore::kSurvivor:
       Row(lines, "newer data",
-          "the survivor is ahead by {} to {} revisions, which a restore would lose",
+          "the survivor is ahead by {} to {} revisions; a restore would lose those revisions",
           survivor.backend - listing.newest.revision, most - listing.newest.revision);
       break;
     case WhoHasMore::kSame:
       Row(lines, "newer data", "neither: both end at revision {}", listing.newest.revision);
       break;
     case WhoHasMore::kUnclear:
-      Row(lines, "newer data", "unknown, because not every WAL entry creates a revision");
+      Row(lines, "newer data",
+          "cannot be determined, because the survivor's WAL entries may not all create revisions");
       break;
   }
   Row(lines, "",

@@ -117,7 +117,7 @@ TextLines ToText(const etcd::KeySpaceHash& hash) {
       hash.revision == hash.latest_revision ? ", the latest"
                                             : fmt::format(" of {}", hash.latest_revision));
   Row(lines, "compacted", "{}{}", hash.compact_revision,
-      hash.compaction_pending ? ", unfinished: etcd resumes the compaction when it starts" : "");
+      hash.compaction_pending ? " (the compaction is unfinished; etcd resumes it at startup)" : "");
   Row(lines, "records", "{}", hash.records);
   return lines;
 }

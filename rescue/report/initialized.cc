@@ -55,7 +55,7 @@ std::vector<std::string> ToText(const Initialized& done) {
       verdict.state == DirectoryState::kValid ? "nothing"
       : done.restored                         ? "restored from the backup"
       : verdict.restore                       ? "restore from the backup"
-                                              : "nothing was done: see the error");
+                                              : "nothing was done: see the error message");
   if (!done.restore || !done.restore->plan) return lines;
   lines.emplace_back();
   const Command command = done.restored ? Command::kApply : Command::kPlan;

@@ -49,7 +49,7 @@ Result<std::string> ChoosePort(const PortFacts& facts) {
     return Fail(ErrorKind::kUsage, "bad-console",
                 fmt::format("invalid value {} for {}: expected rpc or rpc:DEVICE",
                             Printable(asked, 40), kConsoleWord),
-                "use rpc, or name a device as in rpc:ttyS1");
+                "use the value rpc, or add a device name, such as rpc:ttyS1");
   }
   if (asked.starts_with(kNamed)) {
     const std::string_view name = asked.substr(kNamed.size());

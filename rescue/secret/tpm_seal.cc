@@ -104,9 +104,8 @@ Status CheckTpm(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob) {
   if (name == blob.storage_key) return {};
   const auto identity = blob.identity ? IdentityOf(tpm) : std::nullopt;
   if (identity && identity == blob.identity) {
-    return Refused(
-        "tpm-cleared", "this TPM was cleared after the secret was sealed to it",
-        "supply the secret without the TPM and seal it again; the old sealed secret is lost");
+    return Refused("tpm-cleared", "this TPM was cleared after the secret was sealed to it",
+                   "supply the secret yourself, then seal it again; the old sealed secret is lost");
   }
   if (identity) {
     return Refused(
@@ -115,7 +114,7 @@ Status CheckTpm(const Tpm& tpm, ESYS_TR storage_key, const SealedBlob& blob) {
   }
   return Refused("tpm-other",
                  "the secret was sealed to another TPM, or this TPM was cleared after sealing",
-                 "supply the secret without the TPM, and seal it again");
+                 "supply the secret yourself, then seal it to this TPM");
 }
 
 std::string_view Meaning(unsigned pcr) {
@@ -153,8 +152,7 @@ Status CheckImageKey(const ImageKey& key, const SealedBlob& blob) {
       "tpm-other-image",
       fmt::format("the running image is signed with key {}, but the secret was sealed for key {}",
                   ToHex(key.fingerprint), ToHex(blob.signer)),
-      "boot a rescue image that has the same signing key as the image for which the secret was "
-      "sealed");
+      "boot a rescue image that is signed with the key that the secret was sealed for");
 }
 
 // The signature that allows PCR 11 as it is now.

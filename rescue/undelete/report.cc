@@ -32,7 +32,7 @@ std::string Describe(const MissingObject& object) {
       return fmt::format("latest version found{}", lease);
     case ObjectState::kOlder:
       return fmt::format(
-          "only an older version was found, from {}{}; --older restores it",
+          "only an older version of the object was found, from {}{}; --older restores that version",
           object.written_at.empty() ? "before its last change" : Printable(object.written_at),
           lease);
     case ObjectState::kClosed:
@@ -52,7 +52,7 @@ std::string DescribeGroup(std::span<const MissingObject* const> members) {
   if (count(ObjectState::kLast) == std::ssize(members)) return text + "all in their latest version";
   text += fmt::format("{} in their latest version", count(ObjectState::kLast));
   const std::pair<ObjectState, const char*> others[] = {
-      {ObjectState::kOlder, "in an older version (--older restores them)"},
+      {ObjectState::kOlder, "found only in an older version (add --older to restore them)"},
       {ObjectState::kAbsent, "not found (add --from to search an earlier snapshot)"},
       {ObjectState::kClosed, "unreadable (-v shows why)"}};
   for (const auto& [state, words] : others) {
@@ -90,10 +90,12 @@ std::vector<Row> RowsOf(const Missing& missing) {
     }
   }
   for (const MissingObject& it : missing.recreated) {
-    rows.push_back({&it, it.Title(),
-                    it.detail.empty()
-                        ? "deleted and recreated; the old content is not available for comparison"
-                        : "deleted and recreated with different content: " + it.detail});
+    rows.push_back(
+        {&it, it.Title(),
+         it.detail.empty()
+             ? "the object was deleted and recreated; its old content is not available for "
+               "comparison"
+             : "the object was deleted and recreated with different content: " + it.detail});
   }
   std::ranges::stable_sort(rows, std::greater(),
                            [](const Row& row) { return row.first->incident; });
@@ -210,15 +212,15 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
     const std::int64_t time = values.wal().clock.At(range.entry).time;
     missing.gaps.push_back(fmt::format(
         "all keys from {} up to {} were deleted{}; keys written before the first WAL entry may "
-        "have been compacted, and only --from with an earlier snapshot can list them",
+        "have been compacted; to list those keys, pass an earlier snapshot with --from",
         Printable(range.from), Printable(range.end), time == 0 ? "" : " at " + ShortTime(time)));
   }
   const std::optional<RangeDeletion>& lease = values.wal().old_lease;
   // Of Kubernetes' keys, only those that are meant to expire have leases.
   if (lease && values.MayHideKeys(*lease) && kubernetes::PrefixIn(key_prefix).empty()) {
     missing.gaps.emplace_back(
-        "a lease expired or was revoked (it was granted before the first WAL entry); its keys may "
-        "have been compacted, and only --from with an earlier snapshot can list them");
+        "a lease older than the WAL expired or was revoked, and its keys may "
+        "have been compacted; to list those keys, pass an earlier snapshot with --from");
   }
   if (missing.scope.coverage.is_wal_corrupt) {
     missing.gaps.emplace_back(

@@ -174,8 +174,9 @@ void DiagnoseSelf(const Findings& findings, Diagnoses& out) {
                    fmt::format("member {} is a learner, so it may be missing acknowledged writes",
                                Hex16(self))});
   } else if (identity->self.name.empty()) {
-    out.push_back({"survivor-unnamed", kNote,
-                   "the survivor has no name yet: it was added, but never started"});
+    out.push_back(
+        {"survivor-unnamed", kNote,
+         "the survivor has no name yet: this member was added to the cluster, but never started"});
   }
   std::uint64_t learners = 0;
   std::uint64_t unstarted = 0;
