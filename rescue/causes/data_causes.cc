@@ -42,8 +42,9 @@ Detected UnfinishedRepair(const Situation& s) {
 Detected MemberEmptied(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s)) return {};
   if (s.leading.empty() && s.waiting.empty() && s.silent.empty()) return {};
-  return s.WithRepair({.summary = s.Failing("") + ": its data directory is empty.",
-                       .evidence = "this member has no WAL and no keys, but its cluster exists"});
+  return s.WithRepair(
+      {.summary = s.Failing("") + ": its data directory is empty.",
+       .evidence = "this member has no WAL and no keys, but it belongs to an existing cluster"});
 }
 
 Detected NoData(const Situation& s) {
@@ -113,8 +114,8 @@ Detected StaleLearners(const Situation& s) {
   return Cause{
       .severity = fails ? Severity::kOutage : Severity::kWarning,
       .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
-      .evidence = fmt::format("{} {}, but the database still records the learner role, and etcd "
-                              "3.6 relies on the database",
+      .evidence = fmt::format("{} {}, but the database still records the learner role; etcd "
+                              "3.6 reads the roles from the database",
                               NamesOf(learners), Verb(learners, "is a voter", "are voters")),
       .next =
           "run etcd 3.5.26 or a later 3.5 on every member first; those releases correct the member "

@@ -76,11 +76,10 @@ Result<secret::SealOptions> Prepare(const SealJob& job, const secret::SecretSour
 
 std::string BoundText(const secret::SealOptions& seal) {
   return fmt::format(
-      "the secret can be unsealed only by images signed with key {}, with the same PCR 12{} as "
-      "{}{}",
-      ToHex(seal.key.fingerprint).substr(0, 16), seal.secure_boot ? " and 7" : "",
-      seal.here ? "now" : "in a boot with an unmodified command line",
-      seal.pin.empty() ? "" : ", and with the PIN");
+      "the secret can be unsealed only by images signed with key {}, and only if PCR 12{} {}{}",
+      ToHex(seal.key.fingerprint).substr(0, 16), seal.secure_boot ? " and 7 match" : " matches",
+      seal.here ? "the current boot" : "a boot with an unmodified kernel command line",
+      seal.pin.empty() ? "" : "; the PIN is also required");
 }
 
 struct SealCommand {

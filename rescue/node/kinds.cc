@@ -220,10 +220,10 @@ constexpr NodeKind kKinds[] = {
               "constellation recover",
           .shell = "log in over emergency SSH (see constellation ssh --help):",
           .restart = "in the cloud: reboot the worker VMs, one at a time\n"
-                     "only if this node was not rebooted, run over emergency SSH:\n"
+                     "run these commands only if this node was not rebooted, using emergency SSH:\n"
                      "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet",
           .others = "only after kubectl works again:\n"
-                    "in the cloud: delete the VM of NAME with its state disk\n"
+                    "in the cloud: delete both the VM and the state disk of NAME\n"
                     "kubectl delete node NAME\n"
                     "in the cloud: add one control-plane VM; it joins automatically",
           .places = kStateDisk,
@@ -231,7 +231,7 @@ constexpr NodeKind kKinds[] = {
     {.name = "talos",
      .data_directory = "/var/lib/etcd",
      .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},
-     .stop = "talosctl reboot, then work on the disk; or let apply kill etcd",
+     .stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
      .is_stopped = "the node is down",
      .start = "nothing to do; Talos starts etcd automatically",
      .others =
@@ -420,13 +420,14 @@ constexpr NodeKind kKinds[] = {
      .is_stopped = "systemctl is-active k0scontroller prints inactive",
      .start = "systemctl start k0scontroller",
      .renew = "on each controller: systemctl restart k0scontroller",
-     .others = "there: k0s stop; k0s reset\n"
-               "here:  k0s token create --role=controller\n"
-               "there: save the output in a file named token, and check that port 2380 of HERE is "
-               "reachable (before k0s 1.35.5 a new member votes at once, so writes fail until it "
-               "is running)\n"
-               "there: k0s install controller --token-file token, with its previous flags (such as "
-               "--enable-worker); k0s start",
+     .others =
+         "there: k0s stop; k0s reset\n"
+         "here:  k0s token create --role=controller\n"
+         "there: save the printed token in a file named token, and check that port 2380 of HERE is "
+         "reachable (before k0s 1.35.5 a new member votes at once, so writes fail until it "
+         "is running)\n"
+         "there: k0s install controller --token-file token, with its previous flags (such as "
+         "--enable-worker); k0s start",
      .etcdctl = "etcdctl --cacert=/var/lib/k0s/pki/etcd/ca.crt "
                 "--cert=/var/lib/k0s/pki/etcd/server.crt --key=/var/lib/k0s/pki/etcd/server.key",
      .told = Told::kByRow,
@@ -500,8 +501,9 @@ constexpr NodeKind kKinds[] = {
      .told = Told::kByRow,
      // gardener/etcd-wrapper, docs/deployment/ops.md
      .no_etcdctl =
-         "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, with the operations image of "
-         "etcd-wrapper; in that container, print-etcd-cheatsheet shows the arguments for etcdctl",
+         "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, where IMAGE is etcd-wrapper's "
+         "operations image; in that container, print-etcd-cheatsheet shows the arguments for "
+         "etcdctl",
      .places = kRoot},
     With(kSet,
          {.name = "bitnami",

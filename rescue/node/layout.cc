@@ -362,7 +362,7 @@ class Search {
               : mount != nullptr
                   ? fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at)
               : path ? ""
-                     : "; the directory is not on this volume"));
+                     : "; the data directory is not on this volume"));
     } else if (!std::ranges::contains(said, *path, &Layout::data_directory)) {
       said.push_back(LayoutAt(*path, files, kind, found));
     }

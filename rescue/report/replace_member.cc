@@ -60,7 +60,7 @@ constexpr ManagedKind kManagedKinds[] = {
      true},
     {{"constellation"},
      "Constellation",
-     "in the cloud: delete the VM of NAME with its state disk\n"
+     "in the cloud: delete both the VM and the state disk of NAME\n"
      "kubectl delete node NAME\n"
      "in the cloud: add one control-plane VM; it joins automatically"},
     {{"canonical-kubernetes"},

@@ -278,7 +278,7 @@ Status Prepare(const Context& context, const Place& place, Change& change,
     });
     if (command == Command::kPlan || edits.empty() || builds || !place.is_scratch()) return text;
     RETURN_IF_ERROR(TryOut(context, target, edits));
-    return text + "; applied and rolled back on a copy-on-write overlay";
+    return text + "; the plan was applied and rolled back on a copy-on-write overlay";
   });
 }
 
@@ -307,7 +307,7 @@ class Others {
       }
       if (done) continue;
       Error error = std::move(done).error().Within(requests_[i].data_directory);
-      error.hint += fmt::format("{}to work only on the other etcd, use --data-dir {}",
+      error.hint += fmt::format("{}to work only on the other etcd instance, use --data-dir {}",
                                 error.hint.empty() ? "" : "; ", ShellWord(first_));
       return Fail(std::move(error));
     }
@@ -320,8 +320,8 @@ class Others {
       RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, alive));
       if (ClusterOf(other.outcome) != ClusterOf(context_.outcome)) return {};
       return Fail(ErrorKind::kRefused, "one-cluster",
-                  "both data directories belong to the same cluster, and only one member can be "
-                  "recovered as a single-member cluster",
+                  "both data directories belong to the same cluster, so only one of them can be "
+                  "recovered",
                   "choose one of the data directories");
     });
   }

@@ -180,14 +180,14 @@ class S3 : public Provider {
     const auto say = [&](std::size_t count, std::string_view what) {
       if (count > 0) listing.notes.push_back(fmt::format("{} objects were {}", count, what));
     };
-    say(deleted, fmt::format("deleted, but their versions are still in the bucket and are used{}",
+    say(deleted, fmt::format("deleted; etcd-rescue uses their versions that remain in the bucket{}",
                              may_read_tags ? ""
                                            : " (the credentials are not allowed to read the tags "
                                              "that mark backups as excluded)"));
     say(replaced, "overwritten; their original versions are used");
     say(renewed,
         "overwritten; their latest versions are used, and older versions remain in the bucket");
-    say(gone, "deleted and are ignored, although their versions are still in the bucket");
+    say(gone, "deleted; those objects are ignored, although the bucket still has their versions");
     return listing;
   }
 };

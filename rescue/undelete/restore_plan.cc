@@ -161,12 +161,13 @@ bool Planner::IsReady(const DeletedObject& object, const json& value) {
     if (needed->exists()) {
       NoteBlockers(*needed);
     } else if (!CanBeRestored(*needed)) {
-      Note(
-          fmt::format("some objects need {}, which cannot be restored: create it yourself", title));
+      Note(fmt::format(
+          "some selected objects depend on {}, which cannot be restored: create it yourself",
+          title));
     } else if (IsChosen(*needed)) {
       plan_.waiting.push_back(fmt::format("{} needs {} first", object.row.Title(), title));
     } else {
-      Note(fmt::format("some objects need {}: select it too", title));
+      Note(fmt::format("some selected objects depend on {}, which you must select too", title));
     }
     return false;
   }
@@ -175,8 +176,8 @@ bool Planner::IsReady(const DeletedObject& object, const json& value) {
   });
   if (state == lost_state_.end() || IsNamed(object)) return true;
   Note(fmt::format(
-      "{} is held back, because its controller might replace {} with a new one: restore the latter "
-      "first, or select the held-back object with --kind {}",
+      "{} is held back, because its controller might replace {} with a new one: restore that "
+      "dependency first, or select the held-back object with --kind {}",
       object.row.Title(), (*state)->row.Title(), ShellWord(Printable(object.name.resource))));
   return false;
 }
@@ -236,7 +237,8 @@ void Planner::AddVolumeRelease(const DeletedObject& claim) {
   if (volume != nullptr && IsLeftOut(*volume)) {
     return Note(fmt::format(
         "volume {} was deleted together with its data (reclaimPolicy Delete), so PVC {} gets a "
-        "new, empty volume. If the storage still exists, restore the volume by name first",
+        "new, empty volume. If the underlying storage still exists, first select the volume by "
+        "name and restore it",
         Printable(claim.volume), Printable(claim.row.place)));
   }
   if (volume != nullptr && !volume->exists()) return;  // it is restored without the old uid
@@ -309,12 +311,12 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
   if (!settings.empty() && (is_ready || is_recreated)) {
     plan_.missing.then.push_back(MergePatchCommand(object.name, settings));
     Note(fmt::format(
-        "a controller may recreate {} without its settings: `kubectl patch` restores the "
-        "settings{}",
+        "a controller may recreate {} without the settings that were added to it; the printed "
+        "`kubectl patch` restores them{}",
         object.row.Title(),
         object.Is("serviceaccounts") ? ", but only for pods that are created afterwards" : ""));
   } else if (is_recreated || object.presence == Presence::kUninstalled) {
-    Note(fmt::format("{} {}; to get its old content back: {}", object.row.Title(),
+    Note(fmt::format("{} {}; to get the object's old content back, run: {}", object.row.Title(),
                      is_recreated ? "was recreated" : "marks its Helm release as uninstalled",
                      versions));
   }

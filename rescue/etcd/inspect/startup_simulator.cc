@@ -224,10 +224,10 @@ std::string FindRejectedV2Data(const Findings& findings, BootRule rule) {
   const Start start = ChooseSnap(findings, findings.CommitIndex());
   if (rule == BootRule::kBackend36 && !findings.node.skips_v2_check && start.snap != nullptr &&
       start.snap->store.has_user_keys) {
-    return "the snapshot holds keys of the v2 API";
+    return "the Raft snapshot holds keys of the v2 API";
   }
   if (findings.last_v2_request <= start.index) return {};
-  return fmt::format("WAL entry {} is a request of the v2 API", findings.last_v2_request);
+  return fmt::format("WAL entry {} is a v2 API request", findings.last_v2_request);
 }
 
 BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
