@@ -56,7 +56,7 @@ MetaSlot Judge(const MetaBody& body, int slot, std::uint64_t expected_page_size)
   }
   if (expected_page_size != 0 && body.page_size != expected_page_size) {
     return Unusable(slot, "bolt-meta-page-size",
-                    fmt::format("page size {} does not match the page's offset {}",
+                    fmt::format("page size {} does not match the meta page's offset {} in the file",
                                 body.page_size.Get(), expected_page_size));
   }
   return Meta{body.page_size,

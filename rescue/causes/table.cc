@@ -76,8 +76,8 @@ std::vector<Row> MakeRows() {
       {"cluster-id-mismatch",
        ClusterIdMismatch,
        "The members belong to different clusters",
-       "Run the following command on each member. On the members that have to be replaced, the "
-       "command suggests `etcd-rescue rejoin`:\n"
+       "Run the following command on each member. If a member has to be replaced, the output "
+       "suggests `etcd-rescue rejoin`:\n"
        "    etcd-rescue diagnose",
        {{"request cluster ID mismatch",
          "A member started a cluster of its own, or was restored separately."},
@@ -176,8 +176,9 @@ std::vector<Row> MakeRows() {
        "longer reports the problem:\n"
        "    etcd-rescue check",
        {{"too many learner members",
-         "If etcd logs this message at startup, a release before 3.5.20 failed to record learner "
-         "promotions in the database, and etcd 3.6 relies on the database. If `member add` prints "
+         "If etcd logs this message at startup, the database still lists promoted members as "
+         "learners. Releases before 3.5.20 failed to record promotions in the database, which etcd "
+         "3.6 relies on. If `member add` prints "
          "this message, another learner has to be promoted or removed first."}}},
       {"member-never-started",
        MemberNeverStarted,
@@ -305,7 +306,8 @@ constexpr OtherMessage kOtherMessages[] = {
      "To see what is wrong with the file and whether it can be restored, run:\n"
      "    etcd-rescue plan /var/lib/etcd --from FILE"},
     {{"bootstrap data already found and encrypted with different token",
-      "K3s or RKE2 was started with a different token than its data was written with."},
+      "K3s or RKE2 was started with a token that differs from the one that encrypted its bootstrap "
+      "data."},
      "etcd is not at fault, and etcd-rescue cannot help. Set `token` in the server's `config.yaml` "
      "to the content of `/var/lib/rancher/k3s/server/token` from the original server."},
 };

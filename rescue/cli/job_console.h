@@ -35,7 +35,7 @@ struct ConsoleWords {
   void Declare(CLI::App& command) {
     command
         .add_option("--console", consoles,
-                    "also write the progress to this terminal; may be repeated")
+                    "also write the progress to the terminal DEVICE; may be repeated")
         ->allow_extra_args(false)
         ->type_name("DEVICE");
     command.add_flag("--appliance", appliance,

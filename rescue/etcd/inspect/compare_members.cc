@@ -129,7 +129,7 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   if (health > HealthOf(best, all) && health != Health::kDamaged) {
     if (health == Health::kCorruptAlarm) return "etcd has raised a CORRUPT alarm for this member";
     return fmt::format("its data differs from that of the majority{}",
-                       HasCorruptAlarm(worse, all) ? ", and it has a CORRUPT alarm" : "");
+                       HasCorruptAlarm(worse, all) ? ", and the member has a CORRUPT alarm" : "");
   }
   if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
   if (end.last < worse.last_index && end != comparison.ends[first]) {
@@ -148,11 +148,15 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   }
   if (worse.learner && !best.learner) return "it has the same Raft log, but is a learner";
   if (worse.commit < best.commit) {
-    return fmt::format("it has the same Raft log, but a lower commit index ({})", worse.commit);
+    return fmt::format(
+        "this member has the same Raft log as the best survivor, but a lower commit index ({})",
+        worse.commit);
   }
   if (worse.consistent_index < best.consistent_index) {
-    return fmt::format("it has the same Raft log, but has applied fewer entries (up to {})",
-                       worse.consistent_index);
+    return fmt::format(
+        "this member has the same Raft log as the best survivor, but has applied fewer entries (up "
+        "to {})",
+        worse.consistent_index);
   }
   return HasSameData(worse, best) == false ? "it has different data" : "it is equally good";
 }

@@ -256,8 +256,8 @@ class HistoryComparison {
     // After a restore clients name what they had read before, until they have read it anew.
     if (is_restored && !most) history_.named = history_.unseen = 0;
     return most && !is_restored && log_.entries.front().index == 1 &&
-           Answer(Continuity::kDiffers, fmt::format("{} of {} revisions mentioned in the newest "
-                                                    "WAL requests are not in the database",
+           Answer(Continuity::kDiffers, fmt::format("the database lacks {} of the {} revisions "
+                                                    "that the newest requests in the WAL refer to",
                                                     history_.unseen, kEnough));
   }
 
@@ -274,11 +274,10 @@ class HistoryComparison {
     history_.missing = left_behind ? 0 : both_.missing;
     history_.newest_misfit = std::max(history_.newest_misfit, both_.newest_missing);
     if (!few_missing && !left_behind) return false;
-    return Answer(
-        Continuity::kContinues,
-        fmt::format(
-            "the last {} writes in the WAL up to the consistent index {} are in the database",
-            both_.found, applied_));
+    return Answer(Continuity::kContinues,
+                  fmt::format("the database contains the last {} writes that the WAL records up to "
+                              "the consistent index {}",
+                              both_.found, applied_));
   }
 
   // Where the log holds no write up to the backend's index.
@@ -317,7 +316,7 @@ class HistoryComparison {
     return Answer(
         Continuity::kDiffers,
         fmt::format(
-            "the database is at revision {}, but up to entry {} the WAL has at most {} writes",
+            "the database is at revision {}, but WAL entries 1 to {} contain at most {} writes",
             latest_, applied_, requests));
   }
 
@@ -381,14 +380,13 @@ class HistoryComparison {
   void JudgeRest() {
     // Somebody's old knowledge after a restore is normal; that most of it is wrong is not.
     if (true_ > 4 * false_) {
-      Answer(Continuity::kContinues,
-             fmt::format("{} of {} revisions mentioned in recent WAL requests match the database",
-                         true_, true_ + false_));
+      Answer(Continuity::kContinues, fmt::format("the database matches {} of the {} revisions that "
+                                                 "recent requests in the WAL refer to",
+                                                 true_, true_ + false_));
     } else if (false_ > 4 * true_ + 1) {  // one may be anybody's mistake
-      Answer(Continuity::kDiffers,
-             fmt::format(
-                 "{} of {} revisions mentioned in recent WAL requests do not match the database",
-                 false_, true_ + false_));
+      Answer(Continuity::kDiffers, fmt::format("the database does not match {} of the {} revisions "
+                                               "that recent requests in the WAL refer to",
+                                               false_, true_ + false_));
     } else if (rest_ == 0 && both_.found == 0 && both_.undecided == 0) {
       Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");
     } else if (both_.missing > 0) {
@@ -397,10 +395,9 @@ class HistoryComparison {
           fmt::format("the WAL has {} writes up to entry {}, but the database has only {} of them",
                       both_.found + both_.missing, applied_, both_.found));
     } else {
-      Answer(
-          Continuity::kUnknown,
-          fmt::format("the WAL has no applied writes (up to entry {}) to compare with the database",
-                      applied_));
+      Answer(Continuity::kUnknown, fmt::format("the applied WAL entries (up to entry {}) contain "
+                                               "no writes to compare with the database",
+                                               applied_));
     }
   }
 

@@ -117,7 +117,8 @@ Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Pla
   for (const auto& record : check.unreadable) {
     if (is_mended(record)) continue;
     ++plan.loss.records;
-    plan.lost.push_back(record.reason + ", which is unreadable: an older value may take its place");
+    plan.lost.push_back(record.reason +
+                        "; this record is unreadable, so an older value may take its place");
     // No revision may be given out twice, so something has to stay in the place of the newest one.
     const auto revision = DecodeRevision(record.key);
     const bool newest = record.bucket == kKeyBucket && revision == findings.backend->latest;
@@ -135,13 +136,13 @@ void AddMendedKeys(const Findings& findings, Plan& plan, bolt::TransactionReques
   plan.loss.records += mended.lost + mended.changed;
   if (mended.changed > 0) {
     plan.lost.push_back(
-        fmt::format("{} database records that differ from the writes in the WAL: either a key or "
+        fmt::format("{} database records differ from the writes in the WAL: either a key or "
                     "value is corrupt, or etcd skipped writes (a bug in 3.5.0 to 3.5.2)",
                     mended.changed));
   } else if (!mended.is_whole()) {
     plan.lost.push_back(
-        fmt::format("up to {} of the revisions on corrupt pages; {} records were recovered from "
-                    "those pages or the WAL, of which {} have unverified values",
+        fmt::format("up to {} revisions on corrupt pages are lost; {} records were recovered from "
+                    "those pages or the WAL, and {} of them have unverified values",
                     mended.lost, mended.records.size(), mended.unproven));
   } else if (!mended.records.empty()) {
     plan.warnings.push_back(
@@ -270,17 +271,17 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         findings.LedAloneFrom());
   } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
     lost =
-        "nothing that is readable, but the WAL ends with an incomplete record. If this disk lost "
+        "nothing readable is lost, but the WAL ends with an incomplete record. If this disk lost "
         "synced data in a power cut, acknowledged writes are missing; their number is unknown";
     plan.at_risk =
-        "an unknown number of acknowledged writes, if this disk lost synced data in a power cut: "
-        "the WAL ends with an incomplete record";
+        "the WAL ends with an incomplete record; if this disk lost synced data in a power cut, an "
+        "unknown number of acknowledged writes are lost";
   } else if (IsDoubtful(findings)) {
     plan.at_risk = fmt::format(
-        "up to {} writes, but only if the WAL or the database file was replaced. A replacement "
+        "up to {} writes may be lost if the WAL or the database file was replaced. A replacement "
         "cannot be ruled out, because {}",
         findings.tail.may_write, findings.history->reason);
-    lost = "nothing if the WAL matches the database. At risk are " + plan.at_risk;
+    lost = "nothing is lost if the WAL matches the database, but " + plan.at_risk;
   } else {
     const auto others = OthersThatCouldGoOn(findings);
     const std::string names = others ? NamesOf(*others) : "other members";
@@ -402,7 +403,8 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   SetKey(request, kKeyBucket, key, ByteView());
   if (compacts) SetKey(request, "meta", AsBytes("scheduledCompactRev"), key);
   plan.kept.push_back(fmt::format(
-      "every key and its revision numbers; new writes start after revision {} instead of {}{}",
+      "every key and its revision numbers are kept; new writes start after revision {} instead of "
+      "{}{}",
       plan.revision_after, latest,
       compacts ? ", and older revisions are marked compacted so that watchers relist" : ""));
   return {};
@@ -421,8 +423,8 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan&
     if (!may_have_rejected || (plan.compaction && clears(alarm))) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(
-        "the plan sets the NOSPACE alarm again until a replayed WAL entry clears it; otherwise "
-        "etcd 3.4 would replay writes that it had rejected for lack of space");
+        "the plan sets the NOSPACE alarm again, and a replayed WAL entry clears it. Without the "
+        "alarm, etcd 3.4 would replay writes that it had rejected for lack of space");
   }
   for (const auto& alarm : findings.backend->alarms) {
     if (!clears(alarm)) continue;
@@ -522,9 +524,10 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
                                findings.recovery.applied_index}));
   loss.entries = loss.chosen = loss.revisions = last - known;
   if (last > known) {
-    lost.push_back(fmt::format(
-        "{} entries above the last known commit index {}, as requested with --commit known",
-        last - known, known));
+    lost.push_back(
+        fmt::format("{} entries above the last known commit index {} are dropped, as requested "
+                    "with --commit known",
+                    last - known, known));
   }
   return known;
 }

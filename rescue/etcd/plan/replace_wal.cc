@@ -362,8 +362,8 @@ Status PlanSwap(const FileView& data, const Findings& findings, const PlanOption
         fmt::format("cannot copy {} of unapplied entries to the new WAL: the limit is {} if the "
                     "WAL is outside the data directory or there is no free space for a second WAL",
                     FormatSize(member.tail_bytes), FormatSize(kLargestTail)),
-        "keep the current WAL with the force-new-cluster strategy if possible, or free up space "
-        "for a second WAL");
+        "if possible, use the force-new-cluster strategy, which keeps the current WAL; or free up "
+        "space for a second WAL");
   }
   Bytes log;
   RETURN_IF_ERROR(WriteNewLog(data, findings, member, [&](ByteView piece) {

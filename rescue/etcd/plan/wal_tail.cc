@@ -38,18 +38,20 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
   }
   carried.loss.unknown = true;
   if (foreign) {
-    carried.lost.push_back(fmt::format(
-        "up to {} entries that exist only in the WAL: the WAL and the database have diverged",
-        findings.log->entries.size()));
+    carried.lost.push_back(
+        fmt::format("up to {} entries that exist only in the WAL are lost, because the WAL and the "
+                    "database have diverged",
+                    findings.log->entries.size()));
   } else if (findings.log) {
-    carried.lost.push_back(fmt::format(
-        "an unknown number of writes after entry {}, because the WAL ends before that entry: "
-        "either the disk lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
-        ci));
+    carried.lost.push_back(
+        fmt::format("an unknown number of writes after entry {} are lost, because the WAL ends "
+                    "before that entry: "
+                    "either the disk lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
+                    ci));
   } else {
     carried.lost.push_back(
         fmt::format("writes that etcd had not yet committed to the database (up to 100 ms or "
-                    "10,000 writes), because {}",
+                    "10,000 writes) are lost, because {}",
                     reason));
   }
 }
