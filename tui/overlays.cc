@@ -36,7 +36,7 @@ View ShowHelp(const Model& model) {
        "What you type is never shown or stored. After three failed attempts you return to the list "
        "of disks. Unlocking takes a few seconds, because key derivation is slow by design."},
       {"The best survivor is the one whose last Raft log entry has the highest term, and then the "
-       "highest index. That survivor is missing the fewest acknowledged writes. Healthy members "
+       "highest index. The best survivor lacks the fewest acknowledged writes. Healthy members "
        "rank above corrupt ones.",
        "Members with the same hash at the same revision have the same data. If the members' data "
        "or committed entries conflict, the screen shows DIVERGENCE, and you must decide which "

@@ -25,7 +25,7 @@ View ShowWelcome(const Model& model) {
                ? "If the disk is encrypted, have its passphrase or master secret ready."
                : "If etcd is running on this machine, it is killed (SIGKILL) before the changes "
                  "are written, and then restarts."),
-      Text("All other members are removed permanently. Never start those members again with their "
+      Text("All other members are removed permanently. Never start a removed member again with its "
            "old data."),
   };
   view.question = "Continue";

@@ -44,8 +44,8 @@ std::unexpected<Error> Packed(std::string_view shown, std::string_view how,
 
 std::unexpected<Error> IsDataDirectory(std::string_view shown, const std::string& how) {
   return Fail(ErrorKind::kUsage, "data-directory",
-              fmt::format("restore from {}: this is a copy of a whole data directory, which can be "
-                          "recovered directly",
+              fmt::format("restore from {}: this is not a snapshot but a whole data directory, "
+                          "which can be recovered without a restore",
                           shown),
               how);
 }

@@ -39,7 +39,7 @@ Status KeyspaceWriter::Apply(const Event& event) {
     return Fail(
         ErrorKind::kDataDamaged, "delta-order",
         fmt::format(
-            "write revision {}.{}: it is out of order, because revision {}.{} is already written",
+            "revision {}.{} in the backup is out of order: revision {}.{} has already been written",
             event.main, event.sub, reached_.main, reached_.sub),
         "use another backup");
   }

@@ -25,11 +25,13 @@ Status SurveyFull(const FileView& files, SurveyedObject& found, const ObjectProg
   RETURN_IF_ERROR(
       Accept(*found.snapshot, {.hash_mismatch = false, .in_store = !full.is_loose}, full.path));
   if (found.snapshot->revision >= full.name.last) return {};
-  return Fail(ErrorKind::kDataDamaged, "full-short",
-              fmt::format("check {}: it ends at revision {}, but its name indicates {}", full.path,
-                          found.snapshot->revision, full.name.last),
-              "download the file again; if the error persists, the file is misnamed, so use an "
-              "earlier full snapshot");
+  return Fail(
+      ErrorKind::kDataDamaged, "full-short",
+      fmt::format(
+          "the full snapshot {} ends at revision {}, but its file name indicates revision {}",
+          full.path, found.snapshot->revision, full.name.last),
+      "download the file again; if the error persists, the file is misnamed, so use an "
+      "earlier full snapshot");
 }
 
 Status SurveyDelta(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {

@@ -9,10 +9,12 @@ namespace {
 Status CheckMemory(const Meta& meta, const CheckOptions& options) {
   const std::uint64_t needed = PageTable::MemoryNeeded(meta.high_water_mark);
   if (needed <= options.max_memory) return {};
-  return Fail(ErrorKind::kRefused, "bolt-too-large",
-              fmt::format("check bbolt file: {} pages need {} bytes of memory, but the limit is {}",
-                          meta.high_water_mark, needed, options.max_memory),
-              "use etcd's own tools for a database of this size");
+  return Fail(
+      ErrorKind::kRefused, "bolt-too-large",
+      fmt::format(
+          "cannot check the database: its {} pages need {} bytes of memory, but the limit is {}",
+          meta.high_water_mark, needed, options.max_memory),
+      "use etcd's own tools for a database of this size");
 }
 
 // Counts used and free pages, and keeps the longest free runs.

@@ -34,7 +34,7 @@ inline constexpr Refusal kRefusals[] = {
     {"lvm-incomplete", "part of the logical volume is on a missing disk",
      "attach the other disks of this volume group", "LVM2_incomplete"},
     {"lvm-doubled", "two attached disks have the same LVM physical volume UUID",
-     "specify which disk to use (--disk DEVICE), or detach the copy", "LVM2_doubled"},
+     "specify which disk to use (--disk DEVICE), or detach the duplicate disk", "LVM2_doubled"},
     {"lvm-damaged", "the LVM metadata on the disk is corrupt or inconsistent",
      "repair a copy of the disk with lvm2: pvck --dump metadata_search DEVICE lists earlier "
      "versions of the metadata, newest last; pvck --dump metadata_search --settings "
@@ -103,7 +103,7 @@ inline constexpr Refusal kRefusals[] = {
      "the hibernation image with mkswap DEVICE",
      "swsuspend"},
     {"older-image",
-     "this image is outdated: its virtual machine wrote later changes to an overlay image",
+     "this disk image is outdated: its virtual machine wrote later changes to an overlay image",
      "convert the newest image to a raw image with qemu-img convert -O raw NEWEST disk.img; then "
      "use --disk disk.img",
      "older_image"},
@@ -182,8 +182,8 @@ inline constexpr Refusal kRefusals[] = {
      "check the kernel log (dmesg), and that libcryptsetup is 2.4 or later"},
     {"table-mismatch", "the kernel's device-mapper table does not match the LUKS2 header",
      "report this error with your kernel and cryptsetup versions (the volume has been closed). To "
-     "skip this check on a copy of the disk, run cryptsetup open DEVICE etcd, then use --disk "
-     "/dev/mapper/etcd"},
+     "skip the device-mapper check, open a copy of the disk with cryptsetup open DEVICE etcd, then "
+     "use --disk /dev/mapper/etcd"},
     {"no-file-system", "no supported file system was found on the volume",
      "do not boot the node with this disk, because the node would create a new file system. The "
      "LUKS2 header may be from another disk: on a copy of this disk, restore the right header with "

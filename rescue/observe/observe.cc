@@ -43,7 +43,7 @@ causes::MemberState StateOf(const live::Peer& peer) {
                             peer.members};
   if (state.reason.empty()) state.reason = peer.unchecked;
   if (state.reason.empty() && state.reach == Reach::kAlive)
-    state.reason = "did not confirm a leader in time";
+    state.reason = "the member did not confirm in time that it has a leader";
   return state;
 }
 
@@ -155,8 +155,9 @@ class Observer {
     if (survey_.local) {
       seen().self = StateOf(*survey_.local);
     } else if (is_running) {
-      seen().self.reason =
-          options_.probe ? "etcd's peer port cannot be probed from here" : "it was not probed";
+      seen().self.reason = options_.probe
+                               ? "etcd's peer port cannot be probed from where etcd-rescue runs"
+                               : "it was not probed";
     }
     seen().self.member = survey_.self;
     for (const live::Peer& peer : survey_.others) seen().others.push_back(StateOf(peer));

@@ -156,7 +156,8 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
     steps.push_back(fmt::format(
         "{}wait 10 seconds for etcd to finish the downgrade to {}: a member that is added during "
         "the downgrade cannot join",
-        runs_target ? "" : "once this member runs the older version, ", found->DowngradeTarget()));
+        runs_target ? "" : "once this member runs the older etcd version, ",
+        found->DowngradeTarget()));
   }
   if (IsFull(outcome)) {
     // A raised revision is compacted by etcd itself when it starts.

@@ -45,7 +45,8 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
                               outcome.running.empty() ? ", which undo can roll back" : "")});
   if (!plan.lists_again || plan.revision_after <= plan.revision_before) {
     if (plan.compaction) {
-      lines.push_back({"", "compacts history, so earlier revisions can no longer be read"});
+      lines.push_back(
+          {"", "the plan compacts history, so earlier revisions can no longer be read"});
     }
     return;
   }

@@ -118,7 +118,8 @@ void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
       requests.empty() ? "" : fmt::format(" ({})", requests),
       findings.tail.above_commit == 0
           ? ""
-          : fmt::format("; {} of them above the commit index on disk", findings.tail.above_commit));
+          : fmt::format("; {} entries are above the stored commit index",
+                        findings.tail.above_commit));
 }
 
 void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {

@@ -154,7 +154,7 @@ std::string FromElsewhere::PlanText() const {
     return std::holds_alternative<edit::Exchange>(edit);
   });
   return fmt::format(
-      "restore from {}{}: {} to read{}, at most {} to write; {}", source_.label,
+      "the restore from {}{} reads {}{} and writes at most {}; {}", source_.label,
       elsewhere_ ? "" : " on the volume", FormatSize(source_.stored_bytes()),
       source_.deltas.empty() ? "" : fmt::format(" ({} delta snapshots)", source_.deltas.size()),
       FormatSize(restore_.bytes),
@@ -308,7 +308,8 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::
                     built.unknown_leases));
   }
   return fmt::format(
-      "revision {}: {} copied{}, {} changes replayed from delta snapshots after revision {}; {}",
+      "restored revision {}: copied {}{}, then replayed {} changes from delta snapshots after "
+      "revision {}; {}",
       built.revision, FormatSize(built.copied_bytes),
       built.digest_matches ? ", checksum verified" : "", built.applied, built.base_revision,
       ApplyText(*applied, target));

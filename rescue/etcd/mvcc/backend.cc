@@ -157,7 +157,7 @@ Users UsersOf(BucketReader& reader) {
 void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
   reader.Visit("alarm", [&](ByteView key, ByteView) {
     const auto alarm = DecodeAlarmKey(key);
-    if (!alarm) return reader.Note("alarm", "a record is not a valid alarm");
+    if (!alarm) return reader.Note("alarm", "an alarm record cannot be decoded");
     backend.alarms.push_back(*alarm);
   });
   backend.users = UsersOf(reader);

@@ -136,8 +136,8 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
   plan.replaced_entries = tail.replaced;
   if (tail.rejected > 0) {
     plan.kept.push_back(
-        fmt::format("the outcome of {} WAL requests that the NOSPACE alarm rejected: these "
-                    "requests become empty entries, so they stay rejected",
+        fmt::format("{} requests that the NOSPACE alarm blocked stay rejected: the plan turns them "
+                    "into empty WAL entries",
                     tail.rejected));
   }
   if (tail.needs_alarm) {

@@ -252,19 +252,19 @@ void Explain(const Findings& findings, Plan& plan) {
                     above));
   } else if (above > 0) {
     plan.kept.push_back(
-        fmt::format("{} entries above the last known commit index {}, which were in flight when "
+        fmt::format("{} WAL entries above the last known commit index {}; they were in flight when "
                     "etcd stopped and may not have been acknowledged",
                     above, plan.commit_before));
   }
   if (plan.rewritten_from > 0) {
     plan.kept.push_back(
-        fmt::format("the effect of the WAL entries from index {} on: these entries refer to "
-                    "revisions, so they are rewritten with the bumped revision numbers",
+        fmt::format("the WAL entries from index {} onwards keep their effect: the revision numbers "
+                    "in them are rewritten to match the revision bump",
                     plan.rewritten_from));
   }
   if (plan.cut_bytes > 0) {
     plan.warnings.push_back(
-        fmt::format("an incomplete record of {} bytes is truncated from the end of the WAL: {}",
+        fmt::format("the plan removes an incomplete record of {} bytes from the end of the WAL: {}",
                     plan.cut_bytes, log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
@@ -369,8 +369,8 @@ void NoteForeignLog(const Findings& findings, Plan& plan) {
   plan.loss.unknown = true;
   plan.drops_entries_after = 0;
   plan.lost.push_back(
-      fmt::format("the WAL writes that conflict with the database, because the WAL and the "
-                  "database have diverged: {}",
+      fmt::format("the writes in the WAL that conflict with the database; the WAL and the database "
+                  "have diverged: {}",
                   findings.history->reason));
 }
 
@@ -451,7 +451,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
     if (log.end.kind != raftlog::LogEndKind::kClean) {
       plan.warnings.emplace_back(
           "the WAL ends with an incomplete record, which etcd truncates when it starts. The write "
-          "in that record was never acknowledged, unless the disk lost data after an fsync");
+          "in the incomplete record was never acknowledged, unless the disk lost data after an "
+          "fsync");
     }
     return plan;
   }

@@ -181,8 +181,8 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
                                     Hex16(plan.survivor.id)));
   } else {
     plan.warnings.push_back(
-        fmt::format("new cluster ID {} and member ID {} (token {}): the old members cannot rejoin "
-                    "with their data",
+        fmt::format("the restore sets a new cluster ID {} and member ID {} (cluster token {}), so "
+                    "the old members cannot rejoin with their data",
                     Hex16(plan.cluster_id), Hex16(plan.survivor.id), plan.token));
   }
   if (carried.emptied > 0) {
