@@ -175,7 +175,7 @@ Effects Tick(Model& model) {
     model.refused_until = 0;
     ++model.refused;
     model.notice = {
-        Text("The pasted text is not a valid answer here. It was discarded without being shown.",
+        Text("The pasted text is not a valid answer here. The text was discarded and not shown.",
              Style::kWarn)};
   }
   if (model.secret_ends == 0 || model.now < model.secret_ends) return {};

@@ -109,7 +109,8 @@ class JsonCursor {
     const auto [end, error] = std::from_chars(at_, end_, number);
     if (error != std::errc() || number > kMax) return Bad("the number is larger than 2^63 - 1");
     if (end == end_) return false;
-    if (*end == '.' || *end == 'e' || *end == 'E') return Bad("the number is not an integer");
+    if (*end == '.' || *end == 'e' || *end == 'E')
+      return Bad("expected an integer, but found a fraction or an exponent");
     if (first == '0' && end != at_ + 1) return Bad("the number has leading zeros");
     at_ = end;
     return true;

@@ -150,10 +150,10 @@ Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source
     plan.loss.unknown = true;
   } else if (etcd::WritesBetween(reached, most) > 0) {
     plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
-    plan.lost.push_back(
-        fmt::format("up to {} writes: this member is at revision {}, the backup at {}; if the "
-                    "member's data is intact, recover from it instead (omit --from)",
-                    plan.loss.revisions, most, reached));
+    plan.lost.push_back(fmt::format(
+        "up to {} writes: this member is at revision {}, but the backup ends at {}; if the "
+        "member's data is intact, recover from it instead (omit --from)",
+        plan.loss.revisions, most, reached));
   } else {
     plan.lost.emplace_back(
         "all writes after the backup; this member does not have those writes either");
@@ -234,16 +234,17 @@ void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd:
   plan.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.misleads_clients = !plan.lists_again;
   if (options.bump() > 0) {
-    plan.kept.push_back(
-        fmt::format("every key with its revisions; the revision is bumped by {}{}", options.bump(),
-                    plan.lists_again ? " and marked compacted, so that watchers relist" : ""));
+    plan.kept.push_back(fmt::format(
+        "every key with its revisions; the revision is bumped by {}{}", options.bump(),
+        plan.lists_again ? ", and older revisions are marked compacted so that watchers relist"
+                         : ""));
   }
   plan.warnings.emplace_back(
       "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
   if (source.deltas.empty()) return;
   plan.warnings.emplace_back(
-      "delta snapshots do not contain leases: keys whose lease was granted after the full snapshot "
-      "keep the lease ID and never expire");
+      "delta snapshots do not contain leases: if a key's lease was granted after the full "
+      "snapshot, the key keeps its lease ID and never expires");
 }
 
 }  // namespace

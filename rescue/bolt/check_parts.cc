@@ -363,7 +363,7 @@ class FreelistVerifier {
     for (std::uint64_t next = page; next < end; ++next) {
       if ((table_[next].flags & PageSummary::kUsed) != 0) {
         Problem(page,
-                fmt::format("the freelist overlaps page {}, which is used by the tree", next));
+                fmt::format("the freelist overlaps page {}, which is used by the B+ tree", next));
         return false;
       }
     }

@@ -105,8 +105,9 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
         save);
   }
   if (const std::string failure = FindNewerFailure(backups.files(), listing); !failure.empty()) {
-    return concern(fmt::format("the newest backup, {}. An older backup reaches {}", failure, reach),
-                   save);
+    return concern(
+        fmt::format("the newest backup, {}. An older backup has data up to {}", failure, reach),
+        save);
   }
   if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
     const bool is_days = age >= 2 * kSecondsPerDay;

@@ -33,7 +33,7 @@ Sha256Digest ChecksumOf(ByteView whole) {
 std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Found& found) {
   const auto start = Slice(area, offset, kBinaryHeaderSize);
   found.is_cut = !start;
-  if (!start) return "the copy starts beyond the end of the disk";
+  if (!start) return "the header copy starts beyond the end of the disk";
   BinaryHeader& binary = found.binary;
   std::memcpy(&binary, start->data(), sizeof(binary));
   found.has_magic = binary.magic == magic;
@@ -41,11 +41,11 @@ std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Fou
   if (binary.version != 2) return fmt::format("its version is {}, not 2", binary.version.Get());
   if (!std::ranges::contains(kMetadataSizes, binary.metadata_size.Get()) ||
       binary.offset != offset || (offset != 0 && binary.metadata_size != offset)) {
-    return "the copy has an invalid size or offset";
+    return "the header copy has an invalid size or offset";
   }
   const auto whole = Slice(area, offset, binary.metadata_size);
   found.is_cut = !whole;
-  if (!whole) return "the copy extends beyond the end of the disk";
+  if (!whole) return "the header copy extends beyond the end of the disk";
   if (Text(BytesOf(binary.checksum_alg)) != "sha256") {
     return "its checksum algorithm is not sha256";
   }
@@ -151,16 +151,18 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
     if (differences.empty()) return;
     header.findings.push_back(
         {"copies-differ",
-         fmt::format("the two copies of the LUKS2 header have the same sequence number {} but "
-                     "different contents, which indicates tampering. The first copy is used, "
-                     "because the node would also use it; {}",
-                     first, content)});
+         fmt::format(
+             "the two copies of the LUKS2 header have the same sequence number {} but "
+             "different contents, which indicates tampering. The first header copy is used, "
+             "because the node would also use it; {}",
+             first, content)});
   } else if (first > second && first - second == 1) {
     header.findings.push_back(
         {"interrupted-write",
-         fmt::format("the two copies of the LUKS2 header have sequence numbers {} and {} because "
-                     "an update was interrupted. The first copy is newer and is used; {}",
-                     first, second, content)});
+         fmt::format(
+             "the two copies of the LUKS2 header have sequence numbers {} and {} because "
+             "an update was interrupted. The first header copy is used, because it is newer; {}",
+             first, second, content)});
   } else {
     header.findings.push_back(
         {"epoch-game", fmt::format("the two copies of the LUKS2 header have sequence numbers {} "

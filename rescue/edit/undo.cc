@@ -10,9 +10,8 @@ namespace {
 std::unexpected<Error> Changed(std::string_view path, std::string_view reason) {
   return Fail(ErrorKind::kRefused, "changed-since",
               fmt::format("cannot undo: {} {}", Printable(path), reason),
-              "undo would destroy data that was written after the change being undone, or that "
-              "belongs to another member; to continue from the current state, run plan (this undo "
-              "journal does not prevent a new plan)");
+              "undo would destroy newer data or another member's data; to continue from the "
+              "current state, run plan (this undo journal does not prevent a new plan)");
 }
 
 std::unexpected<Error> NotRestored(std::string_view path, std::string_view reason) {
@@ -291,13 +290,14 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
   const JournalPlan& plan = file.journal.plan;
   ASSIGN_OR_RETURN(const std::string names, NamesNow(data, plan.paths));
   if (names != plan.steps.front())
-    return NotRestored(".", "a file or directory name differs from the original");
+    return NotRestored(".", "a file or directory does not have its original name");
   for (std::size_t i = 0; i < plan.former.size(); ++i) {
     const Former& former = plan.former[i];
     ASSIGN_OR_RETURN(const FileStatus now, data.Stat(former.path));
     if (now != former.status) {
-      return NotRestored(Shown(former.path),
-                         "the size, attributes or modification time differ from the original");
+      return NotRestored(
+          Shown(former.path),
+          "the file does not have its original size, attributes or modification time");
     }
     if (former.saved.empty()) continue;
     ASSIGN_OR_RETURN(const auto current, data.Open(former.path));
@@ -305,7 +305,7 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
         ForEachSaved(file, i, [&](std::uint64_t offset, const Bytes& bytes, bool) -> Status {
           ASSIGN_OR_RETURN(const Bytes there, ReadExactly(*current, offset, bytes.size()));
           if (there != bytes)
-            return NotRestored(former.path, "the file's content differs from the original");
+            return NotRestored(former.path, "the file does not have its original content");
           return {};
         }));
   }

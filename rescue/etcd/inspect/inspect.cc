@@ -119,7 +119,8 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
   }
   for (const auto& name : listing->broken)
     note(name, "a file that etcd renamed because it was unreadable");
-  for (const auto& name : listing->leftovers) note(name, "an incomplete file that etcd deletes");
+  for (const auto& name : listing->leftovers)
+    note(name, "an incomplete temporary file, which etcd will delete");
   for (const auto& name : listing->foreign) note(name, "not an etcd file");
   return std::move(listing->database_indexes);
 }
