@@ -24,9 +24,9 @@ Cause WithQuorumCure(const Situation& s, Cause cause) {
         NamesOf(s.silent), Verb(s.silent, "it is", "they are"), Verb(s.silent, "it", "them"));
   } else if (!s.waiting.empty()) {
     cause.note = fmt::format(
-        "if {} lost for good, stop etcd on {} and recover the member that `etcd-rescue compare` "
+        "if {} {} lost for good, stop etcd on {} and recover the member that `etcd-rescue compare` "
         "recommends",
-        Verb(s.down, "it is", "they are"), NamesOf(s.waiting));
+        NamesOf(s.down), Verb(s.down, "is", "are"), NamesOf(s.waiting));
     cause.next = "start etcd on " + NamesOf(s.down);
   } else {
     return s.WithApply(std::move(cause));
@@ -102,7 +102,8 @@ Detected ClusterIdMismatch(const Situation& s) {
   if (other->reach != Reach::kHasLeader) return WithQuorumCure(s, std::move(cause));
   // Only the operator knows whether that cluster replaces this one, or merely uses its machines.
   cause.note = fmt::format(
-      "{} has a leader; to keep that cluster's data instead, run `etcd-rescue rejoin` here",
+      "{} has a leader; to keep the data of its cluster instead, run `etcd-rescue rejoin` on this "
+      "node",
       NameOf(other->member));
   cause.next = s.Command("plan");
   return cause;
@@ -192,14 +193,12 @@ Detected UnknownFailure(const Situation& s) {
 
 Detected Stopped(const Situation& s) {
   if (s.process.is_running) return {};
-  Cause cause{
-      .summary =
-          s.is_copy
-              ? fmt::format("The data of {} is intact. No etcd on this machine is using that data.",
-                            s.name)
-              : fmt::format("etcd on {} is not running.", s.name),
-      .evidence = "no problem was found that would prevent etcd from starting",
-      .next = s.commands.start};
+  Cause cause{.summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd on this "
+                                                 "machine is using that data directory.",
+                                                 s.name)
+                                   : fmt::format("etcd on {} is not running.", s.name),
+              .evidence = "no problem was found that would prevent etcd from starting",
+              .next = s.commands.start};
   if (s.others_lead && s.commands.rejoin.starts_with("etcd-rescue")) {
     cause.note = "if etcd exits again, replace this member:\n" + s.commands.rejoin;
   }
@@ -228,7 +227,7 @@ Detected NoLeader(const Situation& s) {
                  .evidence = "this member has no leader, although other members have one",
                  .next =
                      "check that the other members can reach this member's peer port; then "
-                     "restart etcd here"};
+                     "restart etcd on this node"};
   }
   Cause cause{
       .summary = fmt::format("etcd on {} has no leader.", s.name),

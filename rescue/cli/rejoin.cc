@@ -92,9 +92,10 @@ void RejoinCommand::Declare(CLI::App& command) {
       "time out after this many seconds without progress; default: 600");
   Group(command, "Changes");
   command.add_flag("--dry-run", dry_run, "show the plan without changing anything");
-  command.add_flag("--accept-loss", accept_loss,
-                   "continue if this member has writes that the cluster lacks; at worst, those "
-                   "writes remain only in the member's old data");
+  command.add_flag(
+      "--accept-loss", accept_loss,
+      "continue even if this member has writes that the cluster lacks; at worst, those "
+      "writes remain only in the member's old data");
   command.add_flag("--yes", yes,
                    "do not ask for confirmation; at worst, a stopped but intact member has to copy "
                    "all data again");

@@ -65,9 +65,9 @@ Result<unattended::Job> ReadJob(const std::vector<std::string>& jobs, bool check
 }
 
 std::string DescribeJob(const unattended::Job& job) {
-  if (job.seal) return "it seals the secret to the machine's TPM";
+  if (job.seal) return "the job is valid, and will seal the secret to the machine's TPM";
   const session::DiskRequest& disk = *job.request.disk;
-  return fmt::format("strategy {} on {}, if the disk's UUID is {}",
+  return fmt::format("the job is valid, and will run strategy {} on {} if the disk's UUID is {}",
                      etcd::Name(job.request.change.options.strategy),
                      disk.name.empty() ? "the only disk with etcd data" : Printable(disk.name, 80),
                      Printable(disk.consent_uuid, 60));
@@ -118,7 +118,7 @@ struct RunCommand {
                       [&](Console& out) { out.Line(JsonText(report::FrameJson("run", status))); });
       }
       if (!job) return Finish(Fail(job.error()));
-      Console(STDOUT_FILENO).Line("the job is valid: " + DescribeJob(*job));
+      Console(STDOUT_FILENO).Line(DescribeJob(*job));
       Console(STDERR_FILENO).Lines(job->notes, "note: ");
       return 0;
     }

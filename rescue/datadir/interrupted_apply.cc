@@ -89,7 +89,7 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
   plan.commit_before = plan.commit_after = findings.CommitIndex();
   plan.revision_before = plan.revision_after = findings.backend->latest.main;
   plan.kept.emplace_back(
-      "everything: the interrupted restore had written all data and only had files left to rename");
+      "all data: the interrupted restore wrote everything, and only some file renames remain");
   plan.warnings.emplace_back("this plan only finishes the interrupted restore");
   return plan;
 }
@@ -160,11 +160,12 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
 Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target) {
   ASSIGN_OR_RETURN(const auto found, FindInterrupted(target));
   if (found && found->finish) {
-    return Fail(ErrorKind::kRefused, "changed-since",
-                fmt::format("cannot undo {}: it was interrupted while renaming its last files, and "
-                            "etcd has used the new data since",
-                            found->journal),
-                "run apply to finish renaming the files; no data is lost");
+    return Fail(
+        ErrorKind::kRefused, "changed-since",
+        fmt::format("cannot undo {}: apply was interrupted during its final file renames, and "
+                    "etcd has already used the new data",
+                    found->journal),
+        "run apply to finish renaming the files; no data is lost");
   }
   if (found && found->former_meta) {
     const edit::WriteRange& page = *found->former_meta;

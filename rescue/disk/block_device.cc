@@ -231,10 +231,11 @@ Status LoopDevice::Detach() {
   if (Await(std::chrono::steady_clock::now() + kDetachLimit, [&] { return !fs::exists(bound); })) {
     return {};
   }
-  return Fail(ErrorKind::kOther, "not-sealed",
-              fmt::format("cannot detach {}: another process still has it open", path_),
-              fmt::format("find that process (fuser -v {}) and stop it, then run losetup -d {}",
-                          path_, path_));
+  return Fail(
+      ErrorKind::kOther, "not-sealed",
+      fmt::format("cannot detach {}: another process still has it open", path_),
+      fmt::format("stop the process that has the device open (fuser -v {}), then run losetup -d {}",
+                  path_, path_));
 }
 
 }  // namespace rescue::disk

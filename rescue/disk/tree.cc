@@ -147,8 +147,8 @@ std::vector<FoundDisk> PartitionsOf(FoundDisk& disk) {
     NameBy(partition, one);
     if (partition.is_spare) {
       one.damage = fmt::format(
-          "the primary partition table of {0} is lost, so its backup copy was used; to restore it, "
-          "run `gdisk {1}` and answer 1, w and y",
+          "the primary partition table of {0} is lost, so the backup table was used; to repair the "
+          "disk, run `gdisk {1}` and enter 1, w and y at the prompts",
           disk.path, ShellWord(disk.path));
     }
     if (!partition.fault.empty()) {
@@ -345,11 +345,12 @@ class Mirrors {
         stretch.areas.push_back({below.size(), found[0]->member.start});
         below.push_back(*found[0]->disk);
       } else if (why.empty()) {
-        why = found.empty()
-                  ? fmt::format("member {} of {} of this RAID 1 array is missing or out of date",
-                                role + 1, newest.in_use.size())
-                  : fmt::format("{} and {} are copies of each other", found[0]->disk->path,
-                                found[1]->disk->path);
+        why =
+            found.empty()
+                ? fmt::format("device {} of the {} in this RAID 1 array is missing or out of date",
+                              role + 1, newest.in_use.size())
+                : fmt::format("{} and {} are copies of each other", found[0]->disk->path,
+                              found[1]->disk->path);
       }
     }
     if (!why.empty()) below = {*halves.front().disk};

@@ -37,7 +37,7 @@ Result<ClusterMember> FindNewMember(const Cluster& cluster, std::uint64_t id) {
   if (const ClusterMember* const found = cluster.Find(id)) return *found;
   return Fail(ErrorKind::kRefused, "plan-stale",
               "rejoin: the new member has been removed from the cluster",
-              "find out what removes members from this cluster, then run the same command again");
+              "find out who or what removed the new member, then run the same command again");
 }
 
 // Returns the size of the database, or of the snapshot that is being received.
@@ -164,7 +164,7 @@ Status Membership::WaitUntilCaughtUp(std::uint64_t id, const datadir::Target& ta
     if (!own.status && !own.member.client_urls.empty()) watcher_.AskMember(own);
     if (own.error && own.error->code != http::failure::kTimeout) return Fail(*own.error);
     if (!own.status) {
-      return NotYet(fmt::format("etcd is running, and has received {} of {}",
+      return NotYet(fmt::format("etcd is running, and has received {} of the leader's {} database",
                                 FormatSize(std::min(bytes, leader.db_size)),
                                 FormatSize(leader.db_size)));
     }
@@ -215,7 +215,7 @@ Result<std::size_t> Membership::Verify(std::uint64_t id) {
                 fmt::format("rejoin: the new member's hash differs from that of {}",
                             report::NameOf(reference.member)),
                 "one of the two members is corrupt: `etcdctl endpoint hashkv --cluster` shows "
-                "which members agree. Run rejoin on the member that differs");
+                "which members agree. Run rejoin on the member whose hash differs");
   }));
   return voters;
 }

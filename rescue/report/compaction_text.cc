@@ -44,7 +44,7 @@ std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest
 std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
   if (compaction.size_after == 0) {
     return fmt::format(
-        "{} before compaction; the new size is known only after the backup is unpacked; {}",
+        "{} before compaction; the compacted size is unknown until the backup is unpacked; {}",
         FormatSize(compaction.size_before), DescribeQuota(compaction));
   }
   return fmt::format("{} before, {} after compaction; {}", FormatSize(compaction.size_before),
@@ -56,15 +56,23 @@ std::string QuotaStep(const Outcome& outcome) {
   const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
   const std::uint64_t size = compaction.size_after + compaction.wal_bytes;
   if (compaction.quota == 0 || size < compaction.quota / 100 * kNearlyFullPercent) return {};
-  const bool exceeds = compaction.exceeds_quota();
-  const std::string step = fmt::format(
-      "the live data alone ({}) {} {} quota ({}), so etcd will {}raise the NOSPACE alarm again. "
-      "Increase the quota before etcd starts{}:\n{}",
-      FormatSize(size), exceeds ? "exceeds" : "nearly fills",
-      compaction.is_quota_known ? "the" : "etcd's default", FormatSize(compaction.quota),
-      exceeds ? "" : "soon ", compaction.is_quota_known ? "" : ", unless it is already higher",
-      node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
-                          node::SuggestQuota(size)));
+  const std::string quota =
+      fmt::format("{} ({})", compaction.is_quota_known ? "the quota" : "etcd's default quota",
+                  FormatSize(compaction.quota));
+  const std::string problem =
+      compaction.exceeds_quota()
+          ? fmt::format(
+                "the live data alone ({}) exceeds {}, so etcd will raise the NOSPACE alarm again",
+                FormatSize(size), quota)
+          : fmt::format(
+                "the live data alone ({}) nearly fills {}, so etcd will soon raise the NOSPACE "
+                "alarm again",
+                FormatSize(size), quota);
+  const std::string step =
+      fmt::format("{}. Increase the quota before etcd starts{}:\n{}", problem,
+                  compaction.is_quota_known ? "" : ", unless it is already higher",
+                  node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
+                                      node::SuggestQuota(size)));
   return compaction.largest ? step + HowToDelete(outcome, *compaction.largest) : step;
 }
 

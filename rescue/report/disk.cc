@@ -88,7 +88,7 @@ void AddFormerNames(const DiskFacts& facts, json& document) {
 
 std::string_view BasisText(BootSafety::Basis basis) {
   return WordFor(
-      basis, {"based on the LUKS header only", "based on the LUKS header only",
+      basis, {"only the LUKS header was checked", "only the LUKS header was checked",
               "the LUKS header, token, file system and node state meet the node's requirements",
               "checked again after closing the disk: the LUKS header, token, file system and node "
               "state meet the node's requirements"});
@@ -191,7 +191,7 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
 }
 
 std::string Describe(const disk::UnlockCost& cost) {
-  return fmt::format("unlocking needs {} of memory and tries up to {} key slot(s)",
+  return fmt::format("unlocking needs {} of memory; up to {} LUKS key slot(s) will be tried",
                      FormatSize(cost.memory), cost.key_slots);
 }
 

@@ -39,8 +39,9 @@ std::string FinishJoin(const WayBack& way, const Member& survivor, const MemberN
   const std::string name = NameOf(added.member);
   // Without quorum, etcd can neither remove that member nor let it join again.
   if (!way.diagnosis.serves) {
-    return fmt::format("start {}, which was added as a voting member; if it cannot be started:\n{}",
-                       name, way.plan);
+    return fmt::format(
+        "start the newly added voting member {}; if that member cannot be started:\n{}", name,
+        way.plan);
   }
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
@@ -82,8 +83,9 @@ std::string NextStep(const WayBack& way) {
   if (!learners.empty()) {
     const std::string name = NameOf(learners.front());
     if (!Rejoins(*way.kind))
-      return fmt::format("wait: {} is promoted to a voting member as soon as it has caught up",
-                         name);
+      return fmt::format(
+          "wait until {} has caught up; it is then promoted to a voting member automatically",
+          name);
     return fmt::format(
         "promote {} to a voting member:\n"
         "{}{} member promote {}",

@@ -75,8 +75,9 @@ Result<SealedBlob> ReadFields(const Header& header, ByteView fields) {
   blob.label = AsText(reader.Sized(kMaxLabel));
   blob.public_area = ToBytes(reader.Sized(kMaxArea));
   blob.private_area = ToBytes(reader.Sized(kMaxArea));
-  if (!reader.ok) return BadBlob("a field extends beyond the end of the data");
-  if (reader.reader.left() != 0) return BadBlob("unexpected data follows the last field");
+  if (!reader.ok) return BadBlob("the sealed data ends in the middle of a field");
+  if (reader.reader.left() != 0)
+    return BadBlob("the sealed data has extra bytes after its last field");
   if (blob.public_area.empty() || blob.private_area.empty())
     return BadBlob("the sealed object is missing");
   return blob;
@@ -145,7 +146,7 @@ Bytes EncodeBlob(const SealedBlob& blob) {
 Result<SealedBlob> DecodeBlob(ByteView bytes) {
   const auto header = ByteReader(bytes).Read<Header>();
   if (!header || std::string_view(header->magic.data(), header->magic.size()) != kBlobMagic) {
-    return BadBlob("the data was not created by etcd-rescue");
+    return BadBlob("the sealed data was not created by etcd-rescue");
   }
   if (header->version != kBlobVersion) {
     return BadBlob(

@@ -289,8 +289,8 @@ Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
   if (!there) return {};
   plan.edits.emplace_back(edit::Remove{name});
   plan.warnings.push_back(
-      fmt::format("{} will be removed, because it makes {} discard this data directory at startup; "
-                  "the file was created when the member left its cluster",
+      fmt::format("the file {} will be removed, because it makes {} discard this data directory at "
+                  "startup; the file was created when the member left its cluster",
                   name, target.places.kind->name));
   return {};
 }
@@ -332,7 +332,7 @@ Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
   }
   if (plan.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
   return Fail(ErrorKind::kRefused, "plan-stale",
-              "the approved plan used a random cluster token, and that token was not given",
+              "the approved plan used a random cluster token, but you did not pass that token",
               "pass the plan's `token` field with --initial-cluster-token");
 }
 
