@@ -43,7 +43,7 @@ causes::MemberState StateOf(const live::Peer& peer) {
                             peer.members};
   if (state.reason.empty()) state.reason = peer.unchecked;
   if (state.reason.empty() && state.reach == Reach::kAlive)
-    state.reason = "the member did not confirm in time that it has a leader";
+    state.reason = "did not confirm a leader in time";
   return state;
 }
 
