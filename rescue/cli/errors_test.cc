@@ -22,8 +22,8 @@ A rejected disk was not changed. The exit code is 5.
 constexpr std::string_view kOverrides = R"(
 ## What can be accepted
 
-You can override some safety checks with `--accept CODE`, once for each code. Do that only if you
-know why the check fails. These are the overrides, each with its worst case:
+You can override some safety checks with `--accept CODE`, once for each code. Override a check only
+if you know why it fails. The list shows the worst that can happen with each override:
 
 )";
 
@@ -63,7 +63,7 @@ std::string MakeSections() {
   for (const etcd::Acceptable& row : etcd::kAcceptable) {
     overrides += Item(row.code, Sentence(row.worst_case));
   }
-  const std::string advice = fmt::format("With the following codes, {}.", disk::kHeaderBackup);
+  const std::string advice = fmt::format("Each error code in the next list means that {}.", disk::kHeaderBackup);
   return fmt::format("{}{}\n{}\n\n{}{}{}{}{}", kRejectedDisks, disks,
                      fmt::join(Wrapped(advice, kPageWidth), "\n"), headers, kOverrides, overrides,
                      kHeaderOverrides, header_overrides);
