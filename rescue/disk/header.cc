@@ -153,16 +153,16 @@ void NoteDisagreement(Header& header, const Found& primary, const Found& seconda
         {"copies-differ",
          fmt::format(
              "the two copies of the LUKS2 header have the same sequence number {} but "
-             "different contents, which indicates tampering. The first header copy is used, "
+             "different contents, which indicates tampering. The first LUKS2 header copy is used, "
              "because the node would also use it; {}",
              first, content)});
   } else if (first > second && first - second == 1) {
     header.findings.push_back(
         {"interrupted-write",
-         fmt::format(
-             "the two copies of the LUKS2 header have sequence numbers {} and {} because "
-             "an update was interrupted. The first header copy is used, because it is newer; {}",
-             first, second, content)});
+         fmt::format("the two copies of the LUKS2 header have sequence numbers {} and {} because "
+                     "an update was interrupted. The first LUKS2 header copy is used, because it "
+                     "is newer; {}",
+                     first, second, content)});
   } else {
     header.findings.push_back(
         {"epoch-game", fmt::format("the two copies of the LUKS2 header have sequence numbers {} "

@@ -250,8 +250,8 @@ class Checker {
     if (slot.area_size < slot.key_size * kStripes ||
         !IsInside(slot.area_offset, slot.area_size, start, start + header_.key_slots_size)) {
       return Refusal("header-bounds",
-                     fmt::format("{} (offset {}, {} bytes) is outside the key slot area", name,
-                                 slot.area_offset, slot.area_size));
+                     fmt::format("{} (offset {}, {} bytes) is outside the LUKS2 key slot area",
+                                 name, slot.area_offset, slot.area_size));
     }
     return {};
   }

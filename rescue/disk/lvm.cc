@@ -351,7 +351,7 @@ Result<LvmGroup> ParseLvmGroup(std::string_view text) {
   if (!parsed) return Damaged(parsed.error());
   if (TextAt(*parsed, "/contents") != "Text Format Volume Group" ||
       NumberOf(*parsed, "version") != 1) {
-    return Damaged("the metadata text does not describe a volume group");
+    return Damaged("the LVM metadata does not describe a volume group");
   }
   const auto is_section = [](const json& value) { return value.is_object(); };
   const auto section = std::ranges::find_if(*parsed, is_section);

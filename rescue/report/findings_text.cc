@@ -105,7 +105,7 @@ std::string SurvivorName(const etcd::SurvivorSummary& survivor) {
 TextLines ToText(const etcd::LogTail& tail) {
   if (tail.entries == 0) return {};
   TextLines lines;
-  Row(lines, "not counted", "{} entries that exist only in the WAL; {} of them may write keys",
+  Row(lines, "not counted", "{} entries that exist only in the WAL; {} of them might change keys",
       tail.entries, tail.may_write);
   return lines;
 }

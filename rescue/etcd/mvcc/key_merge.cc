@@ -214,7 +214,7 @@ class KeyMerger {
       }
       if (copies_.size() > kMaxCopies) {
         return Fail(ErrorKind::kDataDamaged, "too-many-records",
-                    "cannot reassemble the database: too many records are outside its B+tree");
+                    "cannot reassemble the database: too many records are on orphaned pages");
       }
     }
     std::ranges::stable_sort(copies_, {}, &RecordCopy::revision);
