@@ -2,6 +2,7 @@
 //
 // Promises: a decoded object can be printed as JSON, before and after it is prepared for `kubectl
 // create`, and both ways to read a key agree.
+#include "rescue/base/json.h"
 #include "rescue/kubernetes/creation.h"
 #include "rescue/kubernetes/encryption.h"
 #include "rescue/kubernetes/key.h"
@@ -9,6 +10,17 @@
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global
+
+namespace {
+
+// Protobuf strings can hold any bytes. JsonText replaces those that are not valid UTF-8.
+void CheckPrintable(const nlohmann::json& object) {
+  const std::string text = JsonText(object);
+  const auto parsed = nlohmann::json::parse(text);
+  PROMISE(parsed == object || text.contains("\uFFFD"));
+}
+
+}  // namespace
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ByteView stored = fuzz::Input(data, size);
@@ -23,8 +35,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     return 0;
   }
   PROMISE(object->is_object());
-  PROMISE(nlohmann::json::parse(object->dump()) == *object);
+  CheckPrintable(*object);
   kubernetes::MakeNew(*object, [](const kubernetes::OwnerReference& owner) { return owner.uid; });
-  PROMISE(nlohmann::json::parse(object->dump()) == *object);
+  CheckPrintable(*object);
   return 0;
 }
