@@ -100,7 +100,8 @@ TEST_CASE("AnEtcdThatWouldRefuseTheDataIsNotStartedNext") {
   outcome.server_version = "3.6.4";
   CHECK(Steps(outcome).starts_with("start etcd"));
   outcome.server_version = "3.5.16";
-  CHECK(Steps(outcome).starts_with("configure the node to run etcd 3.6: it is set to run 3.5.16"));
+  CHECK(Steps(outcome).starts_with(
+      "configure the node to run etcd 3.6: the node is set to run 3.5.16"));
   outcome.findings->backend->downgrade = "3.5.0";
   CHECK(Steps(outcome).starts_with("start etcd"));
   CHECK_THAT(Steps(outcome),
@@ -115,7 +116,8 @@ TEST_CASE("OfABackupTheSameIsSaidAsOfASurvivor") {
   outcome.server_version = "3.5.16";
   CHECK(Steps(outcome).starts_with("start etcd"));
   outcome.server_version = "3.6.4";
-  CHECK(Steps(outcome).starts_with("configure the node to run etcd 3.7: it is set to run 3.6.4"));
+  CHECK(Steps(outcome).starts_with(
+      "configure the node to run etcd 3.7: the node is set to run 3.6.4"));
   CHECK(Steps(outcome).find("free space") == std::string::npos);
   outcome.restored->backend->alarms.push_back({1, etcd::AlarmType::kNoSpace});
   CHECK_THAT(Steps(outcome),

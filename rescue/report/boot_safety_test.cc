@@ -97,7 +97,7 @@ TEST_CASE("EachConditionAloneMakesItUnsafe") {
   }
   SECTION("layout") {
     good.layout.kind = &node::KindOf("kubeadm");
-    CHECK_THAT(good.Why(), ContainsSubstring("the kubeadm layout"));
+    CHECK_THAT(good.Why(), ContainsSubstring("the kubeadm directory layout"));
   }
   SECTION("node state") {
     good.state.problems = {"constellation/node_state.json is missing"};

@@ -133,10 +133,9 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   Row(lines, "storage", "{}",
       status.storage_version.empty() ? "no version (before 3.6)" : status.storage_version);
   Row(lines, "SHA-256", "{}",
-      WordFor(status.trailer,
-              {"the file has no checksum: it is a database file or a truncated snapshot",
-               "matches: the file is unchanged since it was saved",
-               "MISMATCH: the file or the SHA-256 at its end was changed"}));
+      WordFor(status.trailer, {"none: the file is a database file or a truncated snapshot",
+                               "matches: the file is unchanged since it was saved",
+                               "MISMATCH: the file or the SHA-256 at its end was changed"}));
   if (!status.check) {
     Row(lines, "pages", "not checked");
   } else if (status.check->clean()) {

@@ -178,7 +178,7 @@ TEST_CASE("WhatHadFinishedIsRestoredOnlyByItsOwnName") {
   }
   CHECK(Created(cluster.Plan()) == "Job/running Pod/killed");
   CHECK(Created(cluster.Plan({.names = {"shop"}, .kinds = {"job"}})) == "Job/running");
-  CHECK(Printed(cluster.Plan()).contains("job shop/wipe: had finished"));
+  CHECK(Printed(cluster.Plan()).contains("job shop/wipe: the workload has finished"));
   const RestorePlan named = cluster.Plan({.names = {"shop/wipe"}});
   CHECK_FALSE(DocumentOf(named, "Job").contains("status"));
 }

@@ -10,30 +10,30 @@
 namespace rescue::secret {
 namespace {
 
-// Every text that an error of ParseSecret may have after "read the secret: " and the line, without its numbers.
+// Every text that an error of ParseSecret may have after "invalid secret: " and the line, without its numbers.
 // An error that quoted its input would have another one.
 constexpr std::string_view kTexts[] = {
     R"(it is empty)",
-    R"(there is no "key")",
-    R"(there is no "salt")",
-    R"("key" is not base)",
-    R"("salt" is not base)",
-    R"("key" has  bytes; a master secret's part has  to )",
-    R"("salt" has  bytes; a master secret's part has  to )",
-    R"(there should be {"key": "...", "salt": "..."})",
-    R"(there should be "," or "}")",
-    R"(there should be ":" and a text in quotes)",
-    R"(there should be a quote at the end)",
-    R"(there is a field besides "key" and "salt", or one of them twice)",
-    R"(this URI is not of the cluster's own KMS; other key services cannot be asked)",
-    R"( characters in no known form)",
+    R"(the field "key" is missing)",
+    R"(the field "salt" is missing)",
+    R"("key" is not valid base)",
+    R"("salt" is not valid base)",
+    R"("key" has  bytes, expected  to )",
+    R"("salt" has  bytes, expected  to )",
+    R"(expected {"key": "...", "salt": "..."})",
+    R"(expected "," or "}")",
+    R"(expected ":" and a quoted string)",
+    R"(expected a closing quote)",
+    R"(only the fields "key" and "salt" are allowed, once each)",
+    R"(only kms://cluster-kms URIs are supported, not external key services)",
+    R"(the input ( characters) is not in a known format)",
 };
 
 void CheckNotQuoted(const Error& error) {
   PROMISE(error.kind == ErrorKind::kCannotUnlock && error.code == "bad-secret");
   std::string text = error.message;
   std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
-  constexpr std::string_view kBefore = "read the secret: ";
+  constexpr std::string_view kBefore = "invalid secret: ";
   PROMISE(text.starts_with(kBefore));
   text.erase(0, kBefore.size());
   constexpr std::string_view kLine = "line : ";

@@ -45,7 +45,7 @@ def v2_data_case(bench, version, snapshot_count):
     cluster.lose(survivor)
     set_image(survivor, versions.newest("3.6"), [flag for flag in survivor.flags + survivor.first if flag != "--enable-v2"])
     plan = rescue_as_planned(cluster, survivor, is_refused=True)
-    check("keys of the v2 API: this node starts etcd 3.6" in plan, "the v2 data is not stated as a loss: " + plan)
+    check("keys of the v2 API: this node is configured to run etcd 3.6" in plan, "the v2 data is not stated as a loss: " + plan)
     check_serves(cluster, survivor)
     return "etcd 3.6 serves every v3 key"
 
