@@ -482,7 +482,7 @@ def keys_work_during_a_task(bench):
     text, _ = as_pasted(bench.other_secret)
     rounds = 5
     with Pty(bench.wizard("--disk", image, "--secret", fifo), environment=environment("xterm-256color")) as line:
-        for question in ("step 1 of 7", "Which disk", "> the file "):
+        for question in ("step 1 of 7", "Which disk", "> the file"):
             line.wait_picture(question)
             line.send("\r")
         for _ in range(rounds):
