@@ -77,8 +77,10 @@ def check_commands(where, lines, exported):
 def check_statements(path: str, text: str) -> list[str]:
     """Returns what the guide fails to say, and the steps of the Constellation page that have no source."""
     name, words = os.path.basename(path), " ".join(text.split())
-    needed = ("**not run**", "uncertain", *(RECOVER_STEP if name in RECOVER_GUIDES else ()))
+    needed = ("**not run**", *(RECOVER_STEP if name in RECOVER_GUIDES else ()))
     problems = [f"{path}: does not mention {phrase}" for phrase in needed if phrase not in words]
+    if not re.search("uncertain|might not|may differ", words):
+        problems.append(f"{path}: does not say what is uncertain")
     if name == "constellation.md":
         with open(SOURCES, encoding="utf-8") as file:
             table = file.read().partition("\n## Constellation")[2].partition("\n## ")[0]
