@@ -432,7 +432,7 @@ TEST_CASE("OfThreeMembersNobodyKnowsWhatTheOthersDid") {
   const auto findings = Inspect(*data).value();
   const Plan plan = MakePlan(*data, findings, {}).value();
   REQUIRE_FALSE(plan.lost.empty());
-  CHECK(plan.lost.front().starts_with("nothing that reached this disk."));
+  CHECK(plan.lost.front().starts_with("nothing on this disk is lost"));
   CHECK(plan.lost.front().contains("their number cannot be known here"));
   CHECK(plan.at_risk.starts_with("writes that reached only "));
 }

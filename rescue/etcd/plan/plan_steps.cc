@@ -288,7 +288,8 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
     plan.at_risk =
         fmt::format("writes that reached only {}; their number cannot be known here", names);
     lost = fmt::format(
-        "nothing that reached this disk. Writes that reached only {} are lost; their number cannot "
+        "nothing on this disk is lost, but writes that reached only {} are at risk; their number "
+        "cannot "
         "be known here. {}",
         names, findings.LastSign());
   }

@@ -67,7 +67,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   const auto plan = MakePlan(*files, findings, Rebuild());
   if (!plan) FAIL(plan.error().message);
   CHECK(plan->lists_again);
-  CHECK(plan->lost.front().starts_with("nothing that reached this disk."));
+  CHECK(plan->lost.front().starts_with("nothing on this disk is lost"));
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const Findings& after = rehearsed->after();
