@@ -54,9 +54,14 @@ void Engine::Forget() {
   unlocked_.Clear();
 }
 
+void Engine::Shutdown() {
+  shutdown_.request_stop();
+  Forget();
+}
+
 Status Engine::Do(const FindTask& task, session::Observer&) {
   const auto deadline = std::chrono::steady_clock::now() + kToStart;
-  if (!task.after.empty() && !disk::WaitForFile(task.after, deadline)) {
+  if (!task.after.empty() && !disk::WaitForFile(task.after, deadline, shutdown_.get_token())) {
     return Fail(
         ErrorKind::kOther, "machine-not-ready",
         fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",

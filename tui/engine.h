@@ -5,6 +5,8 @@
 //          <── Take(): progress, stages, what came of it ─────┘   fd() says when
 #pragma once
 
+#include <stop_token>
+
 #include "rescue/base/base.h"
 #include "rescue/session/disk/auxiliary_disk.h"
 #include "rescue/session/disk/secret_source.h"
@@ -83,6 +85,9 @@ class Engine {
   std::vector<Report> Take();
   // Wipes what opened the disks.
   void Forget();
+  // The same, when the wizard exits. A scan that waits for the end of the boot gives up: a machine
+  // that is powering off never finishes booting.
+  void Shutdown();
 
  private:
   Status Do(const FindTask& task, session::Observer& observer);
@@ -90,6 +95,7 @@ class Engine {
   Status Do(const SaveTask& task, session::Observer& observer);
 
   std::string journal_directory_;
+  std::stop_source shutdown_;
   // These two are the worker's while its task runs.
   disk::UnlockCache unlocked_;
   Finished finished_;

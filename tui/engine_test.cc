@@ -35,6 +35,21 @@ RunTask LookAt(std::vector<Place> places) {
   return task;
 }
 
+TEST_CASE("ShutdownDoesNotWaitForTheEndOfTheBoot") {
+  const rescue::testing::TemporaryDirectory run;
+  Engine engine;
+  const auto start = std::chrono::steady_clock::now();
+  engine.Start(FindTask{{}, false, (run.path() / "booted").string()});
+  engine.Shutdown();
+  // The scan's own timeout is two minutes.
+  CHECK(std::chrono::steady_clock::now() - start < std::chrono::minutes(1));
+  const auto reports = engine.Take();
+  REQUIRE(reports.size() == 1);
+  const Status& status = std::get<Finished>(reports.front()).status;
+  REQUIRE_FALSE(status);
+  CHECK(status.error().code == "machine-not-ready");
+}
+
 TEST_CASE("AnEngineRunsTheWholeWayOneTaskAtATime") {
   const Survivor survivor;
   Engine engine;

@@ -111,7 +111,7 @@ class Wizard {
     const std::string_view last_words =
         WordFor(leave_->machine, {"", "Powering off.", "Rebooting."});
     for (auto& slot : slots_) slot.console->Restore(last_words);
-    engine_.Forget();
+    engine_.Shutdown();
   }
 
   // The screens are gone now, and the steps after an apply are still to be done.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <filesystem>
+#include <stop_token>
 
 #include "rescue/base/base.h"
 #include "rescue/disk/block_device.h"
@@ -114,7 +115,9 @@ class DiskArrivals {
   Records seen_;
 };
 
-// Until there is a file of this name in a directory that is there already; false at the deadline.
-bool WaitForFile(const std::string& path, std::chrono::steady_clock::time_point deadline);
+// Until there is a file of this name in a directory that is there already; false at the deadline,
+// and as soon as a stop is requested.
+bool WaitForFile(const std::string& path, std::chrono::steady_clock::time_point deadline,
+                 const std::stop_token& stop = {});
 
 }  // namespace rescue::disk

@@ -219,8 +219,9 @@ def no_key_gets_past_the_wizard(bench):
         check(not running.wait_off(STAYS_UP_SECONDS), "a key ended or rebooted the machine")
         check(running.is_running(), "QEMU says that the machine is not running")
         offers_no_shell(running, rb"sysrq:")
+        screen = line.look(0)
         running.command("system_powerdown")
-        check(running.wait_off(OFF_PATIENCE), "the power button did not power the machine off")
+        check(running.wait_off(OFF_PATIENCE), "the power button did not power the machine off:\n" + screen)
     return "the wizard stayed; the power button powered off"
 
 
