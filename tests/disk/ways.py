@@ -126,7 +126,15 @@ foreign-field foreign-token header-padding kdf-cost header-bounds bad-uuid no-ke
 MACHINE = """
 modprobe --dirname /run/uml --all %s || exit 1
 mkdir /run/x
-attach() { local name; for name; do losetup --partscan "/dev/loop$((0x$name - 10))" "$name" || exit 1; done; }
+attach() {
+  local name device tries
+  for name; do
+    device=loop$((0x$name - 10))
+    # After `losetup -D` a device stays busy until its last user, such as bcache, has released it.
+    for ((tries = 0; tries < 300; tries++)); do [ -e "/sys/block/$device/loop" ] || break; sleep 0.1; done
+    losetup --partscan "/dev/$device" "$name" || exit 1
+  done
+}
 fill() { dd if="$WORK/root.img" of="$1" bs=1M conv=sparse,fsync status=none; }
 """
 WITH_LVM = """
