@@ -9,6 +9,7 @@
 #include <catch2/catch_session.hpp>
 #include <catch2/reporters/catch_reporter_event_listener.hpp>
 #include <catch2/reporters/catch_reporter_registrars.hpp>
+#include <fstream>
 
 namespace {
 
@@ -23,6 +24,13 @@ class CountingListener final : public Catch::EventListenerBase {
   void testRunEnded(const Catch::TestRunStats& stats) override { counts = stats.totals.testCases; }
 };
 
+// Reading /proc/net/tcp scans the machine's whole table of connections, which takes 10 ms. A
+// network namespace can give its children a small table of their own (Linux 6.1).
+void UseSmallConnectionTable() {
+  std::ofstream entries("/proc/sys/net/ipv4/tcp_child_ehash_entries");
+  if (entries << "1024" << std::flush) (void)::unshare(CLONE_NEWNET);
+}
+
 }  // namespace
 
 CATCH_REGISTER_LISTENER(CountingListener)
@@ -32,6 +40,7 @@ int main(int argc, char** argv) {
   loopback.ifr_flags = IFF_UP;
   // Forbidden in most containers, which have a network of their own anyway.
   if (::unshare(CLONE_NEWNET) == 0) {
+    UseSmallConnectionTable();
     const int any = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (::ioctl(any, SIOCSIFFLAGS, &loopback) != 0) return 1;
     ::close(any);

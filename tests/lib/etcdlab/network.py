@@ -4,8 +4,10 @@ Test data name addresses such as 10.0.0.5, and the program asks other members wh
 case's own servers is in reach.
 """
 
+import contextlib
 import fcntl
 import os
+import pathlib
 import socket
 import struct
 import sys
@@ -19,6 +21,11 @@ def leave():
         os.unshare(os.CLONE_NEWNET)
     except PermissionError:   # in most containers, which have a network of their own anyway
         return
+    # Reading /proc/net/tcp scans the machine's whole table of connections, which takes 10 ms. A
+    # namespace can give its children a small table of their own (Linux 6.1).
+    with contextlib.suppress(OSError):
+        pathlib.Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("1024")
+        os.unshare(os.CLONE_NEWNET)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
         fcntl.ioctl(any_socket, _SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", _IFF_UP))
 
