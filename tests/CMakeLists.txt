@@ -4,7 +4,7 @@ list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 add_library(test_support STATIC EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(test_support PUBLIC lib_base)
 target_compile_definitions(test_support PRIVATE RESCUE_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
-share_headers(test_support lib_base)
+share_headers(test_support hot)
 
 if(RESCUE_TESTS)
   add_library(test_main OBJECT support/main.cc)
@@ -17,7 +17,7 @@ if(RESCUE_TESTS)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${name} PRIVATE lib_rpc test_support)
     target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the headers of a library were compiled
-    share_headers(${name} lib_host)
+    share_headers(${name} ${cold_level})
   endforeach()
 endif()
 

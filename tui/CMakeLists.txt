@@ -1,7 +1,6 @@
 rescue_library(tui DEPENDS lib_session PkgConfig::ncursesw)
 # ncurses' headers make macros of ordinary words.
-set_source_files_properties(terminal.cc terminfo.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_compile_definitions(lib_tui PRIVATE RESCUE_VERSION="${PROJECT_VERSION}")
+compile_separately(tui terminal.cc terminfo.cc)
 
 set(terminals "")
 foreach(type linux screen screen-256color tmux-256color vt100 vt220 xterm xterm-256color)
@@ -10,4 +9,3 @@ foreach(type linux screen screen-256color tmux-256color vt100 vt220 xterm xterm-
   string(APPEND terminals "{\"${type}\", \"${text}\"},\n")
 endforeach()
 file(CONFIGURE OUTPUT terminals.inc CONTENT "${terminals}" @ONLY)
-target_include_directories(lib_tui PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

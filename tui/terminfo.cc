@@ -19,7 +19,7 @@ struct Description {
   const char* text;
 };
 constexpr Description kCompiledIn[] = {
-#include "terminals.inc"
+#include "tui/terminals.inc"
 };
 
 bool SetUp(const std::string& type) {

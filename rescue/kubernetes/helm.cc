@@ -1,6 +1,5 @@
 #include "rescue/kubernetes/helm.h"
 
-#define ZLIB_CONST
 #include <zlib.h>
 
 #include "rescue/base/json.h"

@@ -1,0 +1,134 @@
+# Turns a folder into a library and its unit tests. tests/README.md explains what keeps this fast.
+
+# Optimizing a library for speed takes twice as long as compiling it, and four times as long under
+# sanitizers. That pays only for the libraries that loop over every page, key or WAL entry. The
+# presets give all others a lower level.
+set(RESCUE_COLD_OPTIMIZATION "" CACHE STRING "optimization flag for the libraries whose speed does not matter")
+set(hot_libraries base edit bolt raftlog mvcc inspect backup)
+if(NOT RESCUE_TESTS)
+  list(APPEND hot_libraries plan kubernetes undelete)
+endif()
+if(RESCUE_COLD_OPTIMIZATION)
+  set(cold_level cold)
+else()
+  set(cold_level hot)
+endif()
+
+# With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
+# of a test file belong in different ones. All that are not listed here go into the third.
+set(test_batch_1 base host edit bolt raftlog kubernetes mvcc node secret disk http store)
+set(test_batch_2 inspect backup causes report datadir live rejoin observe session_disk undelete)
+
+# share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
+# hot, cold or test. A precompiled header only fits code with the same optimization level.
+function(share_headers target kind)
+  get_property(owner GLOBAL PROPERTY headers_of_${kind})
+  if(owner)
+    target_precompile_headers(${target} REUSE_FROM ${owner})
+    return()
+  endif()
+  set_property(GLOBAL PROPERTY headers_of_${kind} ${target})
+  target_precompile_headers(${target} PRIVATE <rescue/base/json.h> <filesystem> <fstream> <mutex>)
+  if(kind STREQUAL test)
+    target_precompile_headers(${target} PRIVATE <catch2/catch_all.hpp>)
+  endif()
+endfunction()
+
+# Sets `level` to hot or cold, and `target` to the target that compiles the library's sources.
+macro(find_library_target name)
+  set(level ${cold_level})
+  if(${name} IN_LIST hot_libraries)
+    set(level hot)
+  endif()
+  set(target lib_${name})
+  if(RESCUE_BATCH)
+    set(target batch_${level})
+  endif()
+endmacro()
+
+function(add_library_target target level)
+  add_library(${target} STATIC)
+  if(level STREQUAL cold)
+    target_compile_options(${target} PRIVATE ${RESCUE_COLD_OPTIMIZATION})
+  elseif(RESCUE_COLD_OPTIMIZATION)
+    # The linker takes the first copy of a template instance. That should be an optimized one.
+    target_link_options(${target} INTERFACE "LINKER:--whole-archive,$<TARGET_FILE:${target}>,--no-whole-archive")
+  endif()
+  share_headers(${target} ${level})
+endfunction()
+
+function(add_test_target target)
+  add_executable(${target} $<TARGET_OBJECTS:test_main>)
+  target_link_libraries(${target} PRIVATE test_support Catch2::Catch2)
+  # Optimizing the tests themselves takes longer than it saves.
+  target_compile_options(${target} PRIVATE -O0)
+  set_target_properties(${target} PROPERTIES IS_UNIT_TEST ON)
+  share_headers(${target} test)
+endfunction()
+
+function(add_unit_tests name files libraries)
+  if(NOT RESCUE_BATCH)
+    set(target test_${name})
+  elseif(name IN_LIST test_batch_1)
+    set(target test_batch_1)
+  elseif(name IN_LIST test_batch_2)
+    set(target test_batch_2)
+  else()
+    set(target test_batch_3)
+  endif()
+  if(NOT TARGET ${target})
+    add_test_target(${target})
+  endif()
+  target_sources(${target} PRIVATE ${files})
+  target_link_libraries(${target} PRIVATE lib_${name} ${libraries})
+  # One process for each file: starting one under AddressSanitizer takes longer than most cases do.
+  foreach(path IN LISTS files)
+    # A file without test cases only helps the others.
+    file(STRINGS ${path} cases REGEX "^(  REGISTER_|[A-Z_]*)TEST_CASE" LIMIT_COUNT 1)
+    if(cases)
+      get_filename_component(file ${path} NAME_WE)
+      add_test(NAME ${name}/${file} COMMAND ${target} --filenames-as-tags "[#${file}]")
+      set_tests_properties(${name}/${file} PROPERTIES LABELS unit TIMEOUT 1500 SKIP_RETURN_CODE 77)
+    endif()
+  endforeach()
+endfunction()
+
+if(RESCUE_BATCH)
+  add_library(batches INTERFACE)
+endif()
+
+# rescue_library(NAME DEPENDS library... [TEST_DEPENDS library...]): everything in this folder is
+# one library, lib_NAME. Files named *_test.cc are its unit tests. They may also use tests/support
+# and the libraries after TEST_DEPENDS.
+function(rescue_library name)
+  cmake_parse_arguments(LIB "" "" "DEPENDS;TEST_DEPENDS" ${ARGN})
+  file(GLOB sources CONFIGURE_DEPENDS *.cc)
+  set(tests ${sources})
+  list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
+  list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+
+  find_library_target(${name})
+  if(NOT TARGET ${target})
+    add_library_target(${target} ${level})
+  endif()
+  if(RESCUE_BATCH)
+    target_link_libraries(batches INTERFACE ${target})
+    add_library(lib_${name} ALIAS batches)
+    list(FILTER LIB_DEPENDS EXCLUDE REGEX "^lib_")
+    # A batch includes the headers of the other one, so it needs that one's dependencies too.
+    set_property(GLOBAL APPEND PROPERTY batch_dependencies ${LIB_DEPENDS})
+    get_property(LIB_DEPENDS GLOBAL PROPERTY batch_dependencies)
+  endif()
+  target_sources(${target} PRIVATE ${sources})
+  target_link_libraries(${target} PUBLIC ${LIB_DEPENDS})
+
+  if(RESCUE_TESTS AND tests)
+    add_unit_tests(${name} "${tests}" "${LIB_TEST_DEPENDS}")
+  endif()
+endfunction()
+
+# compile_separately(NAME file...): these files of a library are never joined with others.
+function(compile_separately name)
+  find_library_target(${name})
+  set_source_files_properties(${ARGN} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
