@@ -205,11 +205,6 @@ std::vector<std::string> NodeFiles::Names(std::string_view node_path) const {
   return names;
 }
 
-bool NodeFiles::HasEntry(std::string_view node_path, std::string_view name) const {
-  const auto path = PathOf(node_path);
-  return path && Exists(*view_, JoinPath(*path, name)).value_or(false);
-}
-
 bool HoldsMember(const FileView& view, std::string_view path) {
   return IsDirectory(view, JoinPath(path, "member")) ||
          IsDirectory(view, JoinPath(path, "member/snap"));

@@ -44,8 +44,6 @@ class NodeFiles {
   std::optional<std::string> Text(std::string_view node_path) const;
   // Names in a directory, sorted.
   std::vector<std::string> Names(std::string_view node_path) const;
-  // Whether a directory has an entry of this name, which may be a broken link.
-  bool HasEntry(std::string_view node_path, std::string_view name) const;
   // For people, a path in the view: of a machine it is a whole one.
   std::string Shown(std::string_view path) const {
     return fmt::format("{}{}", above_ ? "/" : "", path);

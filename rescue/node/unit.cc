@@ -197,7 +197,7 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
     for (const std::string_view folder : kFolders) {
       const std::string unit = fmt::format("{}/{}.service", folder, file);
       // One that was switched off is a link to /dev/null, which a volume does not have.
-      if (path.empty() && files.HasEntry(folder, LastName(unit))) path = unit;
+      if (path.empty() && std::ranges::contains(files.Names(folder), LastName(unit))) path = unit;
       for (const std::string& name : files.Names(unit + ".d")) {
         if (name.ends_with(".conf")) drop_ins.emplace(name, fmt::format("{}.d/{}", unit, name));
       }
