@@ -253,6 +253,7 @@ class Pty:
         while self.process.poll() is None:
             check(time.monotonic() < end, "the program has not ended within %d s" % patience)
             self.read(0.1)
+        self.settle(0)  # what it wrote last may not have been read yet
         return self.process.returncode
 
 
