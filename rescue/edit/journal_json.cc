@@ -241,9 +241,9 @@ Former FormerFrom(const json& value) {
 
 void CheckTables(const JournalPlan& plan) {
   Require(plan.paths == NamedPaths(plan.edits),
-          "the journal's list of paths does not match its edits");
+          "its list of files does not match its recorded changes");
   Require(plan.steps.size() == NameEdits(plan.edits).size() + 1,
-          "the journal's list of steps does not match its edits");
+          "its list of steps does not match its recorded changes");
   for (std::size_t i = 0; i < plan.steps.size(); ++i) {
     Require(plan.steps[i].size() == plan.paths.size() &&
                 plan.steps[i].find_first_not_of("-fd") == std::string::npos,

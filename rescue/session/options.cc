@@ -112,7 +112,7 @@ constexpr Option kOptions[] = {
      },
      "which LUKS2 header settings are allowed"},
     {"accept", "accept", "CODE", kRefusals | kForExperts,
-     "override the safety check with this error code. Each override has a risk: header:CODE "
+     "override the safety check that has this error code. Each override has a risk: header:CODE "
      "unlocks a disk that may have been tampered with, survivor-removed loses all writes made "
      "after the member was removed, and unknown-version may produce data that etcd cannot start "
      "from",
