@@ -16,8 +16,8 @@ endif()
 
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
-set(test_batch_1 base host edit bolt raftlog kubernetes mvcc node secret disk http store)
-set(test_batch_2 inspect backup causes report datadir live rejoin observe session_disk undelete)
+set(test_batch_1 base host edit raftlog kubernetes mvcc node secret disk http store)
+set(test_batch_2 inspect backup causes report datadir live rejoin observe session_disk undelete unattended)
 
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
 # hot, cold or test. A precompiled header only fits code with the same optimization level.
@@ -87,6 +87,11 @@ function(add_unit_tests name files libraries)
     file(STRINGS ${path} cases REGEX "^(  REGISTER_|[A-Z_]*)TEST_CASE" LIMIT_COUNT 1)
     if(cases)
       get_filename_component(file ${path} NAME_WE)
+      get_target_property(other ${target} LIBRARY_OF_${file})
+      if(other)
+        message(FATAL_ERROR "${name} and ${other} both have a ${file}.cc, so they need different test batches.")
+      endif()
+      set_target_properties(${target} PROPERTIES LIBRARY_OF_${file} ${name})
       add_test(NAME ${name}/${file} COMMAND ${target} --filenames-as-tags "[#${file}]")
       set_tests_properties(${name}/${file} PROPERTIES LABELS unit TIMEOUT 1500 SKIP_RETURN_CODE 77)
     endif()

@@ -97,7 +97,7 @@ TEST_CASE("ARefusedValueIsNotWhatEnterMeans") {
 constexpr std::string_view kPastedSecret =
     "{\n  \"key\": \"kV5aBc9QmX2nLp7RtY4w\",\n  \"salt\": \"Zx8NvB3mK6jH1gFd5sA0\"\n}\n";
 
-TEST_CASE("AWrongAnswerIsShownAsTyped") {
+TEST_CASE("LineModeShowsAWrongAnswerAsTyped") {
   Lines console;
   console.record.clear();
   console.Type("hx");
