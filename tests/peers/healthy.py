@@ -62,8 +62,13 @@ def ready(bench, version):
     node.type("touch -d '9 days ago' /root/backup.db")
     worries("backup", "9 days old")
     node.type("touch /root/backup.db")
-    size = node.client.status()["dbSize"]
-    restart(node, "--quota-backend-bytes=%d" % (int(size) * 10 // 9))
+    # A commit that is still pending, or the restart itself, can make the database grow.
+    for _ in range(5):
+        size = node.client.status()["dbSize"]
+        restart(node, "--quota-backend-bytes=%d" % (int(size) * 10 // 9))
+        node.client.snapshot()  # commits the database
+        if node.client.status()["dbSize"] == size:
+            break
     worries("quota", "90 % of the quota")
     restart(node)
     node.write(people.MANIFEST, [*node.flags, *node.first, "--force-new-cluster"])
