@@ -28,6 +28,9 @@
 #include <variant>
 #include <vector>
 
+#include "rescue/base/fact.h"
+#include "rescue/base/step.h"
+
 namespace rescue {
 
 // `Of`, or a const one: for functions that describe a type by its fields, to read and to write it.
@@ -157,6 +160,14 @@ enum class ErrorKind : int {
   kVerificationFailed = 10,  // after apply
 };
 
+// A command-line option with its value, if it has one: {"--strategy", "restore"}.
+struct RetryOption {
+  std::string name;
+  std::string value = {};
+
+  bool operator==(const RetryOption&) const = default;
+};
+
 // Every line that can fail moves and destroys errors: done in base.cc instead of in each of these
 // places, that halves the program and the time that it takes to compile.
 struct Error {
@@ -173,6 +184,10 @@ struct Error {
   std::string code;     // stable, kebab-case: "log-hole", "header-null-cipher"
   std::string message;  // one line: operation, object, reason
   std::string hint;     // one line for the operator: what to do next; may be empty
+  // What the hint offers, as values: options with which the same command gets past this error, and
+  // steps that remove its cause.
+  std::vector<RetryOption> retry;
+  Steps steps;
 
   bool operator==(const Error&) const = default;
 

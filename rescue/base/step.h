@@ -1,0 +1,84 @@
+// What the operator is told to do, as values: a place, a command and a sentence. Code decides by a
+// step's Action and never by its text, which is rendered last.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rescue {
+
+// Where a step is carried out.
+struct StepPlace {
+  enum class Kind {
+    kLocal,   // on this machine, which the text does not mention
+    kHere,    // on this machine, among steps for other machines: "here:"
+    kThere,   // on the machine that the surrounding steps are about: "there:"
+    kMember,  // on the machine of the member `name`: "on cp-1:"
+    kOther,   // `name` is the whole phrase: "in the cloud", "on each of them"
+  };
+  Kind kind = Kind::kLocal;
+  std::string name = {};
+
+  static StepPlace Here() { return {Kind::kHere}; }
+  static StepPlace There() { return {Kind::kThere}; }
+  static StepPlace On(std::string member) { return {Kind::kMember, std::move(member)}; }
+  static StepPlace Other(std::string phrase) { return {Kind::kOther, std::move(phrase)}; }
+
+  bool operator==(const StepPlace&) const = default;
+};
+
+// What a step does.
+enum class Action {
+  kOther,
+  kNothing,  // there is nothing to do
+  kLook,     // it finds something out, and changes nothing
+  kWait,
+  kStart,  // etcd
+  kStop,
+  kRestart,
+  kRemoveMember,
+  kReplaceMember,  // by the procedure of a distribution
+  // Commands of this program.
+  kDiagnose,
+  kCompare,
+  kPlan,
+  kApply,
+  kRestore,  // apply --from
+  kRejoin,
+  kUndo,
+};
+std::string_view Name(Action action);
+
+// At least one of `sentence` and `command` is set, and neither has a line break.
+struct Step {
+  std::string sentence = {};  // without a final colon or period
+  std::string command = {};   // as it is typed, with every value quoted for a shell
+  StepPlace place = {};       // of the command; without one, of the sentence
+  Action action = Action::kOther;
+  std::vector<std::string> members = {};  // whom it starts, stops or removes; empty: the local one
+  bool is_one_line = false;               // rendered as "SENTENCE: COMMAND"
+
+  bool operator==(const Step&) const = default;
+};
+
+// In the order in which they are carried out.
+using Steps = std::vector<Step>;
+
+void Append(Steps& steps, Steps more);
+
+struct StepLine {
+  std::string text;
+  bool has_command = false;  // it must not be wrapped
+};
+// A sentence ends with a colon if a command, or a step at a stated place, follows it.
+std::vector<StepLine> Render(const Steps& steps);
+// The rendered lines, separated by line breaks.
+std::string TextOf(const Steps& steps);
+
+// An array of {"place", "command", "sentence", "action"}.
+nlohmann::json ToJson(const Steps& steps);
+
+}  // namespace rescue
