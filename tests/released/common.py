@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -10,9 +11,9 @@ import tempfile
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
-from etcdlab import tpm  # noqa: E402
+from etcdlab import network, tpm  # noqa: E402
 
-software_tpm = tpm.software_tpm
+software_tpm, leave_network = tpm.software_tpm, network.leave
 SURVIVOR = os.path.join(HERE, "..", "fixtures", "survivors", "3530-learner.tar.xz")
 UUID = "78587c41-ed99-4337-8022-dc28be882f72"
 CONSENT = {"luks-uuid": UUID}
@@ -37,6 +38,7 @@ JOBS = [
      "backup": {"from": "s3://bucket/etcd", "store-secret": "/s", "store-endpoint": "https://s3", "store-ca": "/ca"}},
     {"version": 1, "seal": {"to": "nv", "pcr7": True, "pin": True, "disk-key": UUID, "replace": True}, "secret": {"from": "credential"}},
     {"version": 1, "seal": {"to": "console", "any-system": True}, "secret": {"from": "prompt"}},
+    {"version": 1, "strategy": "force-new-cluster", "consent": CONSENT, "compact": True},
 ]
 
 # Calls of both versions of JSON-RPC; there is no disk, so that they need no machine of their own.
@@ -55,6 +57,8 @@ CALLS = [
     ("power", {"action": "reboot"}),
     ("cancel", {}),
     ("status", {}),
+    # Add calls only at the end: `check` pairs them with those of a release by their position.
+    ("diagnose", {"disk": NOWHERE}),
 ]
 
 
@@ -83,6 +87,15 @@ def run_json(program, words):
     done = subprocess.run([program, *words, *place, "--json"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.DEVNULL, check=False)
     return {"exit": done.returncode, "document": json.loads(done.stdout)}
+
+
+def metrics(program):
+    """Returns the metrics that `check` writes, each with the names of its labels."""
+    subprocess.run([program, "check", "--data-dir", "etcd", "--from", "snapshot.db", "--textfile",
+                    "check.prom"], stdout=subprocess.DEVNULL, check=False)
+    with open("check.prom", encoding="utf-8") as file:
+        samples = re.findall(r"^(\w+)(\{.*\})? ", file.read(), re.MULTILINE)
+    return {name: sorted(re.findall(r'(\w+)="', labels)) for name, labels in samples}
 
 
 def speak(program):
