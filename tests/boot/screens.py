@@ -26,7 +26,7 @@ def shape(text, end):
 def keep(bench, name, text, end=""):
     """Beside the run's logs, for people; and compared with the repository's, up to `end`."""
     text = "\n".join(line.rstrip() for line in text.replace("\r", "").strip("\n").splitlines()) + "\n"
-    with open(os.path.join(os.path.dirname(bench.work), name), "w", encoding="utf-8") as file:
+    with open(os.path.join(bench.lasting, name), "w", encoding="utf-8") as file:
         file.write(text)
     known = os.path.join(FOLDER, name)
     if os.environ.get("ETCD_RESCUE_KEEP_SCREENS"):

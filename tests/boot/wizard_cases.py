@@ -187,7 +187,7 @@ def the_wizard_on_the_screen(bench):
         screen.type(document)
         screen.enter()
         from_diagnosis_to_report(screen)
-        kept = os.path.join(os.path.dirname(bench.work), "wizard-on-vga.ppm")
+        kept = os.path.join(bench.lasting, "wizard-on-vga.ppm")
         screen.keep(kept)
         screen.type("o")
         check(running.wait_off(OFF_PATIENCE), "the machine did not power off")

@@ -108,7 +108,6 @@ def obstacles(lab):
     expect(lab, "healthy", "none")
     member.stop()
 
-    subprocess.run(["chmod", "a+rx", lab.work, os.path.dirname(lab.work)], check=True)
     member.user = "65534"
     member.crash()
     paste(lab, expect(lab, "data-unreadable", names="chown"))

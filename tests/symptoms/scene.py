@@ -1,6 +1,7 @@
 """What is checked in every scene."""
 
 import collections
+import functools
 import os
 import re
 import shlex
@@ -26,6 +27,7 @@ def since(series):
 
 
 def run_scene(lab, scene, version):  # pylint: disable=redefined-outer-name
+    read_table()  # The node hides /var/lib, where the clone may be.
     lab.become_node()
     lab.version = version
     scene.play(lab)
@@ -33,6 +35,7 @@ def run_scene(lab, scene, version):  # pylint: disable=redefined-outer-name
     return ", ".join(sorted(lab.shown))
 
 
+@functools.cache
 def read_table():
     """Returns {code: [a regular expression for each message]} from the generated page."""
     with open(PAGE, encoding="utf-8") as file:

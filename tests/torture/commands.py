@@ -23,7 +23,7 @@ class Bench(tier.Bench):
 
     def __init__(self, options, name, seed):
         super().__init__(options, name, seed)
-        needed = [self.work, self.program, tier.REPOSITORY]
+        needed = [self.lasting, tier.REPOSITORY]
         # Only a case with a file system of its own has mounts that nobody else sees.
         for homes in ("/root", "/home") if os.path.ismount(self.work) else ():
             if os.path.isdir(homes) and not any(os.path.realpath(path).startswith(os.path.realpath(homes)) for path in needed):

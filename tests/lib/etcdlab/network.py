@@ -20,6 +20,8 @@ def leave():
     try:
         os.unshare(os.CLONE_NEWNET)
     except PermissionError:   # in most containers, which have a network of their own anyway
+        print("warning: network namespaces are not permitted here, so the tests share this "
+              "machine's network", file=sys.stderr)
         return
     # Reading /proc/net/tcp scans the machine's whole table of connections, which takes 10 ms. A
     # namespace can give its children a small table of their own (Linux 6.1).

@@ -5,7 +5,7 @@ The table is a list of groups, {name: function(bench)} each. A run takes one cas
 """
 
 import argparse
-import contextlib
+import atexit
 import fcntl
 import os
 import random
@@ -34,14 +34,33 @@ class Bench:
 
     def __init__(self, options, name, seed):
         self.program, self.fixtures = options.etcd_rescue, options.fixtures
+        self.lasting = options.work  # for files that outlast the case
         self.base = os.path.join(options.work, "base")
         self.work = os.path.join(options.work, name)
         self.random = random.Random(seed)
         folder.remove_folder(self.work)
         os.makedirs(self.work)
         os.makedirs(self.base, exist_ok=True)
-        if not options.keep:
-            _keep_in_memory(self.work)
+        # Where mounting is forbidden, no case can hide a directory either.
+        if _enter_mount_namespace():
+            self._move_out_of_the_clone(in_memory=not options.keep and _has_memory_to_spare())
+
+    def _move_out_of_the_clone(self, in_memory):
+        """Mounts the case's directory and the program's directory below /tmp.
+
+        Cases mount over /root and /var, and run processes as other users. That must work wherever
+        the clone is, also in a home directory that only its owner can enter.
+        """
+        stage = tempfile.mkdtemp(prefix="case-", dir="/tmp")
+        atexit.register(_remove_mount_point, stage)
+        _mount("-t", "tmpfs", "-o", "mode=0755", "stage", stage)
+        programs, program = os.path.split(os.path.realpath(self.program))
+        _mount("--bind", programs, os.path.join(stage, "bin"))
+        self.program = os.path.join(stage, "bin", program)
+        # No case is about what a power loss takes from a disk's cache, and syncs are slow.
+        source = ("-t", "tmpfs", "-o", "mode=0755", "case") if in_memory else ("--bind", self.work)
+        self.work = os.path.join(stage, os.path.basename(self.work))
+        _mount(*source, self.work)
 
     def path(self, *names):
         return os.path.join(self.work, *names)
@@ -63,24 +82,30 @@ class Bench:
         return path
 
 
-def _keep_in_memory(path):
-    """Mounts a file system in memory there: no case is about what a power loss takes from a disk's cache, and syncs cost most
-    of the time. Only this process and its children see it, and it is gone with them, however they end."""
+def _enter_mount_namespace():
+    """Returns whether later mounts are visible only to this process and its children."""
+    try:
+        os.unshare(os.CLONE_NEWNS)
+    except OSError:
+        return False
+    return subprocess.run(["mount", "--make-rprivate", "/"], check=False).returncode == 0
+
+
+def _has_memory_to_spare():
     with open("/proc/meminfo") as text:
         free = next(int(line.split()[1]) << 10 for line in text if line.startswith("MemAvailable"))
-    if free < MEMORY_FOR_CASES:
-        return
-    # Where mounting is forbidden the disk must do.
-    with contextlib.suppress(OSError, subprocess.CalledProcessError):
-        os.unshare(os.CLONE_NEWNS)
-        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=0755", "case", path], check=True)
+    return free >= MEMORY_FOR_CASES
 
 
-def _remove(path):
-    if os.path.ismount(path):
-        subprocess.run(["umount", "--lazy", path], check=False)
-    folder.remove_folder(path)
+def _mount(*arguments):
+    os.makedirs(arguments[-1], exist_ok=True)
+    subprocess.run(["mount", *arguments], check=True)
+
+
+def _remove_mount_point(path):
+    """Never removes recursively, because the build directory is mounted below the path."""
+    subprocess.run(["umount", "--lazy", path], check=False)
+    os.rmdir(path)
 
 
 def _keep_logs(work, target):
@@ -115,7 +140,7 @@ def _run_one(options, make_bench, function, name, seed):
     finally:
         process.kill_everything()
         if not options.keep:
-            _remove(bench.work)
+            folder.remove_folder(os.path.join(options.work, name))
     return 0
 
 
