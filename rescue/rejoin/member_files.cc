@@ -45,7 +45,7 @@ bool RemoveIfEmpty(FileSystem& data, const std::string& path, int depth) {
 }  // namespace
 
 std::optional<Unfinished> ReadUnfinished(const FileView& data) {
-  const std::vector<std::string> directories = datadir::FindUnfinishedRejoins(data);
+  const std::vector<std::string> directories = datadir::FindUnfinishedRejoins(data).value_or(std::vector<std::string>());
   if (directories.empty()) return std::nullopt;
   Unfinished unfinished;
   unfinished.is_guarded = Has(data, kGuardSegment);
@@ -62,7 +62,7 @@ std::optional<Unfinished> ReadUnfinished(const FileView& data) {
 
 std::string NextKeptDirectory(const FileView& data) {
   const auto unfinished = ReadUnfinished(data);
-  if (unfinished && !unfinished->is_seeded) return datadir::FindUnfinishedRejoins(data).back();
+  if (unfinished && !unfinished->is_seeded) return datadir::FindUnfinishedRejoins(data).value_or(std::vector<std::string>()).back();
   std::uint64_t last = 0;
   for (const DirectoryEntry& entry : data.List("").value_or(std::vector<DirectoryEntry>())) {
     if (!entry.name.starts_with(datadir::kBeforeRejoin)) continue;
@@ -181,7 +181,7 @@ Status MemberFiles::Seed(const raftlog::Metadata& ids) {
 
 Result<std::vector<std::string>> MemberFiles::Finish() {
   std::vector<std::string> kept;
-  for (const std::string& directory : datadir::FindUnfinishedRejoins(data_)) {
+  for (const std::string& directory : datadir::FindUnfinishedRejoins(data_).value_or(std::vector<std::string>())) {
     RETURN_IF_ERROR(data_.Remove(JoinPath(directory, datadir::kRejoinMarker)));
     RETURN_IF_ERROR(data_.SyncDirectory(directory));
     if (!RemoveIfEmpty(data_, directory, 2)) kept.push_back(directory);
