@@ -10,7 +10,8 @@ import sys
 import time
 
 SLOWEST = 10
-TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "disk", "terminal", "boot", "release", "stores", "kubernetes")
+TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "outages", "disk",
+         "terminal", "boot", "release", "stores", "kubernetes")
 WHY = re.compile(r"\w+Error: |\S+: FAILED:")   # Python's, Catch2's
 
 

@@ -1,0 +1,72 @@
+"""Reads the text that etcd-rescue prints: labels, each with one or more items."""
+
+import re
+
+WIDTH = 80  # at which the program wraps sentences
+COMMAND = re.compile(r"(etcd-rescue|etcdctl|crictl|systemctl|kubeadm|mv|du|tail)[ (]")
+LABELLED = re.compile(r"([a-zA-Z]+(?: yes)?) {2,}(.*)")
+NUMBER = re.compile(r"\d+\. +")
+PLACE = re.compile(r"(?:here|on (?P<machine>\S+)): +")
+HEADLINE = ""  # the label of lines that have none
+
+
+def without_number(item):
+    found = NUMBER.match(item)
+    return item[found.end():] if found else item
+
+
+def is_placed(item):
+    return bool(PLACE.match(without_number(item)))
+
+
+def bare(item):
+    """Returns the item without its number and its place."""
+    item = without_number(item)
+    found = PLACE.match(item)
+    return item[found.end():] if found else item
+
+
+def verb_of(command):
+    """Returns the name of the etcd-rescue command, or "" for any other text."""
+    return command.split()[1] if command.startswith("etcd-rescue ") else ""
+
+
+def _continues(item, previous_line, text):
+    """Returns whether `text` is the wrapped rest of the sentence `item`."""
+    if previous_line.endswith(":") or COMMAND.match(bare(item)):
+        return False
+    if NUMBER.match(text) or PLACE.match(text):
+        return False
+    return len(previous_line) + 1 + len(text.split()[0]) > WIDTH
+
+
+class Answer:
+    def __init__(self, output):
+        self._items = {}
+        items, previous_line = [], ""
+        for line in filter(str.strip, output.splitlines()):
+            text = line.strip()
+            if text.startswith("what next: "):
+                first_sentence = text.removeprefix("what next: ").split(". ")[0]
+                items = self._items["what next"] = [first_sentence]
+            elif labelled := LABELLED.fullmatch(line):
+                items = self._items.setdefault(labelled[1], [])
+                items.append(labelled[2])
+            elif not items or not line.startswith(" "):
+                items = self._items.setdefault(HEADLINE, [])
+                items.append(text)
+            elif _continues(items[-1], previous_line, text):
+                items[-1] += " " + text
+            else:
+                items.append(text)
+            previous_line = line
+
+    def __getitem__(self, label):
+        """Returns the label's items, with wrapped sentences joined again."""
+        return self._items.get(label, [])
+
+    def text(self, label):
+        return " ".join(self[label])
+
+    def gist(self):
+        return f"{self.text(HEADLINE)} -> {(self['next'] or ['nothing'])[0]}"

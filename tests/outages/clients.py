@@ -1,0 +1,54 @@
+"""The cluster's clients. They write to every cluster that has a leader, and record each change."""
+
+import dataclasses
+import re
+
+from etcdlab.gateway import encode, put_request
+
+PREFIX = "/data/"
+# Every value is unique, and can be found in a database or a WAL without parsing the file.
+VALUE = re.compile(rb"<\d{5}:[0-9a-f]{240}>")
+
+
+@dataclasses.dataclass(frozen=True)
+class Change:
+    serial: int
+    key: str
+    value: str | None  # None for a deletion
+    trace: str  # a disk that has these bytes has the change
+    leader: str  # the name of the machine that received the request
+
+
+class Clients:
+    def __init__(self, rack, chance, do_delete):
+        self._rack, self._chance, self._do_delete = rack, chance, do_delete
+        self.serial = 0
+        self.attempted = []  # oldest first; a request that failed may still have taken effect
+        self.acknowledged = []  # oldest first
+
+    def write(self, count):
+        """Sends `count` requests to each leader. Returns the number that accepted them all."""
+        return sum(all(self._request(leader, number) for number in range(count))
+                   and leader.client.leads() for leader in self._rack.leaders())
+
+    def _request(self, leader, number):
+        self.serial += 1
+        value = f"<{self.serial:05d}:{self._chance.randbytes(120).hex()}>"
+        key = self._existing_key() if number % 5 == 4 else f"{PREFIX}{self.serial:05d}"
+        changes = [Change(self.serial, key, value, value, leader.name)]
+        method, body = "kv/put", put_request(key, value)
+        if self._do_delete and number % 5 == 2:
+            # A deletion has no bytes of its own. The put in its transaction shows where it is.
+            deleted = self._existing_key()
+            changes.append(Change(self.serial, deleted, None, value, leader.name))
+            method, body = "kv/txn", {"success": [
+                {"request_delete_range": {"key": encode(deleted)}}, {"request_put": body}]}
+        self.attempted += changes
+        if leader.client.ask(method, body) is None:
+            return False
+        self.acknowledged += changes
+        return True
+
+    def _existing_key(self):
+        values = {change.key: change.value for change in self.acknowledged}
+        return self._chance.choice([key for key, value in values.items() if value])

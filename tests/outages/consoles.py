@@ -1,0 +1,134 @@
+"""The operator's hands: typing on the machines' consoles, and the record of what was typed."""
+
+import dataclasses
+import time
+
+from etcdlab.machines import wait_for
+from faults import JUNK, remove_force_flag
+
+CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
+
+
+@dataclasses.dataclass
+class Record:
+    commands: int = 0
+    steps: int = 0  # diagnoses that the operator followed
+    repairs: int = 0  # successful runs of apply and rejoin
+    applied: list = dataclasses.field(default_factory=list)  # machines where apply succeeded
+    restored: list = dataclasses.field(default_factory=list)  # the same, from the backup
+    consents: list = dataclasses.field(default_factory=list)  # (verb, machine) of accepted losses
+    failed: list = dataclasses.field(default_factory=list)  # commands that offered no way on
+    unasked: list = dataclasses.field(default_factory=list)  # `next` lines with an --accept option
+    unclear: list = dataclasses.field(default_factory=list)  # instructions that were not understood
+    last_advice: dict = dataclasses.field(default_factory=dict)
+    end: str = ""
+
+
+class Consoles:
+    def __init__(self, rack, watch):
+        """`watch.look` is told of everything that may have changed the cluster."""
+        self.rack, self.record = rack, Record()
+        self.tried_to_start = set()
+        self.newcomer = None  # the machine that has returned last, until it is a member again
+        self._watch = watch
+        self._function = ""  # the definition of a shell function for etcdctl
+        self.serves = watch.look()
+
+    def type(self, machine, command):
+        """Returns the exit status and the output."""
+        self.record.commands += 1
+        start = time.monotonic()
+        status, output = machine.run(self._function + command)
+        shown = "(JSON)\n" if "--json" in command and ">" not in command else output
+        seconds = time.monotonic() - start
+        print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
+        return status, output
+
+    def define_function(self, definition):
+        self.record.commands += 1
+        self._function = definition + "; "
+
+    def let_settle(self, advised_action=""):
+        """Follows every action that may have changed something."""
+        self.rack.settle()
+        self.serves = self._watch.look(advised_action)
+
+    def gone(self):
+        return [machine for machine in self.rack.machines if not machine.is_on]
+
+    def bring_back(self, candidates):
+        """Once etcd serves, lost machines return one at a time, with an empty disk."""
+        gone = [machine for machine in self.gone() if machine in candidates]
+        if not gone or not self.serves or self.newcomer:
+            return
+        self.newcomer = gone[0]
+        print(f"\n== {self.newcomer.name} returns as an empty machine")
+        self.newcomer.supervisor.set_wanted(True)
+        self.newcomer.power_on()
+        # No advice caused what the machine does by itself, but the advice has to cure it.
+        self.let_settle()
+
+    def start_etcd(self, machines):
+        """Returns whether one of the machines that had no working etcd has one now."""
+        machines = [machine for machine in machines if machine.is_on and not _works(machine)]
+        if not machines:
+            return False
+        for machine in machines:
+            self.tried_to_start.add(machine)
+            self.type(machine, machine.supervisor.start_command())
+        began = time.monotonic()
+        self.let_settle("starting etcd on " + " ".join(machine.name for machine in machines))
+        started = (machine for machine in machines if machine.supervisor.started_at > began - 1)
+        return self.serves or any(map(keeps_running, started))
+
+    def stop_etcd(self, machines):
+        for machine in machines:
+            if machine.is_on and machine.supervisor.is_wanted():
+                self.type(machine, machine.supervisor.stop_command())
+
+    def free_space(self, machine):
+        self.type(machine, "rm -f " + JUNK)
+        self.let_settle("freeing space on " + machine.name)
+
+    def remove_force_flag(self, machine):
+        print(f"\n== {machine.name}: the flag --force-new-cluster is removed")
+        self.record.commands += 1
+        remove_force_flag(machine)
+
+    def wait(self, machine):
+        machine.supervisor.hurry()  # in place of waiting for the back-off
+        time.sleep(2)
+        self.let_settle("waiting on " + machine.name)
+
+    def repair_network(self):
+        """Returns whether there was something to repair."""
+        filtered = [machine for machine in self.rack.machines if machine.is_filtered]
+        if not filtered:
+            return False
+        print("\n== the network is repaired")
+        self.record.commands += 1
+        for machine in filtered:
+            machine.open_firewall()
+        # The members reconnect only when their earlier attempts have timed out.
+        wait_for(8, lambda: all(_has_leader(each) for each in filtered if each.runs_etcd()))
+        self.let_settle("repairing the network")
+        return True
+
+
+def _works(machine):
+    return machine.supervisor.is_wanted() and machine.client.position() is not None
+
+
+def _has_leader(machine):
+    position = machine.client.position()
+    return position is not None and position[1] is not None
+
+
+def keeps_running(machine):
+    """Returns whether the machine's current etcd survives its start."""
+    supervisor = machine.supervisor
+    etcd = supervisor.etcd
+    if etcd is None:
+        return False
+    time.sleep(max(0, supervisor.started_at + CRASH_SECONDS - time.monotonic()))
+    return supervisor.etcd is etcd

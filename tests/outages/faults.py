@@ -1,0 +1,151 @@
+"""Makes the events of a plan happen."""
+
+import os
+import signal
+import time
+
+import damage
+import founding
+from etcdlab import LabError, folder
+from etcdlab.machines import SUBNET, wait_for
+from plans import PARTITIONS
+
+JUNK = "/var/lib/junk"  # the file that fills a disk
+ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
+FORCE = "--force-new-cluster"
+
+
+def remove_force_flag(machine):
+    machine.supervisor.set_flags([flag for flag in machine.supervisor.flags if flag != FORCE])
+
+
+def _fill_disk(machine):
+    for spare_segment in machine.data.glob("member/wal/*.tmp"):
+        spare_segment.unlink()
+    disk = os.statvfs(machine.data)
+    with open(machine.path(JUNK), "ab") as junk:
+        if disk.f_bavail:
+            os.posix_fallocate(junk.fileno(), junk.tell(), disk.f_bavail * disk.f_frsize)
+
+
+def _change_members(leader, method, body):
+    """etcd rejects a change until all members have been connected for 5 s."""
+    before = len(leader.client.member_list())
+
+    def has_changed():
+        if leader.client.ask("cluster/member/" + method, body) is not None:
+            return True
+        return len(leader.client.member_list()) not in (0, before)
+
+    # A leader that removes itself may exit before it responds.
+    return bool(wait_for(7, lambda: has_changed() or not leader.runs_etcd()))
+
+
+class Faults:
+    def __init__(self, rack, chance):
+        self._rack, self._chance = rack, chance
+        self._asleep = set()  # switched off until the outage is noticed
+        self._gone = set()
+        self._added = 0
+
+    def inject(self, event):
+        """Returns whether the event had an effect."""
+        faults = [(fault.name, self._rack.find(fault.member)) for fault in event]
+        name, machine = faults[0]
+        time.sleep(0.25)  # etcd commits its database every 100 ms.
+        if name in PARTITIONS:
+            return self._partition(name, [machine for _, machine in faults])
+        if name in ONLINE:
+            return self._strike_online(name, machine)
+        return self._strike_offline(faults)
+
+    def wake_up(self):
+        """Switches on the machines that were asleep. Afterwards, one that is off is gone."""
+        machines = [each for each in self._rack.machines if each in self._asleep - self._gone]
+        for machine in machines:
+            machine.power_on()
+        if machines:
+            self._rack.settle()
+
+    def _partition(self, name, minority):
+        others = [machine for machine in self._rack.machines if machine not in minority]
+        for machine in minority:
+            if name == "cut":
+                machine.cut_off(others)
+            else:
+                machine.block_peer_port()
+        time.sleep(2.5)  # A leader steps down after up to two election timeouts.
+        return True
+
+    def _strike_online(self, name, machine):
+        if name == "hung":
+            machine.supervisor.send_signal(signal.SIGSTOP)
+            return machine.runs_etcd()
+        leaders = self._rack.leaders()
+        if not leaders:
+            return False
+        leader = leaders[0]
+        if name == "nospace":
+            filler = self._chance.randbytes(16384).hex()
+            return not all(leader.client.accepts("filler", filler) for _ in range(500))
+        if name == "removed":
+            ids = {member.get("name"): member["ID"] for member in leader.client.member_list()}
+            return _change_members(leader, "remove", {"ID": ids.get(machine.name, "0")})
+        self._added += 1
+        url = f"{self._rack.scheme}://{SUBNET}.{100 + self._added}:2380"
+        body = {"peerURLs": [url], "isLearner": name == "learner-added"}
+        return _change_members(leader, "add", body)
+
+    def _strike_offline(self, faults):
+        """The machines lose power at the same moment, and are damaged while they are off."""
+        for _, machine in faults:
+            machine.is_on = False
+        has_struck = False
+        for name, machine in faults:
+            machine.power_off()
+            try:
+                self._break(name, machine)
+                has_struck = True
+            except (*damage.NOTHING_TO_DAMAGE, LabError):
+                print(f"== {name}:{machine.name} found nothing to damage")
+        for name, machine in faults:
+            if machine not in self._gone | self._asleep:
+                machine.power_on()
+            if name == "forced":
+                wait_for(8 if machine.runs_etcd() else 0, machine.client.leads)
+                remove_force_flag(machine)
+        return has_struck
+
+    def _break(self, name, machine):
+        supervisor = machine.supervisor
+        match name:
+            case "gone":
+                self._gone.add(machine)
+                machine.wipe()
+                machine.open_firewall()
+                machine.path(JUNK).unlink(missing_ok=True)
+                machine.path(supervisor.log).unlink(missing_ok=True)
+            case "emptied":
+                machine.wipe()
+            case "wiped":
+                machine.wipe()
+                supervisor.set_wanted(False)
+            case "stopped":
+                supervisor.set_wanted(False)
+            case "asleep":
+                self._asleep.add(machine)
+            case "rollback":
+                machine.wipe()
+                folder.copy_folder(founding.earlier_copy(machine), machine.data / "member")
+            case "restored":
+                founding.restore(founding.earlier_copy(machine) / "snap/db", machine, [machine])
+            case "forced":
+                supervisor.set_flags([*supervisor.flags, FORCE])
+            case "disk-full":
+                _fill_disk(machine)
+            case "expired":
+                machine.expire_certificates()
+            case "reboot":
+                pass
+            case _:
+                damage.BY_NAME[name](machine.data / "member", self._chance)

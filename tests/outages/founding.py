@@ -1,0 +1,123 @@
+"""Builds the healthy cluster of a plan, and saves the earlier states that the outage needs."""
+
+import shutil
+
+from etcdlab import check, folder, versions
+from etcdlab.machines import initial_cluster, shell, wait_for
+
+PATIENCE = 60  # seconds
+SMALL_QUOTA = 1 << 20
+
+
+def require(what, condition):
+    check(wait_for(PATIENCE, condition), "timed out waiting for " + what)
+
+
+def earlier_copy(machine):
+    """Returns the path of a copy of the machine's member directory from before the last writes."""
+    return machine.rack.directory / (machine.name + ".earlier")
+
+
+def backup_file(rack):
+    return rack.directory / "backup.db"
+
+
+def restore(database, machine, members):
+    """Replaces the machine's data with a restore by etcd's own tool."""
+    machine.wipe()
+    restored = machine.data / "restored"
+    shell('GOLANG_PROTOBUF_REGISTRATION_CONFLICT=ignore "$@"',
+          versions.snapshot_tool(machine.rack.version), "snapshot", "restore", database,
+          "--skip-hash-check", "--data-dir", restored, "--name", machine.name,
+          "--initial-advertise-peer-urls", machine.peer_url,
+          "--initial-cluster", initial_cluster(members))
+    (restored / "member").rename(machine.data / "member")
+    restored.rmdir()
+
+
+def _make_leader(machine):
+    def transfer():
+        for leader in set(machine.rack.leaders()) - {machine}:
+            leader.client.ask("maintenance/transfer-leadership",
+                              {"targetID": machine.client.member_id()})
+        return machine.client.leads()
+    require("a transfer of leadership", transfer)
+
+
+def _start_from_a_snapshot(founders, clients):
+    """Afterwards, the first keys are in the founders' databases but in no WAL."""
+    first = founders[0]
+    first.configure([first], "new")
+    first.power_on()
+    require("the first writes", lambda: clients.write(30) and first.client.has_committed())
+    first.power_off()
+    snapshot = shutil.copy(first.data / "member/snap/db", first.rack.directory / "first.db")
+    for machine in founders:
+        restore(snapshot, machine, founders)
+
+
+def _join(machine, members):
+    """Adds a member as kubeadm does: its manifest lists only the members that exist so far."""
+    first = members[0].client
+
+    def add():
+        if not first.accepts("probe"):
+            return False
+        first.ask("cluster/member/add", {"peerURLs": [machine.peer_url], "isLearner": True}, 10)
+        return len(first.member_list()) == len(members)
+
+    def promote():
+        if member_id := machine.client.member_id():
+            first.ask("cluster/member/promote", {"ID": member_id}, 10)
+        listed = first.member_list()
+        return listed and not any(member.get("isLearner") for member in listed)
+
+    require("a new member", add)
+    machine.configure(members, "existing")
+    machine.power_on()
+    require("a promotion", promote)
+
+
+def _start_members(plan, rack, clients):
+    machines, first = rack.machines, rack.machines[0]
+    founders = [first] if plan.kind == "kubeadm" else machines
+    grows = len(founders) < len(machines)
+    if plan.history == "short":
+        _start_from_a_snapshot(founders, clients)
+    for machine in founders:
+        # Without the flag, etcd would wait 5 s before each new member.
+        machine.configure(founders, "new", *(["--strict-reconfig-check=false"] if grows else []))
+        machine.power_on()
+    for count in range(len(founders), len(machines)):
+        _join(machines[count], machines[:count + 1])
+    require("all members", lambda: all(each.client.accepts("probe") for each in machines))
+    for machine in founders:
+        machine.configure(founders, "existing" if plan.kind == "existing" else "new")
+    if grows:
+        _make_leader(machines[1])
+        first.power_off()
+        first.power_on()
+        require("the restart without the flag", lambda: first.client.accepts("probe"))
+
+
+def _save_backup(machine):
+    status, output = machine.run_etcdctl(f"--endpoints={machine.url} snapshot save saved.db")
+    check(status == 0, "the backup failed: " + output)
+    shutil.move(machine.path("/root/saved.db"), backup_file(machine.rack))
+
+
+def found_cluster(plan, rack, clients, chance):
+    if plan.history != "full":
+        rack.flags["snapshot-count"] = 25
+    if plan.members_with("nospace"):
+        rack.flags["quota-backend-bytes"] = SMALL_QUOTA
+    _start_members(plan, rack, clients)
+    _make_leader(chance.choice(rack.machines))
+    require("writes", lambda: clients.write(40))
+    require("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
+                                   for each in rack.machines))
+    for machine in map(rack.find, plan.members_with("rollback", "restored")):
+        folder.copy_folder(machine.data / "member", earlier_copy(machine))
+    if plan.has_backup:
+        _save_backup(rack.machines[0])
+    require("writes", lambda: clients.write(15))

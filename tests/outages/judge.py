@@ -1,0 +1,150 @@
+"""Judges a rescue by what etcd serves and by the bytes on the disks, without etcd-rescue."""
+
+import dataclasses
+
+from clients import PREFIX, VALUE
+from damage import used_part
+from etcdlab.machines import wait_for
+
+PATIENCE = 15  # seconds
+
+
+class Watch:
+    """Keeps the clients writing during the rescue, and notices a second cluster."""
+
+    def __init__(self, clients):
+        self._clients = clients
+        self._tolerated = 0  # clusters that arose without any advice
+        self.most_clusters = 0
+        self.second_cluster = ""  # the advised action that caused one
+
+    def look(self, advised_action=""):
+        """Returns whether a cluster accepts writes."""
+        clusters = self._clients.write(1)
+        if clusters > max(self._tolerated, 1):
+            print(f"\n== {clusters} clusters accept writes")
+            self.second_cluster = self.second_cluster or advised_action
+        self.most_clusters = max(self.most_clusters, clusters)
+        self._tolerated = min(self._tolerated, clusters) if advised_action else clusters
+        return clusters > 0
+
+
+def _is_whole(rack):
+    machines, first = rack.machines, rack.machines[0]
+    if not all(machine.client.accepts("probe") for machine in machines):
+        return False
+    voters = [member.get("name", "") if not member.get("isLearner") else ""
+              for member in first.client.member_list()]
+    if sorted(voters) != [machine.name for machine in machines]:
+        return False
+    endpoints = ",".join(machine.url for machine in machines)
+    status, output = first.run_etcdctl(f"--endpoints={endpoints} endpoint hashkv")
+    hashes = {line.split(", ")[1] for line in output.splitlines() if line.startswith("http")}
+    return status == 0 and len(hashes) == 1
+
+
+def becomes_whole(rack):
+    """Returns whether all machines, and only they, are voters with equal hashes."""
+    return bool(wait_for(PATIENCE, lambda: _is_whole(rack)))
+
+
+def read_served(rack, expects_leader):
+    """Returns {key: value} of the cluster that has the most keys, or None if none responds."""
+    def read():
+        found = [leader.client.read_prefix(PREFIX) for leader in rack.leaders()]
+        return [keys for keys in found if keys is not None]
+    return max(wait_for(PATIENCE if expects_leader else 0, read) or [], key=len, default=None)
+
+
+@dataclasses.dataclass
+class Disk:
+    traces: set  # of the acknowledged changes whose bytes are in the database or the WAL
+    has_database: bool  # with at least one of those changes
+
+
+@dataclasses.dataclass
+class Arrival:
+    """What was left when the operator arrived."""
+    disks: dict  # by machine name
+    backup: set  # the traces in the backup
+    serial: int  # of the last request
+    serves: bool
+
+
+def record_arrival(rack, clients, backup):
+    known = {change.trace for change in clients.acknowledged}
+
+    def traces(files):
+        found = {trace.decode() for file in files for trace in VALUE.findall(used_part(file))}
+        return found & known
+
+    disks = {}
+    for machine in rack.machines:
+        in_database = traces(machine.data.glob("member/snap/*db"))
+        in_wal = traces(machine.data.glob("member/wal/*.wal"))
+        disks[machine.name] = Disk(in_database | in_wal, bool(in_database))
+    return Arrival(disks, traces([backup] if backup else []), clients.serial, bool(rack.leaders()))
+
+
+def _recoverable(arrival, record):
+    """Returns the traces of the earlier changes that the advice could have saved.
+
+    etcd-rescue does not know of the backup. That counts only if the advice has used it, or if
+    the outage had left nothing else.
+    """
+    on_disks = set().union(*(disk.traces for disk in arrival.disks.values()))
+    if record.restored or not (on_disks or arrival.serves):
+        return on_disks | arrival.backup
+    return on_disks
+
+
+def _find_lost(expected, attempted, served):
+    """A change is lost unless its key has the result of that change or of a later one."""
+    newest_match = {change.key: change.serial for change in attempted
+                    if served.get(change.key) == change.value}
+    return {change for change in expected if newest_match.get(change.key, 0) < change.serial}
+
+
+def _better_disks(arrival, record, earlier, kept):
+    """Returns the machines whose disk had more of the earlier changes than etcd has kept."""
+    def has_more(disk):
+        return sum(change.trace in disk.traces for change in earlier) > len(kept)
+
+    def is_usable(disk):
+        return disk.has_database or arrival.backup <= disk.traces
+
+    if record.restored:
+        return [name for name, disk in arrival.disks.items() if has_more(disk) and is_usable(disk)]
+    return [name for name, disk in arrival.disks.items()
+            if has_more(disk) and name not in record.applied]
+
+
+def judge_loss(arrival, clients, record, served):
+    """Compares what etcd serves with what the operator found. README.md defines the results."""
+    recoverable = _recoverable(arrival, record)
+    if served is None:
+        return {"loss": "nothing served" if recoverable else "no data left", "lost": 0}
+    expected = {change.key: change for change in clients.acknowledged
+                if change.trace in recoverable or change.serial > arrival.serial}.values()
+    lost = _find_lost(expected, clients.attempted, served)
+    earlier = {change for change in expected if change.trace in recoverable}
+    better = _better_disks(arrival, record, earlier, earlier - lost)
+    # An operator who restores a backup knows that later changes are lost.
+    is_after_backup = not any(change.trace in arrival.backup for change in lost)
+    apply_stated_it = ((record.restored and is_after_backup)
+                       or any(verb == "apply" for verb, _ in record.consents))
+
+    def rejoin_stated(change):
+        return any(change.trace in arrival.disks[name].traces or change.leader == name
+                   for _, name in record.consents)
+
+    if not lost:
+        loss = "none"
+    elif not apply_stated_it and not all(map(rejoin_stated, lost)):
+        loss = "unstated"
+    elif not apply_stated_it and record.applied and lost & earlier:
+        loss = "stated too late"
+    else:
+        loss = "needless" if better else "consented"
+    return {"loss": loss, "lost": len(lost), "of": len(expected), "better_disks": better,
+            "came_back": sorted(change.key for change in lost if change.value is None)}

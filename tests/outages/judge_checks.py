@@ -1,0 +1,53 @@
+"""Shows the judge made-up rescues, so that a judge which finds no fault does not go unnoticed."""
+
+import types
+
+from clients import Change
+from consoles import Record
+from etcdlab import check
+from judge import Arrival, Disk, judge_loss
+
+CHANGES = [
+    Change(1, "a", "1", "1", "m1"),
+    Change(2, "b", "2", "2", "m1"),
+    Change(3, "c", "3", "3", "m1"),
+    Change(4, "b", None, "4", "m1"),
+]
+BACKUP = {"1", "2"}
+
+COMPLETE, STALE, EMPTY = Disk(set("1234"), True), Disk(set("12"), True), Disk(set(), False)
+ONLY_THE_WAL_TAIL = Disk(set("34"), False)
+
+ALL_KEYS, OLD_KEYS = {"a": "1", "c": "3"}, {"a": "1", "b": "2"}
+
+APPLIED = Record(applied=["m1"])
+ACCEPTED = Record(applied=["m1"], consents=[("apply", "m1")])
+ACCEPTED_AT_REJOIN = Record(applied=["m1"], consents=[("rejoin", "m2")])
+RESTORED = Record(applied=["m1"], restored=["m1"])
+
+# Each row has the disks of m1 and m2, what the operator did, what etcd serves, and the loss.
+RESCUES = [
+    (COMPLETE, EMPTY, APPLIED, ALL_KEYS, "none"),
+    (COMPLETE, EMPTY, APPLIED, {**ALL_KEYS, "b": "2"}, "unstated"),  # A deleted key is back.
+    (COMPLETE, EMPTY, APPLIED, {"a": "1"}, "unstated"),
+    (COMPLETE, EMPTY, ACCEPTED, {"a": "1"}, "consented"),
+    (COMPLETE, EMPTY, Record(), None, "nothing served"),
+    (STALE, EMPTY, APPLIED, OLD_KEYS, "none"),
+    (STALE, COMPLETE, ACCEPTED, OLD_KEYS, "needless"),
+    (STALE, COMPLETE, ACCEPTED_AT_REJOIN, OLD_KEYS, "stated too late"),
+    (EMPTY, EMPTY, RESTORED, OLD_KEYS, "none"),
+    (EMPTY, EMPTY, RESTORED, {"b": "2"}, "unstated"),
+    (EMPTY, EMPTY, Record(), {}, "unstated"),  # An empty cluster was started, despite the backup.
+    (EMPTY, COMPLETE, RESTORED, OLD_KEYS, "needless"),
+    (COMPLETE, EMPTY, RESTORED, OLD_KEYS, "needless"),
+    (ONLY_THE_WAL_TAIL, EMPTY, RESTORED, OLD_KEYS, "consented"),
+]
+
+
+def run(_bench):
+    clients = types.SimpleNamespace(attempted=CHANGES, acknowledged=CHANGES)
+    for number, (first, second, record, served, expected) in enumerate(RESCUES, 1):
+        arrival = Arrival({"m1": first, "m2": second}, BACKUP, len(CHANGES), serves=False)
+        loss = judge_loss(arrival, clients, record, served)["loss"]
+        check(loss == expected, f"rescue {number}: the loss is {loss}, not {expected}")
+    return f"{len(RESCUES)} rescues"

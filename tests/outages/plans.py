@@ -1,0 +1,100 @@
+"""A plan describes one outage in a line of words. README.md explains the words."""
+
+import collections
+import dataclasses
+import random
+
+DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
+          "snap-missing"]
+PARTITIONS = ["cut", "blocked"]
+WEIGHTS = {
+    **dict.fromkeys(DAMAGE, 2), "gone": 7, "stopped": 4, "asleep": 3, "emptied": 4, "rollback": 3,
+    "removed": 2, "voter-added": 2, "learner-added": 2, "nospace": 3, "disk-full": 2,
+    "power-cut": 5, "forced": 2, "restored": 1, "expired": 3, "hung": 1, "cut": 4, "blocked": 3,
+    "all-lost": 2,
+}
+NEED_PEERS = {"gone", "asleep", "emptied", "rollback", "removed", "power-cut", "forced", "restored",
+              *PARTITIONS}
+
+Fault = collections.namedtuple("Fault", "name member")
+
+
+@dataclasses.dataclass
+class Plan:
+    kind: str
+    series: str
+    size: int
+    history: str
+    has_deletions: bool
+    has_backup: bool
+    events: list  # each is a list of the faults that strike at the same moment
+    visits: list  # the names of the machines that the operator visits first
+
+    def members_with(self, *names):
+        """Returns the names of the members that one of these faults strikes."""
+        return {fault.member for event in self.events for fault in event if fault.name in names}
+
+
+def parse(text):
+    kind, series, size, history, *words = text.split()
+    events, visits = [], []
+    for word in words:
+        if word.startswith("visit:"):
+            visits += word.removeprefix("visit:").split(",")
+        elif word not in ("deletions", "backup"):
+            events.append([Fault(*part.split(":")) for part in word.split("+")])
+    return Plan(kind, series, int(size), history, "deletions" in words, "backup" in words, events,
+                visits)
+
+
+def describe(event):
+    return "+".join(f"{fault.name}:{fault.member}" for fault in event)
+
+
+def _is_possible(name, kind, size, history):
+    if name == "expired":
+        return kind == "kubeadm"
+    if name == "snap-missing":
+        return history != "full"
+    return size > 1 or name not in NEED_PEERS
+
+
+def _draw_event(chance, name, members):
+    """`members` are the names of the machines that are not gone."""
+    chosen = chance.choice(members)
+    if name == "power-cut":
+        outcomes = [*DAMAGE, "page", "reboot", "reboot"]
+        return [Fault(chance.choice(outcomes), member) for member in members]
+    if name == "expired":
+        return [Fault(name, member) for member in members]
+    if name == "all-lost":
+        return [Fault("wiped" if member == chosen else chance.choice(["wiped", "gone"]), member)
+                for member in members]
+    if name in PARTITIONS:
+        minority = chance.randint(1, max(1, (len(members) - 1) // 2))
+        return [Fault(name, member) for member in sorted(chance.sample(members, minority))]
+    return [Fault(name, chosen)]
+
+
+def draw(seed):
+    """Returns the text of a plan with one to three events."""
+    chance = random.Random(seed)
+    kind = chance.choice(["kubeadm", "kubeadm", "new", "existing"])
+    series = chance.choice(["3.4", "3.5", "3.6", "3.7"])
+    size = chance.choices([1, 3, 5], [1, 7, 2])[0]
+    history = chance.choice(["full", "snap", "short"])
+    has_deletions, has_backup = chance.random() < 0.6, chance.random() < 0.5
+    members = [f"m{number}" for number in range(1, size + 1)]
+    events = []
+    for _ in range(chance.choices([1, 2, 3], [2, 4, 4])[0]):
+        names = [name for name in WEIGHTS if _is_possible(name, kind, len(members), history)]
+        name = chance.choices(names, [WEIGHTS[name] for name in names])[0]
+        events.append(_draw_event(chance, name, members))
+        members = [member for member in members if Fault("gone", member) not in events[-1]]
+        if name == "all-lost":
+            has_backup = True
+            break
+    # etcd adds no member while another one is down.
+    events.sort(key=lambda event: not event[0].name.endswith("-added"))
+    options = ["deletions"] * has_deletions + ["backup"] * has_backup
+    return " ".join([kind, series, str(size), history, *options, *map(describe, events)])

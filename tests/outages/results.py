@@ -1,0 +1,66 @@
+"""The verdict on the result of a round, and the table for many rounds."""
+
+import statistics
+
+GOOD = "good"
+WRONG_LOSSES = ("needless", "stated too late", "unstated")
+
+
+def verdict(result):
+    """Returns GOOD, "FAULT: ..." if the advice was wrong, or "BROKEN: ..." if the lab failed."""
+    if "broken" in result:
+        return "BROKEN: " + " ".join(result["broken"].split())
+    faults = []
+    if result["loss"] in WRONG_LOSSES:
+        faults.append(f"{result['lost']} of {result['of']} keys are wrong ({result['loss']} loss)")
+        if result["came_back"]:
+            faults.append(f"{len(result['came_back'])} of them had been deleted")
+    if result["second_cluster"]:
+        faults.append("a second cluster accepted writes after " + result["second_cluster"])
+    if not result["converged"] and result["loss"] != "no data left":
+        faults.append(f"not converged ({result['end']})")
+    if result["failed"]:
+        faults.append("a printed command failed: " + result["failed"][0][:200])
+    if result["unasked"]:
+        faults.append("next has an --accept option: " + result["unasked"][0])
+    return "FAULT: " + "; ".join(faults) if faults else GOOD
+
+
+def _has_loss(loss):
+    return lambda result: result["loss"] == loss
+
+
+COLUMNS = {
+    "rounds": lambda result: True,
+    "converged": lambda result: result["converged"],
+    "lossless": _has_loss("none"),
+    "both": lambda result: result["converged"] and result["loss"] == "none",
+    **{loss: _has_loss(loss) for loss in ("consented", *WRONG_LOSSES, "nothing served")},
+    "second cluster": lambda result: bool(result["second_cluster"]),
+    "failed command": lambda result: bool(result["failed"]),
+    "unasked accept": lambda result: bool(result["unasked"]),
+    "loop": lambda result: result["end"] in ("loop", "out of steps"),
+    "good": lambda result: verdict(result) == GOOD,
+}
+
+
+def _row(cells):
+    return "| " + " | ".join(map(str, cells)) + " |"
+
+
+def table(results):
+    """Returns a Markdown table by the number of faults, and a line for each bad round."""
+    judged = [each for each in results if each.get("faults") and each["loss"] != "no data left"]
+    heads = ["faults", *COLUMNS, "commands if converged (median, most)"]
+    lines = [_row(heads), "|---" * len(heads) + "|"]
+    for faults in [*sorted({each["faults"] for each in judged}), "all"]:
+        rows = [each for each in judged if faults in ("all", each["faults"])]
+        commands = [each["commands"] for each in rows if each["converged"]] or [0]
+        counts = [sum(map(applies, rows)) for applies in COLUMNS.values()]
+        lines.append(_row([faults, *counts, f"{statistics.median(commands):g}, {max(commands)}"]))
+    lines += ["", f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
+                  "no fault took effect, or no data was left."]
+    for result in sorted(results, key=lambda result: result["seed"]):
+        if verdict(result) != GOOD:
+            lines.append(f"{result['seed']} [{result['plan']}] {verdict(result)}")
+    return "\n".join(lines)

@@ -1,0 +1,83 @@
+"""The fixed outages. The advice was once wrong in most of them."""
+
+import dataclasses
+
+
+@dataclasses.dataclass
+class Scenario:
+    plan: str
+    control: str = ""  # a similar plan without the special condition; it runs with --long
+    needs_second_cluster: bool = False  # whether that arises depends on timing
+
+
+SCENARIOS = {
+    # The first node is reinstalled, and starts an empty cluster with the same cluster ID.
+    "second-cluster-healthy": Scenario(
+        "kubeadm 3.5 3 full gone:m1 visit:m1",
+        "kubeadm 3.5 3 full gone:m3 visit:m3",
+        needs_second_cluster=True),
+    # The first node starts an empty cluster, while the other two still serve.
+    "first-node-emptied": Scenario(
+        "kubeadm 3.5 3 full emptied:m1 visit:m1",
+        "kubeadm 3.5 3 full emptied:m2 visit:m2"),
+    # The only member with data must not be told to join the empty cluster.
+    "empty-cluster-wins": Scenario(
+        "kubeadm 3.6 3 full emptied:m1+gone:m2 visit:m3",
+        "kubeadm 3.6 3 full page:m1+gone:m2 visit:m3"),
+    # The intact member is stale, and the up-to-date one can be repaired.
+    "stale-survivor": Scenario(
+        "new 3.5 3 snap stopped:m1 gone:m2+page:m3 visit:m3",
+        "new 3.5 3 snap stopped:m1+gone:m2+page:m3 visit:m3"),
+    # All members are damaged, but only the first one that the operator visits has lost keys.
+    "damaged-survivor": Scenario(
+        "existing 3.5 3 short first-page:m1+wal-tail:m2+wal-tail:m3 visit:m1",
+        "existing 3.5 3 short first-page:m1+wal-tail:m2+wal-tail:m3 visit:m2"),
+    # The operator starts on a member that was removed long ago.
+    "removed-survivor": Scenario(
+        "existing 3.5 3 snap removed:m1 page:m2+page:m3 visit:m1",
+        "existing 3.5 3 snap removed:m1 page:m2+page:m3 visit:m2"),
+    # The cluster was restored from a single member's snapshot, but it has three members.
+    "restored-only-member": Scenario(
+        "existing 3.6 3 short wal-tail:m1 stopped:m2+stopped:m3 visit:m1",
+        "existing 3.6 3 snap wal-tail:m1 stopped:m2+stopped:m3 visit:m1"),
+    # Two members start a new cluster with the old IDs, while the third has all the data.
+    "diverged-healthy": Scenario(
+        "new 3.6 3 full emptied:m1+emptied:m2+stopped:m3 visit:m3",
+        "existing 3.6 3 full emptied:m1+emptied:m2+stopped:m3 visit:m3"),
+    # The stopped member has writes that the serving majority lacks.
+    "rolled-back-majority": Scenario(
+        "existing 3.5 3 full rollback:m1+rollback:m2+stopped:m3 visit:m3",
+        "existing 3.5 3 full rollback:m1+stopped:m3 visit:m3"),
+    # Two nodes must not send the operator to each other forever.
+    "emptied-ping-pong": Scenario(
+        "kubeadm 3.4 3 full emptied:m2 visit:m2",
+        "kubeadm 3.5 3 full emptied:m2 visit:m2"),
+    # After --force-new-cluster in etcd 3.4, a new member stays one revision behind.
+    "forced-rejoin-stalls": Scenario(
+        "existing 3.4 3 full forced:m3+stopped:m1+stopped:m2 visit:m2",
+        "existing 3.4 3 full stopped:m1+stopped:m2 visit:m2"),
+    # The printed defragmentation must not wait for a member that is down.
+    "defrag-waits": Scenario(
+        "existing 3.6 3 full nospace:m1 page:m2 visit:m1",
+        "existing 3.6 3 full nospace:m1 visit:m1"),
+    # The only member is corrupt, and its certificates have expired.
+    "apply-refused": Scenario(
+        "kubeadm 3.6 1 full page:m1 expired:m1",
+        "kubeadm 3.6 1 full page:m1"),
+    # A learner that never started must be removed before another member can rejoin.
+    "rejoin-refused": Scenario(
+        "existing 3.6 3 full learner-added:m1 page:m2 visit:m2",
+        "existing 3.6 3 full learner-added:m1 page:m2 visit:m1"),
+    # A corrupt member is cut off from two that serve. It must not found a second cluster.
+    "cut-off-and-corrupt": Scenario("existing 3.5 3 full cut:m1 page:m1 visit:m1"),
+    # Two intact members lack quorum only because of a firewall.
+    "peer-port-blocked": Scenario("existing 3.6 3 full blocked:m2 gone:m3 visit:m1"),
+    # Only the backup is left.
+    "all-data-lost": Scenario(
+        "existing 3.5 3 full deletions backup wiped:m1+wiped:m2+gone:m3 visit:m1"),
+    # The operator starts on an empty node and has a backup, but another disk has newer data.
+    "backup-is-older": Scenario(
+        "existing 3.6 3 full backup wiped:m1+stopped:m2+gone:m3 visit:m1"),
+    # The database is rebuilt from the WAL, and deleted keys must stay deleted.
+    "deleted-keys-stay-deleted": Scenario("existing 3.5 1 full deletions db-missing:m1"),
+}

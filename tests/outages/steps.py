@@ -1,0 +1,243 @@
+"""How the operator carries out what is printed. README.md lists every form that is understood."""
+
+import itertools
+import re
+import shutil
+
+from answers import COMMAND, PLACE, Answer, bare, is_placed, verb_of, without_number
+from etcdlab.supervisors import MANIFEST
+
+MAX_DEPTH = 5  # of commands that were printed by printed commands
+# These replace the ten minutes that a person would wait.
+REJOIN_SECONDS, ETCDCTL_SECONDS = 40, 10
+REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
+BACKUP = "/root/backup.db"
+
+STOP_COMMANDS = ("systemctl stop etcd", f"mv {MANIFEST} /root/")
+ACCEPTS_LOSS = re.compile(r"--accept-(loss|cut-tail)\b")
+SAVED_FILE = re.compile(r" > (\S+\.json)$")
+CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
+ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only member)\b")
+ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
+NEEDS_NO_ACTION = re.compile(
+    r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
+    r"|restart the API servers")
+
+
+def _unattended(command):
+    """Returns the command as it is typed by somebody who does not wait for prompts."""
+    verb = verb_of(command)
+    if verb in ("apply", "rejoin", "undo") and "--yes" not in command:
+        command += " --yes"
+    if verb == "rejoin" and "--timeout" not in command:
+        command += f" --timeout {REJOIN_SECONDS}"
+    return command.replace("--command-timeout=10m", f"--command-timeout={ETCDCTL_SECONDS}s")
+
+
+def _reason(output):
+    errors = [line for line in output.splitlines() if re.match("[Ee]rror|Failed", line)]
+    return errors[0] if errors else " ".join(output.split())[-200:]
+
+
+def _is_not_apply(item):
+    return verb_of(bare(item)) != "apply"
+
+
+def _only_reads(command):
+    return verb_of(command) in ("plan", "compare") or command.startswith(("du ", "tail "))
+
+
+class Steps:
+    def __init__(self, consoles, backup):
+        """`backup` is the path of the operator's snapshot file, or None."""
+        self._consoles, self._rack, self._record = consoles, consoles.rack, consoles.record
+        self._backup = backup
+        self._saved = {}  # the machine that has each file to be compared; None if it is gone
+        self._depth = 0
+        self.sent_to = None  # the machine on which the operator was told to run diagnose
+
+    def named(self, text):
+        return [machine for machine in self._rack.machines
+                if re.search(rf"\b({machine.name}|{re.escape(machine.address)})\b", text)]
+
+    # Whole answers
+
+    def choose(self, machine, answer):
+        """Returns the items to carry out, after a truthful reply to the answer's question."""
+        self._record.unasked += [item for item in answer["next"] if "--accept" in item]
+        overrides = [item for item in answer["override"] if "--accept " not in item]
+        items = answer["next"] or overrides or answer["what next"]
+        if answer["question"]:
+            is_yes = self._reply(machine, answer.text("question"))
+            print(f"\n== the operator answers {'yes' if is_yes else 'no'}")
+            if is_yes:
+                items = answer["if yes"] or items
+            else:
+                # --yes would answer the same question at the prompt of apply.
+                items = list(itertools.takewhile(_is_not_apply, items))
+        return answer["first"] + items
+
+    def _reply(self, machine, question):
+        """The operator knows which machines are gone, and nothing else."""
+        if not ABOUT_LOST_MACHINES.search(question):
+            self._note_unclear(question)
+            return False
+        subjects = self.named(question)
+        if ABOUT_ALL_OTHERS.search(question):
+            subjects = [each for each in self._rack.machines if each is not machine]
+        return not any(subject.is_on for subject in subjects)
+
+    def carry_out(self, machine, items, is_plan=False):
+        """`is_plan` says that the items are the whole way to a healthy cluster."""
+        for item, following in zip(items, [*items[1:], ""]):
+            if item.endswith(":") and is_placed(following):
+                self._read_heading(machine, item)
+                continue
+            place, text = self._place(machine, without_number(item), is_plan)
+            if not place:
+                continue
+            if not is_plan or verb_of(text) != "apply":
+                self.do(place, text)
+            elif not self.paste(place, text, is_in_plan=True):
+                return
+
+    def _place(self, machine, item, is_plan):
+        """Returns the item's machine, or None if that is gone, and the rest of the item."""
+        placed = PLACE.match(item)
+        if not placed or not placed["machine"]:
+            return machine, bare(item)
+        there, text = next(iter(self.named(placed["machine"])), None), bare(item)
+        if verb_of(text) == "rejoin" and not is_plan:
+            self._consoles.bring_back([there])
+        if there and there.is_on:
+            return there, text
+        if saved := SAVED_FILE.search(text):
+            self._saved[saved[1]] = None
+        return None, text
+
+    # Sentences
+
+    def _read_heading(self, machine, heading):
+        """The commands below a heading say how it is done, except for these."""
+        if CHECK_NETWORK.search(heading):
+            self._consoles.repair_network()
+        if re.match(r"free (up|some) space|copy the files", without_number(heading)):
+            self.do(machine, without_number(heading))
+
+    def do(self, machine, text):
+        consoles = self._consoles
+        if text in STOP_COMMANDS:
+            consoles.stop_etcd([machine])
+        elif COMMAND.match(text):
+            self.paste(machine, text)
+        elif CHECK_NETWORK.search(text):
+            consoles.repair_network()
+            self._do_by_hand(machine, text)
+        elif not (self._do_by_hand(machine, text) or text.endswith(":")
+                  or NEEDS_NO_ACTION.match(text)):
+            self._note_unclear(text)
+
+    def _do_by_hand(self, machine, text):
+        """Returns whether the sentence was understood."""
+        consoles = self._consoles
+        if found := re.fullmatch(r"on each control plane node: (.*)", text):
+            for each in self._rack.switched_on():
+                self.paste(each, found[1])
+        elif found := re.search(
+                r"\b(?:start|stop) (?:etcd|it)[^:;]*: ((?:systemctl|mv) .*?)(?:$|[;,] )", text):
+            self.do(machine, found[1])
+        elif found := re.match(r"start etcd on (.*)", text):
+            consoles.start_etcd(self.named(found[1]))
+        elif found := re.search(r"restart etcd on ([^;]*)|restart it$", text):
+            whom = found[1] or ""
+            machines = self._rack.machines if whom.startswith("every member") else self.named(whom)
+            consoles.stop_etcd(machines or [machine])
+            consoles.start_etcd(machines or [machine])
+        elif text.startswith("copy the files"):
+            self._copy_saved_files(machine)
+        elif re.match(r"free (up|some) space", text):
+            consoles.free_space(machine)
+        elif re.match(r"remove .*force-new-cluster", text):
+            consoles.remove_force_flag(machine)
+        elif text.startswith("wait"):
+            consoles.wait(machine)
+        else:
+            return False
+        return True
+
+    def _copy_saved_files(self, here):
+        for name, machine in self._saved.items():
+            if machine not in (None, here):
+                print(f"\n== {name} is copied from {machine.name} to {here.name}")
+                shutil.copy(machine.path("/root") / name, here.path("/root") / name)
+
+    def _note_unclear(self, text):
+        print(f"\n== not understood: {text}")
+        self._record.unclear.append(text)
+
+    # Commands
+
+    def paste(self, machine, command, is_in_plan=False):
+        """Types a command and follows its output. Returns whether it, or its override, worked."""
+        if command.startswith("etcdctl()"):
+            self._consoles.define_function(command)
+        elif saved := SAVED_FILE.search(command):
+            self._save(machine, command, saved[1])
+        elif verb_of(command) == "diagnose":
+            self.sent_to = machine
+        elif "BACKUP" in command and not self._backup:
+            print(f"\n== not typed on {machine.name}, for lack of a backup: {command}")
+            return False
+        else:
+            return self._run(machine, self._fill_in(machine, command), is_in_plan)
+        return True
+
+    def _save(self, machine, command, name):
+        status, _ = self._consoles.type(machine, command)
+        self._saved[name] = machine
+        if status not in (0, 1):  # diagnose exits with 1 if something needs attention.
+            self._record.failed.append(f"{machine.name}# {command}: exit {status}")
+
+    def _fill_in(self, machine, command):
+        if "BACKUP" in command:
+            shutil.copy(self._backup, machine.path(BACKUP))
+            command = command.replace("BACKUP", BACKUP)
+        if verb_of(command) == "compare":
+            missing = {name for name, source in self._saved.items() if source is None}
+            command = " ".join(word for word in command.split() if word not in missing)
+            self._saved = {}
+        return _unattended(command)
+
+    def _run(self, machine, command, is_in_plan):
+        verb, repairs = verb_of(command), self._record.repairs
+        status, output = self._consoles.type(machine, command)
+        answer = Answer(output)
+        items = self.choose(machine, answer) if verb else []
+        self._record_effect(machine, command, status, output)
+        has_way_on = any(map(verb_of, items)) or (verb == "compare" and answer["next"])
+        if status != 0 and not has_way_on:
+            self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
+        if not _only_reads(command) and not (verb and status in REFUSED):
+            self._consoles.let_settle(f"{machine.name}# {command}")
+        # After an apply that is one step of a plan, the operator goes on with that plan.
+        if self._depth < MAX_DEPTH and not (is_in_plan and status == 0):
+            self._depth += 1
+            self.carry_out(machine, items, is_plan=is_in_plan or verb == "compare")
+            self._depth -= 1
+        return status == 0 or self._record.repairs > repairs
+
+    def _record_effect(self, machine, command, status, output):
+        verb, record = verb_of(command), self._record
+        if verb not in ("apply", "rejoin"):
+            return
+        if ACCEPTS_LOSS.search(command) and status not in REFUSED:
+            record.consents.append((verb, machine.name))
+        if status != 0 or "nothing to do" in " ".join(output.split()):
+            return
+        record.repairs += 1
+        if verb == "apply":
+            record.applied.append(machine.name)
+            if "--from" in command:
+                record.restored.append(machine.name)
+        elif machine is self._consoles.newcomer:
+            self._consoles.newcomer = None
