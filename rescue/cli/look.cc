@@ -6,7 +6,7 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/watched_view.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/changing_files.h"
 #include "rescue/report/disk.h"
 #include "rescue/session/open_file.h"
 
@@ -30,7 +30,7 @@ Status Looking::Beside(PlaceWords words, Look look) {
                                           request.log_directory));
   // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
   Result<std::string> read;
-  (void)live::LookBeside(target, {}, [&] {
+  (void)live::ReadConsistently(target, [&] {
     read = look(target);
     return read || !IsReadError(read.error());
   });
@@ -86,10 +86,10 @@ int LookAtBackend(const PlaceWords& words, const char* name,
     if (!while_running) return looking.Into(words, read);
     return looking.Beside(words, [&](const datadir::Target& target) -> Result<std::string> {
       Result<std::string> done;
-      if (live::LookBeside(target, {}, [&] { return (done = read(target)).has_value(); })) {
+      if (live::ReadConsistently(target, [&] { return (done = read(target)).has_value(); })) {
         return done;
       }
-      return live::WritesTooMuch(target, {});
+      return live::WritesTooMuch(target);
     });
   });
 }

@@ -181,22 +181,47 @@ Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path,
   return FailErrno("lock", path, errno);
 }
 
+Result<UniqueFd> LockDirectory(const DataPlaces& places) {
+  ASSIGN_OR_RETURN(UniqueFd fd, places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
+  if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return fd;
+  return Fail(ErrorKind::kRefused, "in-use",
+              "cannot lock the data directory: another etcd-rescue process is using it",
+              "wait for that process to finish");
+}
+
+Fact IsLocked(const DataPlaces& places, std::string_view database) {
+  const auto fd = places.directory->OpenDescriptor(database, O_RDONLY);
+  if (!fd) return IsNotFound(fd.error()) ? Fact::No() : Fact::Unknown();
+  if (::flock(fd->get(), LOCK_SH | LOCK_NB) == 0) return Fact::No();
+  return errno == EWOULDBLOCK ? Fact::Yes() : Fact::Unknown();
+}
+
+// The database is released after the WAL. An etcd that waits for the database locks the WAL next,
+// and exits if that fails.
+void DataLock::Release() noexcept {
+  while (!held_.empty()) held_.pop_back();
+}
+
+DataLock& DataLock::operator=(DataLock&& other) noexcept {
+  if (this != &other) {
+    Release();
+    held_.swap(other.held_);
+  }
+  return *this;
+}
+
 Result<DataLock> DataLock::Take(const DataPlaces& places, Kind kind) {
   DataLock lock;
   if (kind == Kind::kExclusive) {
-    // Keeps a second run of this program away where there is no backend yet.
-    ASSIGN_OR_RETURN(UniqueFd directory,
-                     places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
-    if (::flock(directory.get(), LOCK_EX | LOCK_NB) != 0) {
-      return Fail(ErrorKind::kRefused, "in-use",
-                  "cannot lock the data directory: another etcd-rescue process is using it",
-                  "wait for that process to finish");
-    }
+    // There may be no database to lock yet.
+    ASSIGN_OR_RETURN(UniqueFd directory, LockDirectory(places));
     lock.held_.push_back(std::move(directory));
   }
   std::vector<std::string> backends = {std::string(etcd::kBackendPath)};
-  // One that was received may take the other's place.
-  if (const auto snaps = raftlog::ListSnaps(*places.directory, etcd::kSnapDirectory)) {
+  // A database that was received from the leader may replace the current one.
+  const auto snaps = raftlog::ListSnaps(*places.directory, etcd::kSnapDirectory);
+  if (!snaps && !IsNotFound(snaps.error())) return Fail(snaps.error());
+  if (snaps) {
     for (const std::uint64_t index : snaps->database_indexes) {
       backends.push_back(JoinPath(etcd::kSnapDirectory, raftlog::FormatSnapDatabaseName(index)));
     }
@@ -417,23 +442,6 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
           "{}{}{}; or, to rescue the specified directory anyway, add --accept other-directory",
           on_disk ? "use --data-dir " : "etcd-rescue plan ", ShellWord(used),
           on_disk ? "" : HowToExchange(layout, used)));
-}
-
-std::function<Status()> NobodyWaits(const DataPlaces& places) {
-  const RealFileSystem& files = *places.directory;
-  auto before = files.IdentityOf(etcd::kBackendPath);
-  return [&files, places, before = std::move(before)]() -> Status {
-    if (!before) return {};
-    const auto now = files.IdentityOf(etcd::kBackendPath);
-    if (now && *now == *before) return {};
-    if (places.kill_waiting_etcd != nullptr) places.kill_waiting_etcd(places);
-    const auto holders = host::HoldersOfFile(before->device, before->inode);
-    if (holders.empty()) return {};
-    return Fail(
-        ErrorKind::kRefused, "in-use",
-        fmt::format("cannot replace {}: {}", etcd::kBackendPath, host::HoldersText(holders)),
-        "stop etcd, which was started while this command was running, then run this command again");
-  };
 }
 
 Status RefuseLinked(const Target& target, const edit::EditList& edits) {

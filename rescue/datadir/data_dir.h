@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/base/base.h"
+#include "rescue/base/fact.h"
 #include "rescue/base/real_file_system.h"
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/plan/plan.h"
@@ -25,8 +26,6 @@ struct DataPlaces {
   const RealFileSystem* log = nullptr;        // rooted at the log's directory; null: member/wal
   std::string log_path;  // as the operator knows it; empty: member/wal in the data directory
   const node::NodeKind* kind = &node::NodeKinds().back();  // how its etcd is stopped and started
-  // Kills an etcd that is waiting for a lock on these files. Null where that is not allowed.
-  void (*kill_waiting_etcd)(const DataPlaces&) = nullptr;
 };
 
 // Keeps an etcd (and a second etcd-rescue) away from a data directory while it lives.
@@ -43,15 +42,22 @@ class DataLock {
 
   DataLock() = default;
   DataLock(DataLock&&) noexcept = default;
-  DataLock& operator=(DataLock&&) noexcept = default;
-  // The backend last: an etcd that waits for it takes the log next, and ends when that is locked.
-  ~DataLock() {
-    while (!held_.empty()) held_.pop_back();
-  }
+  DataLock& operator=(DataLock&& other) noexcept;
+  ~DataLock() { Release(); }
 
  private:
-  std::vector<UniqueFd> held_;
+  void Release() noexcept;
+
+  std::vector<UniqueFd> held_;  // in the order in which they were taken
 };
+
+// Keeps other runs of this program out of the data directory, but not etcd. An exclusive DataLock
+// includes this lock. Error: kRefused "in-use".
+Result<UniqueFd> LockDirectory(const DataPlaces& places);
+
+// Whether an etcd, possibly in another container, has its lock on this database. `database` is a
+// path in the data directory. No if there is no such file.
+Fact IsLocked(const DataPlaces& places, std::string_view database = etcd::kBackendPath);
 
 // The lock by which an etcd that is started waits for this backend.
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
@@ -117,12 +123,6 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options);
 // kRefused "inside-member" when a path leads into the member or its log.
 Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::string_view path,
                     std::string_view shown);
-
-// An etcd that was started meanwhile has the backend open and waits for its lock. When another file
-// has taken that one's place since, it would go on with the old one and lose every write. It is
-// killed if `places` allows that; otherwise error kRefused "in-use". Made before the change, asked
-// after it.
-std::function<Status()> NobodyWaits(const DataPlaces& places);
 
 // A file that has other names would change under these, too, a backup made with `cp -l` for
 // instance: error kRefused "linked" when the edits write into one.

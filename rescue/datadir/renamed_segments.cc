@@ -64,6 +64,7 @@ Result<std::optional<RenamedFile>> Examine(const FileView& data, const std::stri
 
 Result<std::vector<RenamedFile>> FindRenamed(const FileView& data, const etcd::Findings& findings) {
   const auto entries = data.List(etcd::kLogDirectory);
+  if (!entries && !IsNotFound(entries.error())) return Fail(entries.error());
   if (!entries) return std::vector<RenamedFile>();
   std::set<std::uint64_t> present;
   std::vector<RenamedFile> files;

@@ -51,6 +51,7 @@ Status RefuseOverlap(const RealFileSystem& directory, const LogPlace& log) {
   for (const std::string_view path :
        {std::string_view(), std::string_view("member"), etcd::kSnapDirectory}) {
     const auto other = directory.IdentityOf(path);
+    if (!other && !IsNotFound(other.error())) return Fail(other.error());
     if (!other || *other != place) continue;
     return Fail(
         ErrorKind::kRefused, "log-overlaps",
@@ -127,8 +128,9 @@ Result<LogPlace> NamedByNode(const node::Layout& layout, const Open& open) {
       "specify the WAL directory with --wal-dir (use an empty directory if the WAL is lost)");
 }
 
-bool HoldsLog(const FileView& files, std::string_view directory) {
+Result<bool> HoldsLog(const FileView& files, std::string_view directory) {
   const auto entries = files.List(directory);
+  if (!entries && !IsNotFound(entries.error())) return Fail(entries.error());
   return entries && std::ranges::any_of(*entries, [](const DirectoryEntry& entry) {
            return raftlog::ParseSegmentName(entry.name).has_value();
          });
@@ -141,7 +143,8 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
                               const std::string& path, std::string_view root, LogPlace usual,
                               const node::Layout& layout) {
   ASSIGN_OR_RETURN(const bool has_backend, Exists(directory, etcd::kBackendPath));
-  const bool has_log = usual.files ? HoldsLog(*usual.files, "") : HoldsLog(directory, kLogPath);
+  ASSIGN_OR_RETURN(const bool has_log,
+                   usual.files ? HoldsLog(*usual.files, "") : HoldsLog(directory, kLogPath));
   if (has_log || !has_backend) return usual;
   for (const std::string& folder : {JoinPath(path, "member"), path, ParentPath(path)}) {
     const auto entries = files.List(folder);
@@ -149,7 +152,11 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
       const std::string near = JoinPath(folder, entry.name);
       // etcd leaves these behind when it fails to create its first WAL.
       if (entry.name == "wal.tmp" || entry.name.starts_with("wal.broken.")) continue;
-      if (entry.type != FileType::kDirectory || !HoldsLog(files, near)) continue;
+      if (entry.type != FileType::kDirectory) continue;
+      // The neighbors may belong to other users.
+      const auto holds_log = HoldsLog(files, near);
+      if (!holds_log && holds_log.error().code == "io") return Fail(holds_log.error());
+      if (!holds_log.value_or(false)) continue;
       const std::string shown = ShellWord(fmt::format("{}{}", root, near));
       return Fail(
           ErrorKind::kRefused, "log-nearby",
@@ -166,9 +173,10 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
 // A flag that was added, and etcd not started since: then the log is not lost but where it was.
 Result<LogPlace> UnlessEmpty(const RealFileSystem& directory, const node::Layout& layout,
                              LogPlace by_node) {
-  if (HoldsLog(*by_node.files, "") || !HoldsLog(directory, kLogPath)) {
-    return Checked(directory, std::move(by_node));
-  }
+  ASSIGN_OR_RETURN(const bool is_where_named, HoldsLog(*by_node.files, ""));
+  if (is_where_named) return Checked(directory, std::move(by_node));
+  ASSIGN_OR_RETURN(const bool is_in_member, HoldsLog(directory, kLogPath));
+  if (!is_in_member) return Checked(directory, std::move(by_node));
   return Fail(
       ErrorKind::kRefused, "log-in-two-places",
       fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",

@@ -2,7 +2,7 @@
 
 #include "rescue/host/processes.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/host/process.h"
 #include "rescue/node/machine.h"
 #include "rescue/report/steps.h"
 
@@ -25,7 +25,7 @@ ApiServer FindApiServer(const datadir::Target& target) {
   if (!manifests || std::ranges::none_of(*manifests, is_api_server)) return ApiServer::kNone;
   ApiServer state = ApiServer::kBackOff;
   for (const pid_t process : host::ProcessesNamed(kApiServerProgram)) {
-    const auto age = AgeOf(process);
+    const auto age = host::AgeOf(process);
     if (age)
       state = std::max(state, *age < kToReachEtcd ? ApiServer::kStarting : ApiServer::kRunning);
   }

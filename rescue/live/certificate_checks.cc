@@ -3,7 +3,7 @@
 #include <ctime>
 
 #include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/node/machine.h"
 
 namespace rescue::live {
@@ -58,7 +58,9 @@ std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
 std::string CaChangedSinceStart(const datadir::Target& target) {
   if (!target.node || IsCopy(target)) return {};
   const auto ca = target.node->layout.tls.find("peer-trusted-ca-file");
-  const auto age = AgeOf(HolderOf(target).number);
+  LocalEtcd local(target);
+  if (local.Look() != LocalEtcd::State::kRunning) return {};
+  const auto age = host::AgeOf(local.process().id());
   if (ca == target.node->layout.tls.end() || ca->second.empty() || !age) return {};
   const auto status = node::MachineFiles()->Stat(ca->second);
   const auto started = std::chrono::system_clock::now().time_since_epoch() - *age;

@@ -220,6 +220,12 @@ Manifest ArgumentsOf(pid_t process) {
   return ParseManifest(text, arguments.config_file, ManifestForm::kYaml).value_or(arguments);
 }
 
+// etcd looks for these subcommands in its first argument (server/etcdmain/main.go).
+bool IsProxy(pid_t process) {
+  const auto command = ReadWords(fmt::format("/proc/{}/cmdline", process));
+  return command.size() > 1 && (command[1] == "grpc-proxy" || command[1] == "gateway");
+}
+
 std::vector<Running> RunningEtcds() {
   std::vector<Running> running;
   std::error_code error;
@@ -230,6 +236,7 @@ std::vector<Running> RunningEtcds() {
     std::string program;
     if (!std::getline(file, program) || program != "etcd" || !IsOfThisNode(entry.path())) continue;
     const auto process = static_cast<pid_t>(std::stol(name));
+    if (IsProxy(process)) continue;
     Running etcd;
     etcd.process = process;
     etcd.manifest = ArgumentsOf(process);

@@ -17,6 +17,10 @@ std::unique_ptr<FileView> VolumeFiles(const RealFileSystem& volume);
 // What a process was started with, and with --config-file what that says.
 Manifest ArgumentsOf(pid_t process);
 
+// Returns whether the process runs `etcd grpc-proxy` or `etcd gateway`. Such a sidecar is no member,
+// although it often has the member's environment.
+bool IsProxy(pid_t process);
+
 // Those whose files can be seen from here.
 std::vector<Running> RunningEtcds();
 

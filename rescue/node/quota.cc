@@ -26,6 +26,9 @@ std::string QuotaInFile(ManifestForm form, const std::string& file, std::uint64_
 
 std::optional<std::uint64_t> QuotaOf(const Layout* layout) {
   if (layout == nullptr || !layout->etcd) return std::nullopt;
+  // etcd ignores its flags then. The settings of a file that was read have taken their place.
+  const bool has_unread_config = layout->etcd->where.contains("config-file");
+  if (has_unread_config) return std::nullopt;
   const std::string& text = layout->etcd->quota_backend_bytes;
   if (text.empty()) {
     return layout->etcd->shell_command ? std::nullopt : std::optional(kDefaultQuota);

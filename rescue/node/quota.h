@@ -8,8 +8,9 @@ namespace rescue::node {
 // etcd's default (server/storage/quota.go).
 inline constexpr std::uint64_t kDefaultQuota = 2 * kGiB;
 
-// Returns nullopt if the node does not show how etcd is started. A negative value disables the
-// quota, and gives the largest number.
+// Returns the quota of the running etcd, or else the configured one. Returns nullopt if etcd's flags
+// or its configuration file were not seen. A negative value disables the quota, and gives the
+// largest number.
 std::optional<std::uint64_t> QuotaOf(const Layout* layout);
 
 // Returns a quota that leaves a database of this size room to grow.

@@ -28,6 +28,16 @@ TEST_CASE("ReadsTheQuotaAsEtcdDoes") {
   CHECK_FALSE(QuotaOf(nullptr));
 }
 
+TEST_CASE("TheDefaultQuotaCountsOnlyIfTheSettingsWereSeen") {
+  Layout layout;
+  layout.etcd = ManifestOf({"/start.sh"}, {}, "/unit");
+  CHECK_FALSE(QuotaOf(&layout));
+  layout.etcd = ManifestOf({"etcd", "--config-file=/unread.yaml"}, {}, "/unit");
+  CHECK_FALSE(QuotaOf(&layout));
+  layout.etcd = ParseManifest("name: m1\n", "/read.yaml", ManifestForm::kYaml).value();
+  CHECK(QuotaOf(&layout) == kDefaultQuota);
+}
+
 TEST_CASE("NamesThePlaceWhereThisNodeSetsTheQuota") {
   const auto how = [](std::string_view kind, const std::string& file, const std::string& quota) {
     const Layout layout = LayoutWithQuota(kind, file, quota);

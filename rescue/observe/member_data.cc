@@ -8,7 +8,7 @@
 #include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/live/live_members.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/changing_files.h"
 #include "rescue/node/quota.h"
 
 namespace rescue::observe {
@@ -128,7 +128,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   bool gave_up = false;
   const auto deadline = std::chrono::steady_clock::now() + kForRetries;
   std::set<std::pair<std::string, std::uint64_t>> wal_ends;
-  const bool is_unchanged = live::LookBeside(target, {}, [&] {
+  const bool is_unchanged = live::ReadConsistently(target, [&] {
     data.findings = etcd::Inspect(*target.data, options);
     // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
     if (!data.findings && data.findings.error().code == "io") return false;

@@ -9,7 +9,8 @@
 #include "rescue/host/sockets.h"
 #include "rescue/http/message.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/local_etcd.h"
+#include "rescue/node/quota.h"
 #include "rescue/node/address.h"
 #include "rescue/node/machine.h"
 
@@ -102,27 +103,18 @@ NodeView::NodeView(const datadir::Target& target)
 LocalProcess FindProcess(const datadir::Target& target) {
   LocalProcess process;
   if (target.volume != nullptr || !target.data) return process;
-  const live::StuckEtcd holder = live::FindEtcd(target);
-  // This program holds the lock while it plans, and for a moment below.
-  if (holder.number == ::getpid() || holder.name.ends_with("(etcd-rescue)")) return process;
-  if (holder.number == 0) {
-    // The holder may be in another PID namespace.
-    const auto lock = datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kObserve);
-    process.observed.is_running = !lock && lock.error().code == "in-use";
-    return process;
+  live::LocalEtcd local(target);
+  const live::LocalEtcd::State state = local.Look();
+  const host::Process& found = local.process();
+  const auto age = host::AgeOf(found.id());
+  if (state == live::LocalEtcd::State::kForeignHolder) {
+    // This program holds the lock while it plans.
+    if (found.id() == ::getpid() || found.IsNamed("etcd-rescue") || !age) return process;
+    return {.observed = {.lock_holder = found.name(), .lock_holder_id = found.id()}};
   }
-  process.id = holder.number;
-  process.observed.is_running = true;
-  if (const auto age = live::AgeOf(holder.number)) {
-    process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
-  }
-  // A program that embeds etcd has a name of its own, but listens for peers and clients.
-  const auto sockets = host::TcpSocketsOf(holder.number);
-  if (!live::IsEtcd(target, holder) &&
-      !std::ranges::contains(sockets, host::Socket::State::kListens, &host::Socket::state) &&
-      live::AgeOf(holder.number)) {
-    process = {.observed = {.lock_holder = holder.name, .lock_holder_id = holder.number}};
-  }
+  process.id = found.id();
+  process.observed.is_running = found.id() != 0 || local.IsRunning().is_yes();
+  if (age) process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
   return process;
 }
 
@@ -130,7 +122,8 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
                                         bool is_running) {
   constexpr unsigned kEtcd3 = 3;
   causes::Configuration configuration;
-  if (target.data) configuration.quota = live::QuotaOf(target);
+  configuration.quota =
+      node::QuotaOf(target.node ? &target.node->layout : nullptr).value_or(node::kDefaultQuota);
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   const std::string& file = target.node->layout.manifest;

@@ -2,14 +2,10 @@
 
 #include <fcntl.h>
 #include <spawn.h>
-#include <sys/file.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <csignal>
-
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/local_etcd.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -34,17 +30,17 @@ bool RunQuietly(std::vector<std::string> words) {
 
 }  // namespace
 
-bool IsDatabaseLocked(const datadir::Target& target, const std::string& database) {
-  const auto fd = target.places.directory->OpenDescriptor(database, O_RDONLY);
-  return fd && ::flock(fd->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-}
-
-void KillEtcd(const datadir::Target& target) {
-  const live::StuckEtcd holder = live::HolderOf(target);
-  if (holder.process && live::IsEtcd(target, holder)) {
-    (void)::syscall(SYS_pidfd_send_signal, holder.process.get(), SIGKILL, nullptr, 0);
+// bbolt retries a lock every 50 ms, so an etcd that waits for it shows at the second look.
+Status StopEtcd(const datadir::Target& target, const std::string& database, Waiter waiter) {
+  live::LocalEtcd local(target, database);
+  for (int unlocked = 0;;) {
+    RETURN_IF_ERROR(local.Stop(live::LocalEtcd::Scope::kAll));
+    unlocked = datadir::IsLocked(target.places, database).is_no() ? unlocked + 1 : 0;
+    if (unlocked == 2) return {};
+    RETURN_IF_ERROR(
+        waiter.Wait("the old database is still locked; if etcd runs in another container, restart "
+                    "that container"));
   }
-  live::KillWaitingEtcd(target.places);
 }
 
 std::string SystemdUnitOf(const datadir::Target& target) {

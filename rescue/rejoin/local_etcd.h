@@ -3,15 +3,13 @@
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
+#include "rescue/rejoin/waiter.h"
 
 namespace rescue::rejoin {
 
-// `database` is a path in the data directory.
-bool IsDatabaseLocked(const datadir::Target& target, const std::string& database);
-
-// Sends SIGKILL to every visible etcd that was started on the data directory. After SIGTERM, etcd
-// would exit with status 0, and many supervisors would not restart it.
-void KillEtcd(const datadir::Target& target);
+// Kills every visible etcd that uses the data directory, and waits until `database`, a path in that
+// directory, is no longer locked.
+Status StopEtcd(const datadir::Target& target, const std::string& database, Waiter waiter);
 
 // Returns the systemd unit that runs etcd, or an empty string if there is none or no systemd.
 std::string SystemdUnitOf(const datadir::Target& target);

@@ -113,7 +113,7 @@ void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
 Status ReadData(Machine& machine) {
   const FileView& data = *machine.target.data;
   LocalMember& local = machine.local;
-  local.is_running = IsDatabaseLocked(machine.target, std::string(etcd::kBackendPath));
+  local.is_running = datadir::IsLocked(machine.target.places).is_yes();
   if (const auto unfinished = ReadUnfinished(data)) {
     if (local.name.empty()) local.name = unfinished->marker.name;
     if (!local.is_configured) local.peer_urls = unfinished->marker.peer_urls;

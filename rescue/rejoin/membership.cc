@@ -157,7 +157,7 @@ Status Membership::WaitUntilCaughtUp(std::uint64_t id, const datadir::Target& ta
     const MemberStatus& leader = *cluster.leader().status;
     const std::uint64_t bytes = ReceivedBytes(*target.data);
     note(bytes, most_bytes);
-    if (!IsDatabaseLocked(target, std::string(etcd::kBackendPath))) {
+    if (datadir::IsLocked(target.places).is_no()) {
       return NotYet("etcd is not running: " + HowToStart(target));
     }
     // etcd serves clients only after it has applied the entry that publishes its client URLs.

@@ -1,8 +1,5 @@
 #include "rescue/rejoin/rejoin.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include <filesystem>
 
 #include "rescue/base/whole_file.h"
@@ -16,29 +13,6 @@ namespace {
 
 // etcd preallocates the next WAL segment while it writes the current one.
 constexpr std::uint64_t kWalBytes = std::uint64_t{2} * 64'000'000;
-
-// Keeps other runs of this program away, like datadir::DataLock.
-Result<UniqueFd> LockDirectory(const datadir::Target& target) {
-  ASSIGN_OR_RETURN(UniqueFd fd,
-                   target.places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
-  if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return fd;
-  return Fail(ErrorKind::kRefused, "in-use",
-              "cannot lock the data directory: another etcd-rescue process is using it",
-              "wait until it has finished");
-}
-
-// bbolt retries a lock every 50 ms, so an etcd that waits for it shows at the second look.
-Status StopEtcd(const datadir::Target& target, const std::string& database, Waiter waiter) {
-  for (int unlocked = 0; unlocked < 2;) {
-    KillEtcd(target);
-    unlocked = IsDatabaseLocked(target, database) ? 0 : unlocked + 1;
-    if (unlocked == 2) break;
-    RETURN_IF_ERROR(
-        waiter.Wait("the old database is still locked; if etcd runs in another container, restart "
-                    "that container"));
-  }
-  return {};
-}
 
 // Each directory gets the owner of its parent, which is the user that etcd would create it as.
 Status MakeLikeParent(const std::filesystem::path& directory) {
@@ -150,7 +124,7 @@ Status Rejoin::Execute(const Progress& progress) {
   const Plan& plan = *outcome_.plan;
   RETURN_IF_ERROR(CreateDirectory());
   const datadir::Target& target = machine_.target;
-  ASSIGN_OR_RETURN(const UniqueFd lock, LockDirectory(target));
+  ASSIGN_OR_RETURN(const UniqueFd lock, datadir::LockDirectory(target.places));
   MemberFiles files(*target.data, target.places.log != nullptr);
   Membership membership(*client_, *watcher_, plan, Waiter(progress, request_.timeout));
 

@@ -201,7 +201,9 @@ Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
   const SignalsWait until_written;
   ASSIGN_OR_RETURN(const UniqueFd esp, MountEsp(device, /*writable=*/true));
   const std::string path = PathIn(esp, kBlobOnEsp);
-  if (!replace && ::access(path.c_str(), F_OK) == 0) {
+  const bool exists = ::access(path.c_str(), F_OK) == 0;
+  if (!exists && errno != ENOENT) return FailEsp("write to", errno);
+  if (exists && !replace) {
     return Fail(ErrorKind::kRefused, "exists",
                 fmt::format("cannot write {} on the EFI system partition: the file already exists",
                             kBlobOnEsp),

@@ -1,6 +1,6 @@
-// A data directory of this machine, under the locks that etcd itself takes. Where an etcd runs that
-// has lost all others, it is read beside it, and the etcd is ended for the write (live/stop_etcd.h).
-// If etcd is in a crash loop, the locks are taken between two of its starts.
+// A data directory of this machine, under the locks that etcd itself takes. A running etcd is left
+// alone while its files are read, and is killed for the write (live/local_etcd.h). If etcd is in a
+// crash loop, the locks are taken between two of its starts.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,7 +11,8 @@
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/live/live_members.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/changing_files.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/report/answer.h"
 #include "rescue/session/place.h"
@@ -43,11 +44,11 @@ bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
   return NeedsPlan(command) && (is_in_place || HasMovedManifest(target));
 }
 
-std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::StuckEtcd& etcd,
+std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::LocalEtcd& local,
                                      std::string_view reason) {
   const std::string_view stop = target.places.kind->stop;
   return Fail(ErrorKind::kRefused, "etcd-runs",
-              fmt::format("cannot change the data while {} is running: {}", etcd.name, reason),
+              fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
               fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
@@ -106,22 +107,28 @@ class Directory final : public Place {
   Status Read(const std::function<Status(const Context& context)>& read) override;
   void LetGo() override {
     is_open_ = false;
-    lock_ = {};
+    Unlock();
     made_.Remove();
   }
   Result<bool> OpenToWrite() override;
   Status Close(Status done) override;
 
  private:
-  // Takes the locks, or finds the etcd that has them and may be ended.
+  // Takes the locks, or finds the running etcd that has them.
   Status Lock();
-  Status RefuseToEnd(const live::StuckEtcd& etcd) const;
+  Status TakeOver();
+  Status RefuseToKill() const;
   Status RefuseTooLate() const;
+  Status StopWaitingEtcd();
+  void Unlock() {
+    lock_ = {};
+    is_locked_ = false;
+  }
 
   bool is_open_ = false;
-  bool has_crashed_ = false;  // an etcd exited while this run was waiting for it
+  bool is_locked_ = false;  // an open directory that is not locked is read beside a running etcd
   MadeDirectory made_;
-  std::optional<live::StuckEtcd> etcd_;
+  std::optional<live::LocalEtcd> local_;  // set once the directory has been opened
   datadir::DataLock lock_;
 };
 
@@ -137,7 +144,7 @@ Status Directory::OpenToLook() {
         live::RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
   }
   ASSIGN_OR_RETURN(target_, std::move(opened));
-  if (!request.change.leave_running) target_.places.kill_waiting_etcd = live::KillWaitingEtcd;
+  if (!local_) local_.emplace(target_);
   // Before an etcd that runs is looked at: without certificates it waits, too.
   if (NeedsPlan(request.command)) {
     RETURN_IF_ERROR(live::RefuseEndedCertificates(target_, request.change.options));
@@ -152,59 +159,51 @@ Status Directory::Lock() {
                                                 : datadir::DataLock::Kind::kObserve;
   const auto began = steady_clock::now();
   while (true) {
-    etcd_.reset();
     context_.outcome.running.clear();
     Status done;
     {
       auto lock = datadir::DataLock::Take(target_.places, kind);
-      // In a crash loop, the next etcd may be starting already. It waits for the lock.
-      done = !lock ? Fail(lock.error()) : has_crashed_ ? Status() : live::RefuseStarted(target_);
+      done = lock ? local_->RefuseStarting() : Fail(lock.error());
       if (done) {
         lock_ = *std::move(lock);
+        is_locked_ = true;
         return {};
       }
     }
-    RETURN_IF_ERROR(RefuseTooLate());
+    const live::LocalEtcd::State state = local_->Look();
+    if (state == live::LocalEtcd::State::kRunning) RETURN_IF_ERROR(RefuseTooLate());
     const auto waited = steady_clock::now() - began;
     if (done.error().code != "in-use" || request.change.leave_running || waited > kToFindGap) {
       return done;
     }
     RETURN_IF_ERROR(CheckNotCancelled(context_));
-    const live::StuckEtcd holder = live::FindEtcd(target_);
-    if (holder.number == 0) {
-      if (waited > kToFindHolder && !has_crashed_) return done;
+    if (local_->process().id() == 0) {
+      if (waited > kToFindHolder && !local_->has_crashed()) return done;
       std::this_thread::sleep_for(kBetweenTries);
-      continue;
-    }
-    if (WorksBesideEtcd(request, target_)) {
-      // A restore from a backup starts a separate cluster, so live members do not prevent its plan.
-      const bool only_looks = request.command == Command::kInspect ||
-                              (request.command == Command::kPlan && RestoresBackup(request));
-      ASSIGN_OR_RETURN(etcd_, live::FindStuckEtcd(target_, only_looks));
-    } else if (!live::WaitForCrash(target_, holder)) {
+    } else if (WorksBesideEtcd(request, target_)) {
+      ASSIGN_OR_RETURN(const bool runs, local_->WaitUntilSettled());
+      if (!runs) continue;
+      context_.outcome.running = local_->process().name();
+      return {};
+    } else if (!local_->WaitForCrash()) {
       return done;
     }
-    if (etcd_) {
-      context_.outcome.running = etcd_->name;
-      return {};
-    }
-    has_crashed_ = has_crashed_ || live::IsEtcd(target_, holder);
   }
 }
 
 Status Directory::Read(const std::function<Status(const Context& context)>& read) {
-  if (!etcd_) return read(context_);
+  if (is_locked_) return read(context_);
   Request request = context_.request;
   Unsaid unsaid(context_.observer);
   Outcome outcome;
   Status done;
-  const bool counts = live::LookBeside(target_, *etcd_, [&] {
+  const bool counts = live::ReadConsistently(target_, [&] {
     outcome = context_.outcome;
     done = read({request, unsaid, outcome});
     request.quick = true;  // takes longer than the pause between two writes
     return done && SeemsWhole(outcome);
   });
-  if (!counts) return live::WritesTooMuch(target_, *etcd_);
+  if (!counts) return live::WritesTooMuch(target_, local_->process().name());
   for (std::size_t i = context_.outcome.stages.size(); i < outcome.stages.size(); ++i) {
     context_.observer.Ended(outcome.stages[i]);
   }
@@ -218,7 +217,7 @@ Status Directory::RefuseTooLate() const {
   const Request& request = context_.request;
   const Command command = request.before_undo ? Command::kUndo : request.command;
   const bool looks_back = command == Command::kVerify || command == Command::kUndo;
-  if (!looks_back || live::HolderOf(target_).number == 0) return {};
+  if (!looks_back) return {};
   ASSIGN_OR_RETURN(const auto journals, edit::ListJournals(*target_.data, *target_.journal.files,
                                                            target_.journal.directory));
   const bool was_rescued = !journals.empty() && !journals.back().can_undo &&
@@ -230,13 +229,39 @@ Status Directory::RefuseTooLate() const {
               "run `etcd-rescue next` to see the remaining steps; the recovery stays in effect");
 }
 
-Status Directory::RefuseToEnd(const live::StuckEtcd& etcd) const {
+Status Directory::RefuseToKill() const {
   if (HasMovedManifest(target_)) return {};
   const auto& plan = context_.outcome.plan;
-  if (plan && !report::CanTakeOver(*plan))
-    return MustBeStopped(target_, etcd, "etcd would not notice the new WAL");
-  if (etcd.alone())
-    return MustBeStopped(target_, etcd, "etcd already runs as a single-member cluster");
+  if (plan && !report::CanTakeOver(*plan)) {
+    return MustBeStopped(target_, *local_, "etcd would not notice the new WAL");
+  }
+  if (local_->is_alone()) {
+    return MustBeStopped(target_, *local_, "etcd already runs as a single-member cluster");
+  }
+  return {};
+}
+
+// Kills the running etcd, and takes the locks before its successor does.
+Status Directory::TakeOver() {
+  const auto deadline = steady_clock::now() + kToFindGap;
+  while (!is_locked_) {
+    if (Status may_kill = RefuseToKill(); !may_kill) {
+      if (!local_->WaitForCrash()) return may_kill;
+      RETURN_IF_ERROR(Lock());
+      continue;
+    }
+    RETURN_IF_ERROR(local_->Stop(live::LocalEtcd::Scope::kIsolated));
+    auto lock = datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive);
+    if (lock) {
+      lock_ = *std::move(lock);
+      is_locked_ = true;
+      context_.outcome.ended_at = std::time(nullptr);
+    } else if (lock.error().code != "in-use" || steady_clock::now() > deadline) {
+      return Fail(std::move(lock).error());
+    } else {
+      RETURN_IF_ERROR(Lock());  // the next etcd was quicker
+    }
+  }
   return {};
 }
 
@@ -244,32 +269,27 @@ Result<bool> Directory::OpenToWrite() {
   const bool was_open = is_open_;
   if (!was_open) RETURN_IF_ERROR(OpenToLook());
   // The last moment to see an etcd that was started meanwhile.
-  const bool locked = !etcd_;
-  const bool same = locked && (has_crashed_ || live::RefuseStarted(target_));
-  if (locked && !same) {
-    lock_ = {};
+  const bool is_unchanged = is_locked_ && local_->RefuseStarting();
+  if (is_locked_ && !is_unchanged) {
+    Unlock();
     RETURN_IF_ERROR(Lock());
   }
   RETURN_IF_ERROR(BeginWriting(context_));
-  const auto deadline = steady_clock::now() + kToFindGap;
-  while (etcd_) {
-    if (Status may_end = RefuseToEnd(*etcd_); !may_end) {
-      if (!live::WaitForCrash(target_, *etcd_)) return Fail(std::move(may_end).error());
-      has_crashed_ = true;
-      RETURN_IF_ERROR(Lock());
-      continue;
-    }
-    auto lock = live::TakeOver(target_, *etcd_);
-    if (lock) {
-      lock_ = *std::move(lock);
-      context_.outcome.ended_at = std::time(nullptr);
-      break;
-    }
-    if (lock.error().code != "in-use" || steady_clock::now() > deadline)
-      return Fail(std::move(lock).error());
-    RETURN_IF_ERROR(Lock());  // the next etcd was quicker
-  }
-  return !was_open || !same;
+  RETURN_IF_ERROR(TakeOver());
+  return !was_open || !is_unchanged;
+}
+
+// The successor of an etcd that crashed or was killed is waiting for the lock, and may have seen
+// files that were replaced since.
+Status Directory::StopWaitingEtcd() {
+  const Outcome& outcome = context_.outcome;
+  const bool is_in_place = outcome.plan && report::CanTakeOver(*outcome.plan);
+  const bool has_successor = local_ && (local_->has_crashed() || outcome.ended_at != 0);
+  if (!has_successor || !WritesData(context_.request.command) || is_in_place) return {};
+  Status stopped = local_->Stop(live::LocalEtcd::Scope::kWaiting);
+  if (stopped) return {};
+  return Fail(ErrorKind::kVerificationFailed, stopped.error().code, stopped.error().message,
+              "the change was written; restart etcd now, because it has seen the old files");
 }
 
 Status Directory::Close(Status done) {
@@ -277,19 +297,14 @@ Status Directory::Close(Status done) {
   // Another run that came between works in it now.
   if (applied || (!done && done.error().code == "in-use")) made_.Keep();
   Outcome& outcome = context_.outcome;
-  // The next etcd of a crash loop is waiting for the lock, and has seen files that were replaced.
-  const bool is_in_place = outcome.plan && report::CanTakeOver(*outcome.plan);
-  if ((has_crashed_ || outcome.ended_at != 0) && WritesData(context_.request.command) &&
-      !is_in_place) {
-    live::KillWaitingEtcd(target_.places);
-  }
+  if (Status stopped = StopWaitingEtcd(); done && !stopped) return stopped;
   if (!applied || outcome.ended_at == 0) return done;
   if (target_.node && target_.node->layout.stays_stopped) {
     outcome.leads = false;
     return done;
   }
   const std::uint64_t term = live::NewestTerm(target_);
-  lock_ = {};
+  Unlock();
   return context_.Do(Stage::kStart, [&]() -> Result<std::string> {
     outcome.leads = live::WaitUntilItLeads(target_, term);
     outcome.started_at = std::time(nullptr);

@@ -12,6 +12,7 @@
 #include "rescue/edit/overlay.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/steps.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/compaction_checks.h"
@@ -286,7 +287,7 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::
   LockedBuild locked(builder, *target.places.directory, "snap/db", lock);
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
-                             datadir::NobodyWaits(target.places));
+                             live::CheckNoEtcdWaits(target, !context.request.change.leave_running));
   context.outcome.built = builder.built();
   if (!applied) return Fail(std::move(applied).error());
   const backup::Built& built = builder.built();

@@ -6,6 +6,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/node/address.h"
 #include "rescue/report/compaction_text.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/compaction_checks.h"
@@ -248,7 +249,7 @@ Result<std::string> FromItself::Apply(const Context& context, const datadir::Tar
   ASSIGN_OR_RETURN(context.outcome.applied,
                    edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                                plan.edits, std::string(etcd::Name(plan.strategy)), builder,
-                               datadir::NobodyWaits(target.places)));
+                               live::CheckNoEtcdWaits(target, !context.request.change.leave_running)));
   return ApplyText(*context.outcome.applied, target);
 }
 

@@ -14,7 +14,8 @@
 #include "rescue/datadir/renamed_segments.h"
 #include "rescue/live/live_members.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/live/stop_etcd.h"
+#include "rescue/live/changing_files.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/answer.h"
@@ -44,9 +45,9 @@ Status Verify(const Context& context, const datadir::Target& target, bool check_
   return context.Do(Stage::kVerify, [&]() -> Result<std::string> {
     Result<etcd::BootVerdict> verified;
     // An etcd that restarts in a loop may already be running on files that were replaced.
-    (void)live::LookBeside(target, {}, [&] {
+    (void)live::ReadConsistently(target, [&] {
       verified = VerifyData(context, target, check_backend);
-      return verified || target.volume != nullptr || live::RefuseStarted(target);
+      return verified || target.volume != nullptr || live::LocalEtcd(target).RefuseStarting();
     });
     ASSIGN_OR_RETURN(context.outcome.verdict, std::move(verified));
     RETURN_IF_ERROR(NoteJournals(context, target));

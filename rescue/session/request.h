@@ -45,7 +45,7 @@ struct ChangeRequest {
   // whatever the options lead to. Of several etcds on a disk: "PLAN+PLAN".
   std::string confirmed_plan = {};
   // When an etcd without a leader runs on the data directory: refuse, instead of planning beside it
-  // and ending it for an apply (live/stop_etcd.h), which only strategy force-new-cluster does.
+  // and ending it for an apply (live/local_etcd.h), which only strategy force-new-cluster does.
   bool leave_running = false;
   bool keep_report = true;  // beside the journal, after an apply
 
