@@ -3,6 +3,7 @@
 #include "rescue/bolt/format.h"
 #include "rescue/bolt/meta.h"
 #include "rescue/edit/overlay.h"
+#include "rescue/edit/unchanged.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::datadir {
@@ -152,7 +153,13 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
     Interrupted found;
     found.journal = journal->name;
     found.former_names = FormerNames(journal->edits);
-    if (!found.former_names.empty()) return found;
+    if (found.former_names.empty()) continue;
+    // The guard may be that of another change, or may have been truncated to make room.
+    ASSIGN_OR_RETURN(const bool are_original,
+                     edit::AreOriginalFiles(*target.data, *target.journal.files,
+                                            JoinPath(target.journal.directory, journal->name),
+                                            found.former_names));
+    if (are_original) return found;
   }
   return std::nullopt;
 }

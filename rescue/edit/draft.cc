@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kHashPiece = 1 << 20;
 // Room for what BILT and DONE say about the files of a directory that is built: a few files.
 constexpr std::uint64_t kBuiltBytes = std::uint64_t{16} << 10;
-constexpr std::size_t kMostWitnesses = 1000;
+constexpr std::size_t kMostWitnesses = 1000;  // in each directory
 
 std::unexpected<Error> TooLarge(std::string_view what) {
   return Fail(ErrorKind::kRefused, "plan-too-large",
@@ -248,11 +248,26 @@ Status AddFiles(const FileView& data, const std::string& path, std::vector<std::
   if (status->type != FileType::kDirectory) return {};
   ASSIGN_OR_RETURN(const auto entries, data.List(path));
   // Last names first: the backend comes before thousands of .snap files.
-  for (const DirectoryEntry& entry : entries | std::views::reverse) {
-    if (files.size() >= kMostWitnesses) return {};
+  for (const DirectoryEntry& entry :
+       entries | std::views::reverse | std::views::take(kMostWitnesses)) {
     RETURN_IF_ERROR(AddFiles(data, JoinPath(path, entry.name), files));
   }
   return {};
+}
+
+// Returns the parts of these ranges that can be read, block by block.
+Result<std::vector<Range>> ReadableParts(const FileView& data, const std::string& path,
+                                         const std::vector<Range>& ranges) {
+  ASSIGN_OR_RETURN(const auto file, data.Open(path));
+  std::vector<Range> parts;
+  for (const Range& range : ranges) {
+    const std::uint64_t end = range.offset + range.length;
+    for (std::uint64_t at = range.offset; at < end; at = WholeBlocks(at + 1)) {
+      const Range part{at, std::min(end, WholeBlocks(at + 1)) - at};
+      if (ReadExactly(*file, part.offset, part.length)) parts.push_back(part);
+    }
+  }
+  return Merged(std::move(parts));
 }
 
 // The start of a file that is there before, during and after the edits.
@@ -273,16 +288,23 @@ Result<After> Witness(const FileView& data, const JournalPlan& plan, std::string
     }
   }
   if (at < end) witness.written.push_back({at, end - at});
-  ASSIGN_OR_RETURN(witness.digest, DigestOf(data, path, witness.written));
+  auto digest = DigestOf(data, path, witness.written);
+  // A database with a bad sector still needs its witness.
+  if (!digest && IsReadError(digest.error())) {
+    ASSIGN_OR_RETURN(witness.written, ReadableParts(data, path, witness.written));
+    digest = DigestOf(data, path, witness.written);
+  }
+  ASSIGN_OR_RETURN(witness.digest, std::move(digest));
   witness.path = std::move(path);
   return witness;
 }
 
 Status AddWitnesses(const FileView& data, JournalPlan& plan) {
-  ASSIGN_OR_RETURN(std::vector<std::string> files, FilesOfMembers(data, plan));
-  for (std::string& path : files) {
-    auto witness = Witness(data, plan, std::move(path));
-    // Nobody else needs it, or that would have been said before.
+  ASSIGN_OR_RETURN(const auto files, FilesOfMembers(data, plan));
+  for (const std::string& path : files) {
+    auto witness = Witness(data, plan, path);
+    if (!witness && IsReadError(witness.error())) witness = Witness(data, plan, path);
+    // etcd does not need a file that cannot be opened at all, or the inspection would have failed.
     if (!witness && IsReadError(witness.error())) continue;
     if (!witness) return Fail(std::move(witness).error());
     plan.witnesses.push_back(*std::move(witness));

@@ -41,7 +41,7 @@ Result<Sha256Digest> DigestOf(const FileView& view, std::string_view path,
                               const std::vector<Range>& ranges);
 Result<Sha256Digest> DigestOf(const ReadableFile& file, const std::vector<Range>& ranges);
 
-// What is touched names whole members: all files of these, but no more than some hundreds.
+// Returns the files of the members that the plan touches, at most 1,000 from each directory.
 Result<std::vector<std::string>> FilesOfMembers(const FileView& data, const JournalPlan& plan);
 
 // What is at each of the paths, as JournalPlan::steps has it.

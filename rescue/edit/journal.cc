@@ -141,9 +141,12 @@ Result<bool> ReadBody(const ReadableFile& file, Journal& journal) {
       return cursor.AtEnd() && Equal(record->payload, digest);
     }
     if (record->kind != kSaveRecord && record->kind != kZeroRecord) return false;
-    const auto piece = PieceOf(*record);
+    auto piece = PieceOf(*record);
     if (!piece || !cursor.Take(piece->former, piece->offset, piece->length)) return false;
-    journal.saved.push_back(*piece);
+    if (!piece->zero && piece->length <= kShortPieceBytes) {
+      piece->short_content = ToBytes(ByteView(record->payload).subspan(sizeof(DiskSave)));
+    }
+    journal.saved.push_back(*std::move(piece));
   }
 }
 

@@ -15,6 +15,8 @@ inline constexpr std::uint32_t kJournalVersion = 1;
 inline constexpr std::uint32_t kMadeDirectory = 1;
 // Content is saved in pieces of at most this many bytes.
 inline constexpr std::size_t kPieceBytes = std::size_t{64} * 1024;
+// The reader keeps pieces up to this size in memory, such as the header of a meta page.
+inline constexpr std::size_t kShortPieceBytes = 512;
 // Bounds what a reader allocates; a plan is a few KiB, at most the log's tail (tens of MiB).
 inline constexpr std::uint64_t kMaxPlanBytes = std::uint64_t{256} << 20;
 // Content that the edits of one plan may hold; base64 makes it a third longer.
@@ -113,6 +115,7 @@ struct SavedPiece {
   std::uint64_t length = 0;
   std::uint64_t position = 0;  // of the content in the journal; unused when zero
   bool zero = false;
+  Bytes short_content = {};  // set by the reader if it has at most kShortPieceBytes, and is not zero
 };
 
 struct Journal {

@@ -3,173 +3,15 @@
 #include "rescue/edit/built_directory.h"
 #include "rescue/edit/draft.h"
 #include "rescue/edit/names.h"
+#include "rescue/edit/unchanged.h"
 
 namespace rescue::edit {
 namespace {
-
-std::unexpected<Error> Changed(std::string_view path, std::string_view reason) {
-  return Fail(ErrorKind::kRefused, "changed-since",
-              fmt::format("cannot undo: {} {}", Printable(path), reason),
-              "undo would destroy newer data or another member's data; to continue from the "
-              "current state, run plan (this undo journal does not prevent a new plan)");
-}
 
 std::unexpected<Error> NotRestored(std::string_view path, std::string_view reason) {
   return Fail(ErrorKind::kUnfinishedJournal, "restore-failed",
               fmt::format("verify {} after the rollback: {}", Printable(path), reason),
               "check the disk for errors, then run undo again (the undo journal was kept)");
-}
-
-std::string_view Shown(std::string_view path) { return path.empty() ? "." : path; }
-
-// --- before anything is written
-
-Status CheckFormerEntries(const FileView& data, const JournalPlan& plan, std::size_t step) {
-  const auto names = NameEdits(plan.edits);
-  for (const Former& former : plan.former) {
-    const auto path = LaterPath(names, 0, step, former.path);
-    if (!path) continue;
-    const auto status = data.Stat(*path);
-    if (!status && !IsNotFound(status.error())) return Fail(status.error());
-    if (!status || status->type != former.status.type) {
-      return Changed(Shown(*path), "no longer exists");
-    }
-    if (status->size < former.min_size || status->size > former.max_size) {
-      return Changed(Shown(*path),
-                     fmt::format("has {} bytes, but the expected size is between {} and {}",
-                                 status->size, former.min_size, former.max_size));
-    }
-  }
-  return {};
-}
-
-// What is built stands beside the old files, which nobody touches before it has moved: etcd may
-// have gone on with them, and it is in nobody's way to take the new ones away.
-bool OnlyBuilt(const std::vector<const Edit*>& names, std::size_t step) {
-  const auto done = std::span(names).first(step);
-  const auto is_build = [](const Edit* edit) {
-    return std::holds_alternative<BuildDirectory>(*edit);
-  };
-  return std::ranges::any_of(done, is_build) && std::ranges::all_of(done, [&](const Edit* edit) {
-           return is_build(edit) || std::holds_alternative<CreateFile>(*edit);
-         });
-}
-
-Status CheckWitnesses(const FileView& data, const JournalPlan& plan, std::size_t step) {
-  const auto names = NameEdits(plan.edits);
-  if (OnlyBuilt(names, step)) return {};
-  for (const After& witness : plan.witnesses) {
-    const auto path = LaterPath(names, 0, step, witness.path);
-    if (!path || witness.written.empty()) continue;
-    const auto status = data.Stat(*path);
-    if (!status && !IsNotFound(status.error())) return Fail(status.error());
-    const Range& last = witness.written.back();
-    if (!status || status->type != FileType::kRegular || status->size < last.offset + last.length) {
-      return Changed(*path, "was removed, replaced or truncated");
-    }
-    ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, *path, witness.written));
-    if (digest != witness.digest) return Changed(*path, "was modified by another process");
-  }
-  return {};
-}
-
-// The first release's journals have no witnesses. Of an interrupted change, what no edit touches is
-// then older than the journal, unless somebody has used the data: each start of etcd that comes to
-// its log makes the next segment ready, and writes to the backend.
-Status CheckUntouched(const FileView& data, const Journal& journal, std::size_t step) {
-  const JournalPlan& plan = journal.plan;
-  const auto names = NameEdits(plan.edits);
-  if (journal.after || !plan.witnesses.empty() || OnlyBuilt(names, step)) return {};
-  ASSIGN_OR_RETURN(const auto files, FilesOfMembers(data, plan));
-  for (const std::string& path : files) {
-    const auto former = FormerPath(names, step, path);
-    if (!former || std::ranges::contains(plan.former, *former, &Former::path)) continue;
-    ASSIGN_OR_RETURN(const FileStatus status, data.Stat(path));
-    if (status.modified > journal.modified) return Changed(path, "was modified after the change");
-  }
-  return {};
-}
-
-// A directory that the plan made will be removed: only what the plan put there may be in it.
-Status CheckNewDirectories(const FileView& data, const JournalPlan& plan, std::size_t step) {
-  const auto names = NameEdits(plan.edits);
-  std::set<std::string> known;
-  for (const Former& former : plan.former) known.insert(former.path);
-  for (std::size_t i = 0; i < step; ++i) {
-    const auto* made = std::get_if<MakeDirectory>(names[i]);
-    if (made == nullptr) continue;
-    const auto path = LaterPath(names, i + 1, step, made->path);
-    if (!path) continue;
-    ASSIGN_OR_RETURN(const auto entries, data.List(*path));
-    for (const DirectoryEntry& entry : entries) {
-      const std::string child = JoinPath(*path, entry.name);
-      const auto former = FormerPath(names, step, child);
-      if (former && !known.contains(*former)) return Changed(child, "was created after the change");
-    }
-  }
-  return {};
-}
-
-// `known`: the journal says enough of the content to tell whether the file was used. Then a time
-// does not matter: copies keep whole seconds only, or none at all.
-Status CheckFile(const FileView& data, const After& file, bool known) {
-  const auto status = data.Stat(file.path);
-  if (!status && !IsNotFound(status.error())) return Fail(status.error());
-  if (!status || status->type != FileType::kRegular) {
-    return Changed(file.path, "no longer exists");
-  }
-  if (status->size != file.size)
-    return Changed(file.path, "has a different size than the undo journal recorded");
-  if (!known && SecondsOf(status->modified) != SecondsOf(file.modified)) {
-    return Changed(file.path, "was modified after the change");
-  }
-  ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, file.path, file.written));
-  return digest == file.digest
-             ? Status()
-             : Changed(file.path, "has different content than the undo journal recorded");
-}
-
-// What a build has made is removed: nobody may have used it since, and nothing else may be in it.
-// Without a record of it the build was not finished, and nothing was done after it.
-Status CheckBuilt(const FileView& data, const Journal& journal, std::size_t step) {
-  if (journal.undoing || journal.built.empty()) return {};
-  const JournalPlan& plan = journal.plan;
-  const auto names = NameEdits(plan.edits);
-  std::set<std::string> expected;
-  for (const After& built : BuiltAt(journal, step)) {
-    RETURN_IF_ERROR(CheckFile(data, built, !built.written.empty()));
-    expected.insert(built.path);
-  }
-  for (std::size_t i = 0; i < step; ++i) {
-    const auto* made = std::get_if<CreateFile>(names[i]);
-    if (made == nullptr) continue;
-    if (const auto path = LaterPath(names, i + 1, step, made->path)) expected.insert(*path);
-  }
-  for (std::size_t i = 0; i < step; ++i) {
-    const auto* build = std::get_if<BuildDirectory>(names[i]);
-    if (build == nullptr) continue;
-    const auto path = LaterPath(names, i + 1, step, build->path);
-    if (!path) continue;
-    ASSIGN_OR_RETURN(const auto present, DescribeTree(data, *path));
-    for (const After& file : present) {
-      if (!expected.contains(file.path)) return Changed(file.path, "was created after the change");
-    }
-  }
-  return {};
-}
-
-// Of what was only written to or moved, the witnesses have told: they hold how every file begins.
-Status CheckAfter(const FileView& data, const Journal& journal) {
-  std::set<std::string> built;
-  for (After& file : BuiltAt(journal, journal.plan.steps.size() - 1)) {
-    built.insert(std::move(file.path));
-  }
-  for (const After& after : *journal.after) {
-    const bool known =
-        built.contains(after.path) ? !after.written.empty() : !journal.plan.witnesses.empty();
-    RETURN_IF_ERROR(CheckFile(data, after, known));
-  }
-  return {};
 }
 
 // --- names
@@ -312,7 +154,13 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
   return {};
 }
 
-Status RestoreFrom(FileSystem& data, JournalFile& file, std::size_t step) {
+struct Position {
+  std::size_t step = 0;  // completed name edits
+  UndoScope scope = UndoScope::kEverything;
+};
+
+Status RestoreFrom(FileSystem& data, JournalFile& file, const Position& position) {
+  const std::size_t step = position.step;
   RETURN_IF_ERROR(GiveUpReserve(file.files, file.path));
   // From here on the journal says that its edits are not complete, whatever happens; without names
   // and without the last record it says so already.
@@ -321,8 +169,35 @@ Status RestoreFrom(FileSystem& data, JournalFile& file, std::size_t step) {
     file.journal.after.reset();
   }
   RETURN_IF_ERROR(ReverseNames(data, file, step));
+  if (position.scope == UndoScope::kOnlyBuilt) return {};
   RETURN_IF_ERROR(RestoreEntries(data, file));
   return Prove(data, file);
+}
+
+Result<Position> FindPosition(const FileView& data, const Journal& journal) {
+  const JournalPlan& plan = journal.plan;
+  ASSIGN_OR_RETURN(const std::string names, NamesNow(data, plan.paths));
+  std::vector<std::size_t> candidates = {journal.step};
+  if (journal.after) {
+    candidates = {plan.steps.size() - 1};
+  } else if (journal.undoing && journal.step > 0) {
+    candidates.push_back(journal.step - 1);
+  } else if (!journal.undoing) {
+    for (std::size_t step = journal.step; step < LastDistinguishableStep(journal); ++step) {
+      candidates.push_back(step + 1);
+    }
+  }
+  for (const std::size_t step : candidates) {
+    if (plan.steps[step] != names) continue;
+    ASSIGN_OR_RETURN(const UndoScope scope, ProveUnchanged(data, journal, step));
+    return Position{step, scope};
+  }
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (names[i] != plan.steps[journal.step][i]) {
+      return Changed(plan.paths[i], "was created, moved or removed after the change");
+    }
+  }
+  return Changed(".", "contains different files than the undo journal recorded");
 }
 
 }  // namespace
@@ -352,34 +227,8 @@ std::size_t LastDistinguishableStep(const Journal& journal) {
 }
 
 Result<std::size_t> FindStep(const FileView& data, const Journal& journal) {
-  const JournalPlan& plan = journal.plan;
-  ASSIGN_OR_RETURN(const std::string names, NamesNow(data, plan.paths));
-  std::vector<std::size_t> candidates = {journal.step};
-  if (journal.after) {
-    candidates = {plan.steps.size() - 1};
-  } else if (journal.undoing && journal.step > 0) {
-    candidates.push_back(journal.step - 1);
-  } else if (!journal.undoing) {
-    for (std::size_t step = journal.step; step < LastDistinguishableStep(journal); ++step) {
-      candidates.push_back(step + 1);
-    }
-  }
-  for (const std::size_t step : candidates) {
-    if (plan.steps[step] != names) continue;
-    RETURN_IF_ERROR(CheckFormerEntries(data, plan, step));
-    RETURN_IF_ERROR(CheckWitnesses(data, plan, step));
-    RETURN_IF_ERROR(CheckUntouched(data, journal, step));
-    RETURN_IF_ERROR(CheckNewDirectories(data, plan, step));
-    RETURN_IF_ERROR(CheckBuilt(data, journal, step));
-    if (journal.after) RETURN_IF_ERROR(CheckAfter(data, journal));
-    return step;
-  }
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (names[i] != plan.steps[journal.step][i]) {
-      return Changed(plan.paths[i], "was created, moved or removed after the change");
-    }
-  }
-  return Changed(".", "contains different files than the undo journal recorded");
+  ASSIGN_OR_RETURN(const Position position, FindPosition(data, journal));
+  return position.step;
 }
 
 Result<NamesLeft> FindNamesLeft(const FileView& data, const Journal& journal) {
@@ -406,8 +255,8 @@ Result<NamesLeft> FindNamesLeft(const FileView& data, const Journal& journal) {
 }
 
 Status Restore(FileSystem& data, JournalFile& file) {
-  ASSIGN_OR_RETURN(const std::size_t step, FindStep(data, file.journal));
-  auto done = RestoreFrom(data, file, step);
+  ASSIGN_OR_RETURN(const Position position, FindPosition(data, file.journal));
+  auto done = RestoreFrom(data, file, position);
   if (done) return {};
   Error error = std::move(done).error();
   if (error.code == "restore-failed") return Fail(std::move(error));

@@ -43,6 +43,48 @@ void Interrupt(MemoryFileSystem& data, MemoryFileSystem& journals) {
   REQUIRE_FALSE(Apply(dying_data, dying_journals, kJournals, testing::AppendPlan(), ""));
 }
 
+// Calls `check` with the files as they are after a kill at each operation of `run`.
+void KillEverywhere(const MemoryFileSystem& data, const MemoryFileSystem& journals,
+                    const std::function<void(FileSystem&, FileSystem&)>& run,
+                    const std::function<void(MemoryFileSystem&, MemoryFileSystem&)>& check) {
+  for (std::uint64_t at = 0;; ++at) {
+    MemoryFileSystem left(data);
+    MemoryFileSystem left_journals(journals);
+    FaultScript script{.fail_at = at, .after = FaultScript::After::kDead};
+    FaultFileSystem dying_data(left, script);
+    FaultFileSystem dying_journals(left_journals, script);
+    run(dying_data, dying_journals);
+    if (!script.fired) return;
+    CAPTURE(at);
+    check(left, left_journals);
+  }
+}
+
+constexpr std::string_view kGuardedSegment = "member/wal/guard";
+
+// Each way of changing a member, reduced to the order of its edits.
+EditList PlanOfKind(std::string_view kind) {
+  const WriteRange wal_end{"member/wal/0.wal", 135'000, testing::Pattern(100, 2)};
+  const WriteRange meta{"member/snap/db", 0, testing::Pattern(80, 3)};
+  const Rename guard{"member/wal/1.wal", std::string(kGuardedSegment)};
+  const Rename unguard{guard.to, guard.from};
+  if (kind == "from") return testing::RestorePlan({});
+  if (kind == "both meta pages") {
+    return {meta, WriteRange{meta.path, 4096, testing::Pattern(80, 4)}, wal_end};
+  }
+  if (kind == "long WAL") {
+    return {BuildDirectory{"member/wal.new", "pattern", 40'000, {}},
+            MakeDirectory{"member/snap/aside", {}}, guard, meta, unguard};
+  }
+  return {guard,
+          Rename{"member/snap", "member/snap.old"},
+          MakeDirectory{"member/snap", {}},
+          CreateFile{meta.path, Bytes(8192), {}},
+          meta,
+          wal_end,
+          unguard};
+}
+
 JournalState Newest(const FileView& data, const FileView& journals) {
   return ListJournals(data, journals, kJournals).value().back().state;
 }
@@ -122,6 +164,50 @@ TEST_CASE("WhatWasBuiltBesideAUsedMemberIsTakenAway") {
   }
   CHECK(undone > 5);
   CHECK(finished > 0);
+}
+
+TEST_CASE("UndoNeverChangesWhatEtcdWroteAfterAKill") {
+  const std::string kind = GENERATE("from", "both meta pages", "long WAL", "rebuild");
+  const bool kills_undo = GENERATE(false, true);
+  CAPTURE(kind, kills_undo);
+  MemoryFileSystem member = Member(1);
+  MemoryFileSystem first_journals;
+  const auto apply = [&](FileSystem& data, FileSystem& journals) {
+    testing::PatternBuilder builder;
+    return Apply(data, journals, kJournals, PlanOfKind(kind), "", &builder);
+  };
+  if (kills_undo) REQUIRE(apply(member, first_journals));
+  const auto run = [&](FileSystem& data, FileSystem& journals) {
+    kills_undo ? (void)Undo(data, journals, kJournals) : (void)apply(data, journals);
+  };
+  int starts = 0;
+  KillEverywhere(member, first_journals, run, [&](auto& data, auto& journals) {
+    if (data.Stat(kGuardedSegment)) return;  // etcd cannot start
+    ++starts;
+    REQUIRE(data.WriteAt("member/snap/db", 0, testing::Pattern(80, 8)));
+    REQUIRE(data.WriteAt("member/snap/db", 4096, testing::Pattern(80, 9)));
+    REQUIRE(data.WriteAt("member/wal/0.wal", 135'050, testing::Pattern(200, 10)));
+    const auto used = TreeOf(data);
+    (void)Undo(data, journals, kJournals);
+    const auto now = TreeOf(data);
+    for (const char* path : {"member/snap/db", "member/wal/0.wal"}) {
+      CHECK((now.at(path).content == used.at(path).content));
+    }
+  });
+  CHECK(starts > 5);
+}
+
+TEST_CASE("AnUnfinishedSecondBuildIsTakenAway") {
+  const EditList edits = {BuildDirectory{"first", "pattern", 40'000, {}},
+                          BuildDirectory{"second", "pattern", 40'000, {}}};
+  const auto apply = [&](FileSystem& data, FileSystem& journals) {
+    testing::PatternBuilder builder;
+    (void)Apply(data, journals, kJournals, edits, "", &builder);
+  };
+  KillEverywhere(Member(1), {}, apply, [](auto& data, auto& journals) {
+    (void)Undo(data, journals, kJournals);
+    CHECK_FALSE(data.Stat("first"));
+  });
 }
 
 TEST_CASE("EachMemberFindsItsOwnJournalInACommonDirectory") {

@@ -34,13 +34,20 @@ class Bench(tier.Bench):
 class Scene:
     """A survivor as it was, and a copy that is worked on."""
 
-    def __init__(self, bench, survivor):
+    def __init__(self, bench, survivor=None):
         self.program, self.root = bench.program, bench.path("scene")
         self.data, self.former = os.path.join(self.root, "etcd"), bench.path("former")
         self.backup, self.trace = bench.path("backup.db"), bench.path("trace")
+        if survivor is None:
+            return
         os.makedirs(self.former)
         subprocess.run(["tar", "-xpf", os.path.join(FIXTURES, survivor + ".tar.xz"), "-C", self.former], check=True)
         shutil.copy(os.path.join(self.former, "etcd/member/snap/db"), self.backup)
+
+    def keep_as_former(self):
+        """For a scene without a survivor, after etcd has created the data."""
+        subprocess.run(["cp", "-a", self.root, self.former], check=True)
+        shutil.copy(os.path.join(self.data, "member/snap/db"), self.backup)
 
     def start_anew(self):
         """A copy with times and attributes."""
