@@ -68,6 +68,35 @@ def rejected_case(bench, version):
     return "the nested put was " + ("rejected" if nested else "applied")
 
 
+def cleared_case(bench, version):
+    """--clear-alarms ends every alarm, and what an alarm had rejected stays rejected."""
+    servers = start_cluster(bench, version, 1)
+    server, data = servers[0], bench.path("m0")
+    server.flags.append("--backend-batch-interval=1h")  # keeps the rejected requests unapplied
+    ways = [("NOSPACE", []), ("NOSPACE", ["--strategy", "restore"]), ("CORRUPT", []),
+            ("CORRUPT", ["--strategy", "restore"]), ("CORRUPT", ["--compact"])]
+    for number, (alarm, options) in enumerate(ways):
+        client = EtcdClient(server.endpoint)
+        client.put(b"/kept/%d" % number, b"1")
+        before = client.range_all()[1]
+        set_alarm(client, 7, alarm)
+        if bench.random.random() < 0.5:
+            client.snapshot()  # commits the alarm to the database
+        check(is_rejected(lambda: client.put(b"/rejected", b"1")), "etcd wrote under " + alarm)
+        if alarm == "CORRUPT":
+            check(is_rejected(lambda: client.delete(b"/kept/0")), "etcd deleted under CORRUPT")
+        server.kill()
+        done = bench.rescue.run("apply", data, "--yes", "--clear-alarms", *options)
+        check(done.status == 0, done.describe())
+        server.start()
+        server.wait_ready(SECONDS)
+        client = EtcdClient(server.endpoint)
+        check(not client.alarms(), "%s %s: an alarm is left" % (alarm, options))
+        check(client.range_all()[1] == before, "%s %s: the keys have changed" % (alarm, options))
+    return "%d ways" % len(ways)
+
+
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("corrupt-alarm", corrupt_alarm_case), ("rejected-requests", rejected_case))]
+            for name, case in (("corrupt-alarm", corrupt_alarm_case), ("rejected-requests", rejected_case),
+                               ("cleared-alarms", cleared_case))]

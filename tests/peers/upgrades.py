@@ -50,6 +50,21 @@ def v2_data_case(bench, version, snapshot_count):
     return "etcd 3.6 serves every v3 key"
 
 
+def v2_in_new_snap_case(bench, version):
+    """The default strategy writes a first .snap file, and states that it has no v2 keys."""
+    cluster = people.Cluster(bench, version, people.KUBEADM_NODE, ["--enable-v2"])
+    survivor = cluster.leader
+    put = urllib.request.Request(survivor.url + "/v2/keys/old", b"value=1", method="PUT")
+    with urllib.request.urlopen(put, timeout=10):
+        cluster.fill("later")
+    survivor.client.snapshot()  # commits the database
+    cluster.lose(survivor)
+    plan = rescue_as_planned(cluster, survivor)
+    check("v2 API" in plan and "--accept-loss" in plan, "the loss is not stated: " + plan)
+    check_serves(cluster, survivor)
+    return "the loss is stated"
+
+
 def downgrade_case(bench, version):
     """The node restarts etcd 3.6 after the rescue, and is switched to 3.5 later."""
     cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
@@ -79,4 +94,7 @@ def groups():
         return []
     v2_data = [{"v2-data-%s-%s" % (place, version): functools.partial(v2_data_case, version=version, snapshot_count=count)
                 for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", 100000))]
+    v2_data[1].update({"v2-data-in-new-snap-" + version:
+                       functools.partial(v2_in_new_snap_case, version=version)
+                       for version in versions.of("3.5")})
     return [*v2_data, {"downgrade-" + version: functools.partial(downgrade_case, version=version) for version in versions.of("3.6")}]

@@ -102,8 +102,6 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
                   findings.backend->meta.transaction_id, edit::Fingerprint(changes));
   DatabaseEdits edits;
   edits.new_directory = fresh;
-  // The plan must not begin with the build. Undo assumes that such a plan writes to no existing
-  // file, and would restore the end of the WAL even if etcd had continued it.
   edits.prepare = {
       edit::MakeDirectory{summary.old_files, directory.attributes},
       edit::BuildDirectory{fresh, std::move(recipe), summary.size_after, directory.attributes},
@@ -126,13 +124,17 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
 Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& findings,
                                        const PlanOptions& options, std::uint64_t through,
                                        Plan& plan) {
-  if (!options.compact) return CompactionTail();
-  ASSIGN_OR_RETURN(CompactionTail tail, ExamineTail(data, findings, through));
-  CompactionSummary& summary = plan.compaction.emplace();
-  summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;
-  summary.wal_bytes = tail.write_bytes;
-  summary.rejected_writes = tail.rejected;
-  summary.keeps_alarm_until_start = tail.needs_alarm;
+  if (!options.compact && !options.clear_alarms) return CompactionTail();
+  ASSIGN_OR_RETURN(CompactionTail tail,
+                   ExamineTail(data, findings, through,
+                               {.compacts = options.compact, .clears_corrupt = options.clear_alarms}));
+  if (options.compact) {
+    CompactionSummary& summary = plan.compaction.emplace();
+    summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;
+    summary.wal_bytes = tail.write_bytes;
+    summary.rejected_writes = tail.rejected;
+    summary.keeps_alarm_until_start = tail.needs_alarm;
+  }
   plan.replaced_entries = tail.replaced;
   if (tail.rejected > 0) {
     plan.kept.push_back(
@@ -142,7 +144,7 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
   }
   if (tail.needs_alarm) {
     plan.warnings.emplace_back(
-        "the NOSPACE alarm stays set until etcd starts, because the alarm may have blocked some "
+        "the alarm stays set until etcd starts, because it may have blocked some "
         "requests in the WAL. etcd replays those requests and then clears the alarm");
   }
   return tail;

@@ -16,8 +16,8 @@ namespace rescue::etcd {
 
 inline constexpr std::string_view kBeforeCompaction = "before-compact";  // in member/
 
-// The first step of a strategy with `compact`: sets Plan::compaction and Plan::replaced_entries.
-// Without that option it returns an empty tail.
+// The first step of a strategy with `compact` or `clear_alarms`: sets Plan::replaced_entries, and for
+// the former Plan::compaction. Without either option it returns an empty tail.
 Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& findings,
                                        const PlanOptions& options, std::uint64_t through,
                                        Plan& plan);

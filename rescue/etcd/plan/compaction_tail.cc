@@ -16,8 +16,9 @@ Bytes EncodeInternalRequest(RequestField field, const std::string& message) {
 
 class TailExaminer {
  public:
-  explicit TailExaminer(const Findings& findings)
-      : revision_(std::max(findings.backend->latest.main, findings.backend->compacted)),
+  TailExaminer(const Findings& findings, const TailChange& change)
+      : change_(change),
+        revision_(std::max(findings.backend->latest.main, findings.backend->compacted)),
         readable_from_(std::max<std::uint64_t>(findings.backend->compacted, 1)),
         users_(findings.backend->users) {
     for (const Alarm& alarm : findings.backend->alarms) SetAlarm({true, false, alarm});
@@ -27,6 +28,7 @@ class TailExaminer {
   // `lease_exists`: the database holds the lease that the request names.
   void Add(std::uint64_t index, const KeyRequest& request, bool lease_exists) {
     if (request.alarm) return AddAlarm(index, *request.alarm);
+    tail_.needs_alarm = tail_.needs_alarm || (Has(AlarmType::kCorrupt) && MayChangeState(request));
     const std::optional<bool> is_rejected = rules_.IsRejectedForSpace(request);
     // etcd 3.4 stores a lease, and a later alarm, without advancing the consistent index. Granting
     // the lease again changes nothing.
@@ -38,6 +40,7 @@ class TailExaminer {
     }
     tail_.needs_alarm = tail_.needs_alarm || !is_rejected || MaySkipPermissions(request);
     has_users_ = has_users_ || request.enables_users;
+    if (!change_.compacts) return;
     if (request.kind == RequestKind::kCompaction) AddCompaction(request.encoded);
     if (request.kind == RequestKind::kTransaction) MoveReads(index, request.encoded);
     if (!request.MayWrite()) return;
@@ -49,7 +52,7 @@ class TailExaminer {
   }
 
   // etcd may understand a request that is beyond the limits of our decoder.
-  void AddUnknown() { tail_.needs_alarm = tail_.needs_alarm || !tail_.full_members.empty(); }
+  void AddUnknown() { tail_.needs_alarm = tail_.needs_alarm || !tail_.alarms.empty(); }
 
   CompactionTail Finish() {
     if (tail_.needs_alarm) return std::move(tail_);
@@ -58,24 +61,37 @@ class TailExaminer {
   }
 
  private:
+  bool Clears(const Alarm& alarm) const {
+    return alarm.type == AlarmType::kNoSpace ||
+           (alarm.type == AlarmType::kCorrupt && change_.clears_corrupt);
+  }
+  bool Has(AlarmType type) const { return std::ranges::contains(tail_.alarms, type, &Alarm::type); }
+
+  // Under CORRUPT, etcd rejects these, and etcd 3.4 and 3.5 check no permissions for the others.
+  static bool MayChangeState(const KeyRequest& request) {
+    return request.MayWrite() || request.kind == RequestKind::kLeaseGrant ||
+           request.kind == RequestKind::kCompaction ||
+           DecodeRequest(request.encoded).value_or(Request()).changes_users;
+  }
+
   void SetAlarm(const AlarmRequest& alarm) {
     KeyRequest request;
     request.kind = RequestKind::kAlarm;
     request.alarm = alarm;
     rules_.Take(request, {});
-    if (alarm.alarm.type != AlarmType::kNoSpace) return;
-    if (alarm.activate) tail_.full_members.insert(alarm.alarm.member_id);
-    if (alarm.deactivate) tail_.full_members.erase(alarm.alarm.member_id);
+    if (!Clears(alarm.alarm)) return;
+    if (alarm.activate || alarm.deactivate) std::erase(tail_.alarms, alarm.alarm);
+    if (alarm.activate) tail_.alarms.push_back(alarm.alarm);
   }
 
   void AddAlarm(std::uint64_t index, const AlarmRequest& alarm) {
     SetAlarm(alarm);
-    if (alarm.activate && alarm.alarm.type == AlarmType::kNoSpace) activations_.push_back(index);
+    if (alarm.activate && Clears(alarm.alarm)) activations_.push_back(index);
   }
 
   // From the moment that NOSPACE is set, etcd 3.4 and 3.5 apply requests without checking permissions.
   bool MaySkipPermissions(const KeyRequest& request) const {
-    if (tail_.full_members.empty() || !has_users_ || users_.SurelyAllow(request)) return false;
+    if (!Has(AlarmType::kNoSpace) || !has_users_ || users_.SurelyAllow(request)) return false;
     return request.MayWrite() || DecodeRequest(request.encoded).value_or(Request()).changes_users;
   }
 
@@ -92,6 +108,7 @@ class TailExaminer {
     if (moved && !Equal(*moved, data)) tail_.replaced[index] = *std::move(moved);
   }
 
+  const TailChange change_;
   const std::uint64_t revision_;
   std::uint64_t readable_from_;
   const Users& users_;
@@ -116,8 +133,8 @@ std::vector<Alarm> AlarmsClearedAhead(const Findings& findings) {
 }
 
 Result<CompactionTail> ExamineTail(const FileView& data, const Findings& findings,
-                                   std::uint64_t through) {
-  TailExaminer examiner(findings);
+                                   std::uint64_t through, const TailChange& change) {
+  TailExaminer examiner(findings, change);
   if (!findings.log) return examiner.Finish();
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
@@ -142,12 +159,12 @@ Result<CompactionTail> ExamineTail(const FileView& data, const Findings& finding
 std::vector<Bytes> DisarmRequests(const CompactionTail& tail) {
   constexpr std::int32_t kDeactivate = 2;
   std::vector<Bytes> requests;
-  for (const std::uint64_t member : tail.full_members) {
+  for (const Alarm& set : tail.alarms) {
     std::string alarm;
     ProtoWriter writer(alarm);
     writer.add_enum(1, kDeactivate);
-    writer.add_uint64(2, member);
-    writer.add_enum(3, static_cast<std::int32_t>(AlarmType::kNoSpace));
+    writer.add_uint64(2, set.member_id);
+    writer.add_enum(3, static_cast<std::int32_t>(set.type));
     requests.push_back(EncodeInternalRequest(kAlarmField, alarm));
   }
   return requests;

@@ -112,6 +112,19 @@ TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
   CHECK(plan.replaced_entries == Replaced{{first + 2, {}}});
 }
 
+TEST_CASE("ClearingAlarmsEmptiesWhatNoSpaceRejected") {
+  const std::string put = WithField(kPutField, WithField(1, "key") + WithField(2, "value"));
+  const MemberToCompact member;
+  const std::uint64_t first = member.AppendToWal({put, NoSpaceRequest(1), put});
+  PlanOptions options;
+  options.clear_alarms = true;
+  options.strategy = GENERATE(Strategy::kForceNewCluster, Strategy::kRestore);
+  options.keep_ids = options.strategy == Strategy::kRestore;
+  const Plan plan = MakePlan(*member.files, Inspect(*member.files).value(), options).value();
+  CHECK(plan.replaced_entries == std::map<std::uint64_t, Bytes>{{first + 1, {}}, {first + 2, {}}});
+  CHECK_FALSE(plan.compaction);
+}
+
 // The build takes longest, so this is the likely interruption, and kubelet restarts etcd after it.
 TEST_CASE("UndoRefusesAnInterruptedCompactionOnceEtcdHasContinuedTheWal") {
   // Copies the member in the middle of the build, which is what a kill leaves.

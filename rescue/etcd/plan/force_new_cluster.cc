@@ -229,7 +229,7 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
   return {};
 }
 
-void Explain(const Findings& findings, Plan& plan) {
+void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const auto& log = *findings.log;
   plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
                                   Hex16(plan.survivor.id)));
@@ -268,7 +268,7 @@ void Explain(const Findings& findings, Plan& plan) {
                     plan.cut_bytes, log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
-  if (next != nullptr && !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
+  if (next != nullptr && !options.clear_alarms && !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
     plan.warnings.push_back(
         fmt::format("WAL entry {} raises an alarm when etcd starts: check it with `etcdctl alarm "
                     "list` and clear it with `etcdctl alarm disarm`",
@@ -285,7 +285,7 @@ void Explain(const Findings& findings, Plan& plan) {
 // append comes before both, and makes that harmless:
 //  - With a bump, nothing newer than the database counts as committed. etcd would apply such entries
 //    and compare revisions that were bumped since.
-//  - With a compaction, entries are replaced that would have another result on the new database.
+//  - With a compaction or a cleared alarm, entries are replaced that would have another result on the new database.
 //    They keep their terms, because their result on the old one stays the same.
 struct HeldBack {
   raftlog::AppendPlan append;
@@ -314,7 +314,7 @@ Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const 
 
 // Everything that a joining member must not miss: anything but the membership itself.
 Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
-                                               const PlanOptions& options, Plan& plan) {
+                                               const PlanOptions& options, const CompactionTail& tail, Plan& plan) {
   bolt::TransactionRequest request;
   RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
   PlanOptions raise = options;
@@ -324,7 +324,7 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
   }
   RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
   AddCompactionMarks(plan, request);
-  AddAlarmChanges(findings, options, plan, request);
+  AddAlarmChanges(findings, options, tail.needs_alarm, plan, request);
   return request;
 }
 
@@ -417,7 +417,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
       !plan.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
 
   ASSIGN_OR_RETURN(const auto tail, BeginCompaction(data, findings, options, through, plan));
-  ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, plan));
+  ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, tail, plan));
   bool joiner_needs_snapshot = false;
   if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
     ASSIGN_OR_RETURN(const auto same, LogMakesBackend(data, findings));
@@ -429,7 +429,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   ASSIGN_OR_RETURN(auto database, PlanDatabase(data, findings, options, commit, plan));
   if (!joiner_needs_snapshot) {
     RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
-  } else if (plan.compaction && findings.HasV2Keys()) {
+  } else if (findings.HasV2Keys()) {
     plan.loss.v2_keys = true;
     plan.lost.emplace_back(
         "keys and users of the v2 API, which are not copied to the new .snap file");
@@ -479,7 +479,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   plan.cut_bytes = held.append.cut_bytes + append.cut_bytes;
   plan.appended_entries = change.entries.size() - change.rewritten;
   plan.commit_after = change.hard_state.commit;
-  Explain(findings, plan);
+  Explain(findings, options, plan);
   ExplainState(findings, options, plan);
   return plan;
 }

@@ -411,17 +411,17 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   return {};
 }
 
-void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan& plan,
+void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms, Plan& plan,
                      bolt::TransactionRequest& request) {
   const auto clears = [&](const Alarm& alarm) {
-    if (!plan.compaction || alarm.type != AlarmType::kNoSpace) return options.clear_alarms;
-    return !plan.compaction->keeps_alarm_until_start;
+    if (replay_needs_alarms) return false;
+    return options.clear_alarms || (plan.compaction && alarm.type == AlarmType::kNoSpace);
   };
   const bool may_have_rejected = findings.tail.may_write + findings.tail.undecodable > 0 ||
                                  findings.tail.requests.contains(RequestKind::kLeaseGrant);
   // Without such an alarm, etcd 3.4 would apply at its next start what it had rejected.
   for (const Alarm& alarm : AlarmsClearedAhead(findings)) {
-    if (!may_have_rejected || (plan.compaction && clears(alarm))) continue;
+    if (!may_have_rejected || clears(alarm)) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(
         "the plan sets the NOSPACE alarm again, and a replayed WAL entry clears it. Without the "

@@ -34,7 +34,8 @@ Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Pla
 Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
                 Plan& plan, bolt::TransactionRequest& request);
 // Clears alarms where that was asked for, and sets those again that etcd 3.4 needs for its next start.
-void AddAlarmChanges(const Findings& findings, const PlanOptions& options, Plan& plan,
+// With `replay_needs_alarms`, they stay in the database, and WAL entries clear them.
+void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms, Plan& plan,
                      bolt::TransactionRequest& request);
 // Buckets members and members_removed hold exactly these.
 void AddMembership(const std::vector<raftlog::Member>& members,

@@ -157,7 +157,7 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
                          !findings.mended.records.empty() || !findings.mended.is_whole());
   const bool renames = !options.name.empty() && options.name != identity.self.name;
   const bool moves = !options.peer_urls.empty() && options.peer_urls != identity.self.peer_urls;
-  const bool alarms = options.clear_alarms && !findings.backend->alarms.empty();
+  const bool alarms = options.clear_alarms && (!findings.backend->alarms.empty() || findings.NextAlarm() != nullptr);
   const bool compacts = options.compact && !IsCompactedAlready(findings);
   if (damaged || renames || moves || alarms || compacts) return false;
   for (const BootRule rule : RulesToCheck(findings)) {
@@ -291,7 +291,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   RETURN_IF_ERROR(AddRaise(data, findings, options, plan, request));
   AddCompactionMarks(plan, request);
   carry.renumbering = plan.renumbering;
-  AddAlarmChanges(findings, options, plan, request);
+  AddAlarmChanges(findings, options, tail.needs_alarm, plan, request);
   ASSIGN_OR_RETURN(member.backend, PlanBackend(data, findings, request, plan));
 
   NewSnapshot& snapshot = member.snapshot;
