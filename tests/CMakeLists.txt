@@ -15,7 +15,7 @@ if(RESCUE_TESTS)
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE lib_rpc test_support)
+    target_link_libraries(${name} PRIVATE lib_rpc lib_rejoin test_support)
     target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the headers of a library were compiled
     share_headers(${name} ${cold_level})
   endforeach()

@@ -1,4 +1,5 @@
-// Unary gRPC calls on a connection of the http library, one connection for each call.
+// Unary gRPC calls on a connection of the http library, one connection for each call. libnghttp2
+// provides HTTP/2.
 //
 // etcd's JSON gateway is not enough for `rejoin`. With authentication on, it rejects every client
 // certificate that has a common name, and etcd 3.4 has no gateway if it uses --config-file.
@@ -20,11 +21,12 @@ struct GrpcRequest {
 // Prepares a TLS context for CallGrpc. It is then unsuitable for HTTP/1.1.
 void OfferHttp2(const http::TlsContext& tls);
 
-// Returns the response message. Errors: kEtcdError, and those in http/failure.h.
+// Returns the response message, which may have up to 2 GiB. The timeout starts again after each MiB
+// of it. Errors: kEtcdError, and those in http/failure.h.
 Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,
                              const GrpcRequest& request, std::chrono::milliseconds timeout);
 
-// Reads the frames of the response to a request that has been sent on stream 1.
+// Reads what `stream` yields as the response to an empty request. For tests and fuzzing.
 Result<std::string> ReadGrpcResponse(http::Stream& stream, const http::Timer& timer);
 
 }  // namespace rescue::rejoin

@@ -353,6 +353,22 @@ def http():
     yield b"HTTP/1.0 404 Not Found\n\n404 page not found\n"
 
 
+def grpc():
+    def frame(kind, flags, payload, stream=1):
+        return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+    def field(name, value):
+        return bytes([0, len(name)]) + name + bytes([len(value)]) + value
+
+    settings, status_200 = frame(4, 0, b"", stream=0), b"\x88"
+    head, trailers = settings + frame(1, 4, status_200), frame(1, 5, field(b"grpc-status", b"0"))
+    yield head + frame(0, 0, b"\0\0\0\0\3abc") + trailers
+    yield head + frame(0, 0, b"\0\0") + frame(6, 0, bytes(8), stream=0) + frame(0, 0, bytes(3)) + trailers
+    yield head + frame(3, 0, b"\0\0\0\x08")
+    error = field(b"grpc-status", b"14") + field(b"grpc-message", b"no%20leader")
+    yield settings + frame(1, 5, status_200 + error)
+
+
 def write(target, folder):
     """Writes the seeds of a target into a folder, named by their content. Returns how many."""
     os.makedirs(folder, exist_ok=True)
