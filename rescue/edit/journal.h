@@ -115,7 +115,8 @@ struct SavedPiece {
   std::uint64_t length = 0;
   std::uint64_t position = 0;  // of the content in the journal; unused when zero
   bool zero = false;
-  Bytes short_content = {};  // set by the reader if it has at most kShortPieceBytes, and is not zero
+  Bytes short_content =
+      {};  // set by the reader if it has at most kShortPieceBytes, and is not zero
 };
 
 struct Journal {

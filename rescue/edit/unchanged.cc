@@ -198,9 +198,8 @@ Status CheckFile(const FileView& data, const After& file, bool known) {
 Status CheckBuilt(const FileView& data, const Journal& journal, std::size_t step) {
   const auto names = NameEdits(journal.plan.edits);
   if (const auto* last = step == 0 ? nullptr : std::get_if<BuildDirectory>(names[step - 1])) {
-    const bool is_recorded = std::ranges::any_of(journal.built, [&](const After& file) {
-      return file.path.starts_with(last->path + "/");
-    });
+    const bool is_recorded = std::ranges::any_of(
+        journal.built, [&](const After& file) { return file.path.starts_with(last->path + "/"); });
     if (journal.undoing || !is_recorded) --step;
   }
   if (journal.built.empty()) return {};

@@ -1,8 +1,8 @@
 #include "rescue/live/api_server.h"
 
+#include "rescue/host/process.h"
 #include "rescue/host/processes.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/host/process.h"
 #include "rescue/node/machine.h"
 #include "rescue/report/steps.h"
 

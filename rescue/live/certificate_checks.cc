@@ -2,8 +2,8 @@
 
 #include <ctime>
 
-#include "rescue/live/peer_probe.h"
 #include "rescue/live/local_etcd.h"
+#include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
 
 namespace rescue::live {

@@ -77,7 +77,8 @@ bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term) {
     return false;
   }
   const auto deadline = std::chrono::steady_clock::now() + kToLead;
-  for (bool changed = true; std::chrono::steady_clock::now() < deadline && !SignalsWait::HasCome();) {
+  for (bool changed = true;
+       std::chrono::steady_clock::now() < deadline && !SignalsWait::HasCome();) {
     // A record that is half written now is complete at the next event.
     const auto log = changed ? raftlog::ReadLog(*target.data, etcd::kLogDirectory)
                              : Result<raftlog::Log>(raftlog::Log());

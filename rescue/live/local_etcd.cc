@@ -192,9 +192,10 @@ Result<bool> LocalEtcd::WaitUntilSettled() {
 Fact LocalEtcd::IsConnectedToMember(const etcd::Findings* findings) const {
   if (state_ == State::kHidden) return Fact::Unknown();
   if (state_ != State::kRunning) return Fact::No();
-  const Result<PeerPorts> ports = ports_                ? *ports_
-                                  : findings != nullptr ? PeerPortsOf(*findings, process_.id())
-                                                        : ReadPeerPorts(*target_.data, process_.id());
+  const Result<PeerPorts> ports = ports_ ? *ports_
+                                  : findings != nullptr
+                                      ? PeerPortsOf(*findings, process_.id())
+                                      : ReadPeerPorts(*target_.data, process_.id());
   if (!ports) return Fact::Unknown();
   const PeerSockets sockets = FindPeerSockets(process_.id(), *ports);
   if (!sockets.connection.empty()) return Fact::Yes();

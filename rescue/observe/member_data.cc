@@ -7,8 +7,8 @@
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/usage.h"
-#include "rescue/live/live_members.h"
 #include "rescue/live/changing_files.h"
+#include "rescue/live/live_members.h"
 #include "rescue/node/quota.h"
 
 namespace rescue::observe {

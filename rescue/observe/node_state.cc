@@ -8,11 +8,11 @@
 #include "rescue/datadir/rejoin_marker.h"
 #include "rescue/host/sockets.h"
 #include "rescue/http/message.h"
-#include "rescue/live/peer_probe.h"
 #include "rescue/live/local_etcd.h"
-#include "rescue/node/quota.h"
+#include "rescue/live/peer_probe.h"
 #include "rescue/node/address.h"
 #include "rescue/node/machine.h"
+#include "rescue/node/quota.h"
 
 namespace rescue::observe {
 namespace {

@@ -9,10 +9,10 @@
 #include <thread>
 
 #include "rescue/etcd/inspect/diagnosis.h"
-#include "rescue/live/live_members.h"
-#include "rescue/live/peer_probe.h"
 #include "rescue/live/changing_files.h"
+#include "rescue/live/live_members.h"
 #include "rescue/live/local_etcd.h"
+#include "rescue/live/peer_probe.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/report/answer.h"
 #include "rescue/session/place.h"
@@ -47,9 +47,10 @@ bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const live::LocalEtcd& local,
                                      std::string_view reason) {
   const std::string_view stop = target.places.kind->stop;
-  return Fail(ErrorKind::kRefused, "etcd-runs",
-              fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
-              fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
+  return Fail(
+      ErrorKind::kRefused, "etcd-runs",
+      fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
+      fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
 // Says of a stage that it has ended only when that counts.

@@ -4,9 +4,9 @@
 #include "rescue/base/whole_file.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/node/address.h"
 #include "rescue/report/compaction_text.h"
-#include "rescue/live/local_etcd.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/compaction_checks.h"
@@ -246,10 +246,11 @@ Result<std::string> FromItself::Apply(const Context& context, const datadir::Tar
   if (plan.compacts_database()) {
     builder = &locked.emplace(*builder, *target.places.directory, "db", new_database_lock_);
   }
-  ASSIGN_OR_RETURN(context.outcome.applied,
-                   edit::Apply(*target.data, *target.journal.files, target.journal.directory,
-                               plan.edits, std::string(etcd::Name(plan.strategy)), builder,
-                               live::CheckNoEtcdWaits(target, !context.request.change.leave_running)));
+  ASSIGN_OR_RETURN(
+      context.outcome.applied,
+      edit::Apply(*target.data, *target.journal.files, target.journal.directory, plan.edits,
+                  std::string(etcd::Name(plan.strategy)), builder,
+                  live::CheckNoEtcdWaits(target, !context.request.change.leave_running)));
   return ApplyText(*context.outcome.applied, target);
 }
 

@@ -125,9 +125,9 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
                                        const PlanOptions& options, std::uint64_t through,
                                        Plan& plan) {
   if (!options.compact && !options.clear_alarms) return CompactionTail();
-  ASSIGN_OR_RETURN(CompactionTail tail,
-                   ExamineTail(data, findings, through,
-                               {.compacts = options.compact, .clears_corrupt = options.clear_alarms}));
+  ASSIGN_OR_RETURN(CompactionTail tail, ExamineTail(data, findings, through,
+                                                    {.compacts = options.compact,
+                                                     .clears_corrupt = options.clear_alarms}));
   if (options.compact) {
     CompactionSummary& summary = plan.compaction.emplace();
     summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;

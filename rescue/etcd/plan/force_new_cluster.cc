@@ -268,7 +268,8 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
                     plan.cut_bytes, log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
-  if (next != nullptr && !options.clear_alarms && !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
+  if (next != nullptr && !options.clear_alarms &&
+      !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
     plan.warnings.push_back(
         fmt::format("WAL entry {} raises an alarm when etcd starts: check it with `etcdctl alarm "
                     "list` and clear it with `etcdctl alarm disarm`",
@@ -314,7 +315,8 @@ Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const 
 
 // Everything that a joining member must not miss: anything but the membership itself.
 Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
-                                               const PlanOptions& options, const CompactionTail& tail, Plan& plan) {
+                                               const PlanOptions& options,
+                                               const CompactionTail& tail, Plan& plan) {
   bolt::TransactionRequest request;
   RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
   PlanOptions raise = options;

@@ -411,8 +411,8 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   return {};
 }
 
-void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms, Plan& plan,
-                     bolt::TransactionRequest& request) {
+void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms,
+                     Plan& plan, bolt::TransactionRequest& request) {
   const auto clears = [&](const Alarm& alarm) {
     if (replay_needs_alarms) return false;
     return options.clear_alarms || (plan.compaction && alarm.type == AlarmType::kNoSpace);

@@ -35,8 +35,8 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
                 Plan& plan, bolt::TransactionRequest& request);
 // Clears alarms where that was asked for, and sets those again that etcd 3.4 needs for its next start.
 // With `replay_needs_alarms`, they stay in the database, and WAL entries clear them.
-void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms, Plan& plan,
-                     bolt::TransactionRequest& request);
+void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool replay_needs_alarms,
+                     Plan& plan, bolt::TransactionRequest& request);
 // Buckets members and members_removed hold exactly these.
 void AddMembership(const std::vector<raftlog::Member>& members,
                    const std::vector<std::uint64_t>& removed, bolt::TransactionRequest& request);

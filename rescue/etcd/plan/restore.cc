@@ -157,7 +157,8 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
                          !findings.mended.records.empty() || !findings.mended.is_whole());
   const bool renames = !options.name.empty() && options.name != identity.self.name;
   const bool moves = !options.peer_urls.empty() && options.peer_urls != identity.self.peer_urls;
-  const bool alarms = options.clear_alarms && (!findings.backend->alarms.empty() || findings.NextAlarm() != nullptr);
+  const bool alarms = options.clear_alarms &&
+                      (!findings.backend->alarms.empty() || findings.NextAlarm() != nullptr);
   const bool compacts = options.compact && !IsCompactedAlready(findings);
   if (damaged || renames || moves || alarms || compacts) return false;
   for (const BootRule rule : RulesToCheck(findings)) {
