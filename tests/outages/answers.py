@@ -4,7 +4,7 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 COMMAND = re.compile(r"(etcd-rescue|etcdctl|crictl|systemctl|kubeadm|mv|du|tail)[ (]")
-LABELLED = re.compile(r"([a-zA-Z]+(?: yes)?) {2,}(.*)")
+LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no)?) {2,}(.*)")
 NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none

@@ -9,7 +9,7 @@ from etcdlab.supervisors import MANIFEST
 
 MAX_DEPTH = 5  # of commands that were printed by printed commands
 # These replace the ten minutes that a person would wait.
-REJOIN_SECONDS, ETCDCTL_SECONDS = 40, 10
+REJOIN_SECONDS, ETCDCTL_SECONDS = 25, 10
 REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 BACKUP = "/root/backup.db"
 
@@ -65,7 +65,7 @@ class Steps:
     def choose(self, machine, answer):
         """Returns the items to carry out, after a truthful reply to the answer's question."""
         self._record.unasked += [item for item in answer["next"] if "--accept" in item]
-        overrides = [item for item in answer["override"] if "--accept " not in item]
+        overrides = [] if "--accept " in answer.text("override") else answer["override"]
         items = answer["next"] or overrides or answer["what next"]
         if answer["question"]:
             is_yes = self._reply(machine, answer.text("question"))
@@ -74,7 +74,7 @@ class Steps:
                 items = answer["if yes"] or items
             else:
                 # --yes would answer the same question at the prompt of apply.
-                items = list(itertools.takewhile(_is_not_apply, items))
+                items = answer["if no"] or list(itertools.takewhile(_is_not_apply, items))
         return answer["first"] + items
 
     def _reply(self, machine, question):
@@ -214,7 +214,8 @@ class Steps:
         answer = Answer(output)
         items = self.choose(machine, answer) if verb else []
         self._record_effect(machine, command, status, output)
-        has_way_on = any(map(verb_of, items)) or (verb == "compare" and answer["next"])
+        has_way_on = any(map(verb_of, items)) or (
+            verb == "compare" and (answer["next"] or answer["override"]))
         if status != 0 and not has_way_on:
             self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
         if not _only_reads(command) and not (verb and status in REFUSED):

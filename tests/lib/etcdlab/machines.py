@@ -129,7 +129,9 @@ class Machine:
         for directory in ("/usr/local/bin", "/var/lib", "/run/systemd/system", "/root",
                           *map(os.path.dirname, files)):
             self.path(directory).mkdir(parents=True)
+        # With huge pages, preallocating a WAL segment takes less CPU time. Some kernels have none.
         shell("cp -a /etc/passwd /etc/group /etc/alternatives etc/\n"
+              "mount -t tmpfs -o size=600m,huge=within_size disk var/lib ||\n"
               "mount -t tmpfs -o size=600m disk var/lib", cwd=self.root)
         self.data.mkdir(0o700)
         self.path("/etc/hostname").write_text(self.name + "\n")
