@@ -7,9 +7,13 @@ namespace {
 
 constexpr unsigned kFirstVersionWithLearners = 3004;
 
+// An empty hint is taken from the first step.
 std::unexpected<Error> RefuseRejoin(std::string_view code, std::string_view reason,
                                     std::string_view hint, Steps steps = {}) {
   Error error(ErrorKind::kRefused, code, fmt::format("rejoin: {}", reason), hint);
+  if (hint.empty() && !steps.empty()) {
+    error.hint = steps.front().command.empty() ? steps.front().sentence : steps.front().command;
+  }
   error.steps = std::move(steps);
   return Fail(std::move(error));
 }
@@ -29,10 +33,6 @@ Step DiagnosisOf(const raftlog::Member& member) {
 
 bool HaveCommonUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
   return std::ranges::find_first_of(a, b) != a.end();
-}
-
-bool VotesInRaft(const ClusterPeer& other) {
-  return !other.member.is_learner && !other.is_raft_learner.is_yes();
 }
 
 bool ListedMemberVotes(const RejoinFacts& facts) {
@@ -204,8 +204,7 @@ Status CheckSiteObstacles(const RejoinFacts& facts) {
       {"etcd-cannot-start", facts.site.cannot_start}};
   for (const auto& [code, obstacle] : obstacles) {
     if (!obstacle) continue;
-    return RefuseRejoin(code, obstacle->reason, "correct that, then run rejoin again",
-                        ThenRejoin(facts, obstacle->cure));
+    return RefuseRejoin(code, obstacle->reason, "", ThenRejoin(facts, obstacle->cure));
   }
   return {};
 }
@@ -309,10 +308,11 @@ Status CheckRoomForLearner(const RejoinFacts& facts) {
 }  // namespace
 
 const std::vector<std::string>& PeerUrlsToRejoinWith(const RejoinFacts& facts) {
-  const bool is_outdated = !facts.is_named_by_options && facts.listed &&
+  const std::optional<raftlog::Member>& known = facts.listed ? facts.listed : facts.data_member;
+  const bool is_outdated = !facts.is_named_by_options && known &&
                            !ListensOnAny(facts.site, facts.peer_urls).is_yes() &&
-                           ListensOnAny(facts.site, facts.listed->peer_urls).is_yes();
-  return is_outdated ? facts.listed->peer_urls : facts.peer_urls;
+                           ListensOnAny(facts.site, known->peer_urls).is_yes();
+  return is_outdated ? known->peer_urls : facts.peer_urls;
 }
 
 Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
@@ -326,7 +326,18 @@ Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
           .members = {NameOf(member)}};
 }
 
+Status MayRejoinOnNode(const RejoinFacts& facts) {
+  if (const auto& other = facts.site.other_directory) {
+    return RefuseRejoin("other-directory", other->reason, "", other->cure);
+  }
+  if (const auto& forces = facts.site.forces_new_cluster) {
+    return RefuseRejoin("force-new-cluster", forces->reason, "", ThenRejoin(facts, forces->cure));
+  }
+  return {};
+}
+
 Status MayRejoin(const RejoinFacts& facts) {
+  RETURN_IF_ERROR(MayRejoinOnNode(facts));
   RETURN_IF_ERROR(CheckDataOwner(facts));
   RETURN_IF_ERROR(CheckIdentity(facts));
   RETURN_IF_ERROR(CheckIsReplaceable(facts));

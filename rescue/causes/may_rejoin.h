@@ -19,6 +19,10 @@ struct ClusterPeer {
   std::string problem = {};      // why it does not respond, for people
 };
 
+inline bool VotesInRaft(const ClusterPeer& other) {
+  return !other.member.is_learner && !other.is_raft_learner.is_yes();
+}
+
 // Something on this machine that keeps a new member from working.
 struct RejoinObstacle {
   std::string reason;
@@ -42,6 +46,8 @@ struct RejoinSite {
   // By peer URL: whether a connection to it reaches this node's etcd.
   std::map<std::string, Fact> listens_on = {};
 
+  std::optional<RejoinObstacle> other_directory = {};  // etcd does not use this directory
+  std::optional<RejoinObstacle> forces_new_cluster = {};
   std::optional<RejoinObstacle> immovable = {};     // the old data cannot be moved aside
   std::optional<RejoinObstacle> unwritable = {};    // etcd's user could not use the new files
   std::optional<RejoinObstacle> cannot_start = {};  // etcd would exit with any data
@@ -79,14 +85,18 @@ struct RejoinFacts {
 // The refusal that another machine's `rejoin` ends when it finishes. It is checked last.
 inline constexpr std::string_view kMemberInTheWay = "member-in-the-way";
 
-// Errors (kRefused): "live-member", "wrong-member", "only-member", "member-healthy", "no-quorum",
+// The part of MayRejoin that needs only RejoinFacts::site, and so no connection. Errors (kRefused):
+// "other-directory", "force-new-cluster".
+Status MayRejoinOnNode(const RejoinFacts& facts);
+
+// Errors (kRefused): those of MayRejoinOnNode, "live-member", "wrong-member", "only-member", "member-healthy", "no-quorum",
 // "cluster-alarm", "version-too-old", "cannot-move-data", "no-space", "quota-too-small",
 // "peer-url-unused", "peer-port-blocked", "etcd-cannot-write", "etcd-cannot-start", and
 // kMemberInTheWay. Error::steps has the way on, where one is known.
 Status MayRejoin(const RejoinFacts& facts);
 
 // Returns the peer URLs of the new member. etcd ignores --initial-advertise-peer-urls after its
-// first start, so that flag may be outdated, and the listed URLs are taken if only they work.
+// first start, so that flag may be outdated, and the member's own URLs are taken if only they work.
 const std::vector<std::string>& PeerUrlsToRejoinWith(const RejoinFacts& facts);
 
 // Returns the step that removes another member with etcdctl.

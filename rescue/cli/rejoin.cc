@@ -7,6 +7,7 @@
 #include "rescue/cli/output.h"
 #include "rescue/cli/words.h"
 #include "rescue/rejoin/answer.h"
+#include "rescue/report/steps.h"
 #include "rescue/secret/prompt.h"
 #include "rescue/secret/supply.h"
 
@@ -52,7 +53,7 @@ struct RejoinCommand {
 
  private:
   Status Confirm(const rejoin::Plan& plan) const;
-  std::string Repeated(const Typed& typed, const rejoin::Plan& plan) const;
+  std::string Repeated(const Typed& typed) const;
   bool asks() const {
     return !yes && !json && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   }
@@ -129,18 +130,18 @@ Status RejoinCommand::Confirm(const rejoin::Plan& plan) const {
   return Fail(ErrorKind::kRefused, "declined", "nothing was changed");
 }
 
-// Returns the typed command with what it needs to be carried out.
-std::string RejoinCommand::Repeated(const Typed& typed, const rejoin::Plan& plan) const {
+// Returns the typed command with what it needs to be carried out, but without consent to a loss.
+std::string RejoinCommand::Repeated(const Typed& typed) const {
   std::string line = "etcd-rescue";
   for (const std::string& word : typed.words) {
-    if (word != "--dry-run") line += " " + ShellWord(word);
+    if (word != "--dry-run" && !word.starts_with("--accept-loss")) line += " " + ShellWord(word);
   }
-  if (plan.lost.any() && !accept_loss) line += " --accept-loss";
   return yes || asks() || dry_run ? line : line + " --yes";
 }
 
 int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Request complete = request;
+  complete.command = Repeated(typed);
   complete.timeout = std::chrono::seconds(timeout);
   // Like etcdctl, take HOST:PORT.
   const bool has_tls = !request.tls.cacert.empty() || !request.tls.cert.empty() ||
@@ -166,12 +167,15 @@ int RejoinCommand::Run(const Typed& typed) const {
     last = rejoin::DescribeResult(outcome);
   } else if (!outcome.own_way.empty()) {
     report::SayStep("next", outcome.own_way, last);
-  } else if (outcome.plan && !outcome.has_begun) {
+  } else if (status || status.error().code == "not-confirmed" ||
+             status.error().code == "would-lose-writes") {
     // Scripts run the command behind `next`, so one that accepts a loss has another label.
-    const bool overrides = outcome.plan->lost.any() && !accept_loss;
-    if (status || overrides || status.error().code == "not-confirmed") {
-      last.push_back({overrides ? "override" : "next", Repeated(typed, *outcome.plan), true});
-    }
+    const bool loses = outcome.plan->lost.any();
+    last.push_back(
+        {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
+  } else {
+    last = rejoin::DescribeSurvivor(outcome);
+    if (!status.error().steps.empty()) report::SaySteps("next", status.error().steps, last);
   }
   const int code = Finish(status, outcome.has_begun, [&](Console& console) {
     if (json) {

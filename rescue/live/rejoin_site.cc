@@ -100,7 +100,9 @@ std::optional<RejoinObstacle> FindUnwritable(const datadir::Target& target) {
   const auto user = FindEtcdUser(target);
   if (!user) return std::nullopt;
   const std::string name = Printable(user->name, 40);
-  if (::geteuid() != 0 && ::geteuid() != user->uid) {
+  const auto existing = StatusOfPath(NearestExisting(datadir::RealPathOf(target) + "/member"));
+  const bool is_shared_with_group = existing && (existing->st_mode & S_IWGRP) != 0;
+  if (::geteuid() != 0 && ::geteuid() != user->uid && !is_shared_with_group) {
     return RejoinObstacle{
         fmt::format("etcd runs as user {}, who could not read the files of user {}", name,
                     ::geteuid()),
@@ -254,6 +256,35 @@ std::optional<RejoinObstacle> FindStartFailure(const datadir::Target& target) {
   return std::nullopt;
 }
 
+std::optional<RejoinObstacle> FindOtherDirectory(const datadir::Target& target) {
+  if (!target.node) return std::nullopt;
+  const node::Layout& layout = target.node->layout;
+  if (IsCopy(target)) {
+    return RejoinObstacle{"the directory is on the disk of another node",
+                          {{.sentence = "boot the node that owns the disk, and run rejoin there"}}};
+  }
+  if (!layout.covered_by.empty()) {
+    return RejoinObstacle{fmt::format("the volume {} is not mounted over {}",
+                                      Printable(layout.covered_by), Printable(target.name, 200)),
+                          {{.sentence = "mount etcd's volume, then run this command again"}}};
+  }
+  if (layout.instead.empty()) return std::nullopt;
+  return RejoinObstacle{fmt::format("the node's etcd uses /{}, and not {}",
+                                    Printable(layout.instead), Printable(target.name, 200)),
+                        {{.command = "etcd-rescue rejoin " + ShellWord("/" + layout.instead),
+                          .action = Action::kRejoin}}};
+}
+
+std::optional<RejoinObstacle> FindForcedNewCluster(const node::Manifest& etcd) {
+  if (!etcd.force_new_cluster) return std::nullopt;
+  const auto where = etcd.where.find("force-new-cluster");
+  return RejoinObstacle{
+      "etcd is configured with --force-new-cluster, so it would leave the cluster",
+      {{.sentence = fmt::format(
+            "remove {}, and restart etcd",
+            where == etcd.where.end() ? "--force-new-cluster" : Printable(where->second, 200))}}};
+}
+
 // The limit may also come from a variable or a file, so it is unknown without the flag.
 std::optional<std::size_t> MaxLearnersOf(const node::Manifest& etcd) {
   std::optional<std::size_t> limit;
@@ -277,8 +308,13 @@ bool SharesNetworkWithEtcd(const datadir::Target& target) {
 
 Attributes AttributesForEtcd(const datadir::Target& target) {
   Attributes attributes = OwnAttributes(0700);
-  if (attributes.uid != 0) return attributes;
-  if (const auto user = FindEtcdUser(target)) {
+  const auto user = FindEtcdUser(target);
+  if (attributes.uid != 0) {
+    if (user && user->uid != attributes.uid) {
+      attributes.gid = user->gid;
+      attributes.mode = 0770;
+    }
+  } else if (user) {
     attributes.uid = user->uid;
     attributes.gid = user->gid;
   } else if (const auto above = StatusOfPath(NearestExisting(datadir::RealPathOf(target)))) {
@@ -295,12 +331,14 @@ Attributes AttributesForEtcd(const datadir::Target& target) {
 causes::RejoinSite ObserveRejoinSite(const datadir::Target& target,
                                      const std::vector<std::string>& peer_urls) {
   causes::RejoinSite site;
+  site.other_directory = FindOtherDirectory(target);
   if (IsCopy(target)) return site;
   site.free_bytes = FreeBytesForDatabase(target);
   site.immovable = FindImmovable(target);
   site.unwritable = FindUnwritable(target);
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return site;
+  site.forces_new_cluster = FindForcedNewCluster(*etcd);
   site.quota = node::QuotaOf(&target.node->layout);
   site.how_to_raise_quota = [layout = target.node->layout](std::uint64_t database_bytes) {
     return node::HowToSetQuota(&layout, node::SuggestQuota(database_bytes));

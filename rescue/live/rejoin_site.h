@@ -8,7 +8,7 @@
 namespace rescue::live {
 
 // `target.data` may be null. RejoinSite::listens_on gets the node's advertised peer URLs, and
-// `peer_urls`. For another node's disk, everything stays unknown.
+// `peer_urls`. For another node's disk, only RejoinSite::other_directory is set.
 causes::RejoinSite ObserveRejoinSite(const datadir::Target& target,
                                      const std::vector<std::string>& peer_urls = {});
 

@@ -24,15 +24,36 @@ std::vector<std::string> StepsOf(const Outcome& outcome) {
     if (plan.kills_etcd) steps.emplace_back("kill etcd on this machine");
     if (plan.has_data) steps.push_back("move the old data to " + outcome.kept_directory);
     if (outcome.kept_directory.empty()) steps.push_back("create " + outcome.directory);
-    steps.push_back(fmt::format("add a learner at {}",
+    steps.push_back(fmt::format("add a {} at {}", plan.adds_voter ? "voter" : "learner",
                                 Printable(fmt::format("{}", fmt::join(plan.peer_urls, ",")), 200)));
   }
-  steps.push_back(fmt::format(
-      "{}, and let it copy {}",
-      outcome.unit.empty() ? "wait for etcd to start" : "start " + Printable(outcome.unit),
-      FormatSize(plan.db_size)));
-  steps.emplace_back("promote the learner, and compare its hash with the leader's");
+  const std::string start =
+      !outcome.moved_manifest.empty()
+          ? fmt::format("move {} back to start etcd", Printable(outcome.moved_manifest, 200))
+      : outcome.unit.empty() ? "wait for etcd to start"
+                             : "start " + Printable(outcome.unit);
+  steps.push_back(fmt::format("{}, and let it copy {}", start, FormatSize(plan.db_size)));
+  steps.push_back(fmt::format("{}compare its hash with the leader's",
+                              plan.adds_voter ? "" : "promote the learner, and "));
   return steps;
+}
+
+bool IsOldDataRedundant(const Plan& plan) {
+  return !plan.continues && plan.lost.cluster_has_everything();
+}
+
+std::string CountOfKeys(std::uint64_t count) {
+  return fmt::format("{} key{}", count, count == 1 ? "" : "s");
+}
+
+// Says how far the comparison with the cluster went.
+std::string DescribeComparison(const LostWrites& lost) {
+  if (lost.cluster_has_everything()) return "the cluster has all of this member's writes";
+  std::string text = lost.gap.empty() ? "all " + CountOfKeys(lost.compared)
+                                      : fmt::format("{}; {}", CountOfKeys(lost.compared), lost.gap);
+  if (lost.unproven == 0) return text;
+  return fmt::format("{}; {} probably corrupt here, or deleted or replaced in the cluster since",
+                     text, lost.unproven == 1 ? "1 is" : fmt::format("{} are", lost.unproven));
 }
 
 nlohmann::json PlanToJson(const Outcome& outcome) {
@@ -53,25 +74,24 @@ nlohmann::json PlanToJson(const Outcome& outcome) {
           {"steps", StepsOf(outcome)},
           {"warnings", plan.warnings},
           {"needs_accept_loss", plan.lost.any()},
-          {"lost_keys", std::move(keys)}};
+          {"lost_keys", std::move(keys)},
+          {"lost_key_count", plan.lost.count},
+          {"cluster_has_all_writes", IsOldDataRedundant(plan)},
+          {"comparison", plan.continues ? "" : DescribeComparison(plan.lost)}};
 }
 
 }  // namespace
 
 std::string DescribeLoss(const LostWrites& lost) {
-  if (lost.keys.empty()) {
-    return fmt::format("this member may hold writes that the cluster lacks: {}",
-                       lost.unreadable.empty() ? "no shared history was found" : lost.unreadable);
-  }
+  if (lost.count == 0) return "this member may hold writes that the cluster lacks: " + lost.gap;
   std::vector<std::string> names;
   for (const std::string& key : lost.keys | std::views::take(kKeysShown)) {
     names.push_back(Printable(key, 100));
   }
-  return fmt::format("this member holds writes to {}{} key{} that the cluster lacks{}: {}{}",
-                     lost.has_more || !lost.unreadable.empty() ? "at least " : "", lost.keys.size(),
-                     lost.keys.size() == 1 ? "" : "s",
-                     lost.is_uncertain ? " or has deleted since" : "", fmt::join(names, ", "),
-                     lost.keys.size() > kKeysShown ? ", ..." : "");
+  return fmt::format("this member holds writes to {}{} that the cluster lacks{}: {}{}",
+                     lost.gap.empty() ? "" : "at least ", CountOfKeys(lost.count),
+                     lost.is_uncertain ? " or has replaced or deleted since" : "",
+                     fmt::join(names, ", "), lost.count > kKeysShown ? ", ..." : "");
 }
 
 std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {
@@ -82,6 +102,9 @@ std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {
       {"why", plan.reason}};
   if (plan.lost.any()) {
     lines.push_back({"lost", DescribeLoss(plan.lost), false, AnswerLine::Weight::kBad});
+  }
+  if (!plan.continues && (!plan.lost.gap.empty() || plan.lost.unproven > 0)) {
+    lines.push_back({"compared", DescribeComparison(plan.lost)});
   }
   for (const std::string& warning : plan.warnings) lines.push_back({"warning", warning});
   std::size_t number = 0;
@@ -97,9 +120,23 @@ std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
       {"", fmt::format("{} is one of {} voters, and its hash matches the leader's.",
                        OwnName(*outcome.plan), outcome.voters)}};
   for (const std::string& directory : outcome.kept) {
-    lines.push_back({"old data", directory + "; delete this directory when you no longer need it"});
+    const Plan& plan = *outcome.plan;
+    const bool was_compared = !plan.continues && directory == outcome.kept_directory;
+    const std::string_view advice =
+        was_compared && IsOldDataRedundant(plan)
+            ? "delete this directory when you no longer need it"
+        : was_compared && plan.lost.count > 0
+            ? "keep this directory: it has writes that the cluster lacks"
+            : "keep this directory: it is not proven that the cluster has all its writes";
+    lines.push_back({"old data", fmt::format("{}; {}", directory, advice)});
   }
   return lines;
+}
+
+std::vector<AnswerLine> DescribeSurvivor(const Outcome& outcome) {
+  if (!outcome.survivor) return {};
+  return {{"old data", Printable(outcome.survivor->path, 400) +
+                           "; if the other members are lost for good, this is the survivor"}};
 }
 
 nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
@@ -112,7 +149,8 @@ nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
   if (outcome.plan) found["plan"] = PlanToJson(outcome);
   if (outcome.member_id != 0) found["member_id"] = Hex16(outcome.member_id);
   if (outcome.is_verified) found["voters"] = outcome.voters;
-  found["old_data"] = outcome.kept;
+  found["old_data"] = outcome.survivor ? std::vector{outcome.survivor->path} : outcome.kept;
+  if (!status) found["steps"] = rescue::ToJson(status.error().steps);
   return document;
 }
 

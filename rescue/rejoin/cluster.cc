@@ -156,19 +156,27 @@ std::vector<std::string> EndpointsOf(const raftlog::Member& member) {
 }
 
 std::unexpected<Error> NoCluster(std::string_view code, const std::vector<std::string>& problems) {
-  return Fail(ErrorKind::kRefused, code,
+  Error error(ErrorKind::kRefused, code,
               fmt::format("rejoin: no other member has a leader: {}", fmt::join(problems, "; ")),
               "start the other members, or specify a running member with --endpoints. If those "
               "members are lost, run `etcd-rescue plan` on the member with the newest data");
+  error.steps = {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}};
+  return Fail(std::move(error));
 }
 
 std::unexpected<Error> ExplainAccess(Error error) {
   if (!IsAccessError(error)) return Fail(std::move(error));
-  return Fail(ErrorKind::kRefused, "access-denied", "rejoin: " + error.message,
-              error.code == kEtcdError
-                  ? "specify a user with the root role: --user NAME asks for the password"
-                  : "specify the cluster's CA and a valid client certificate with --cacert, --cert "
-                    "and --key");
+  const std::string_view hint =
+      error.code == kEtcdError
+          ? "specify a user with the root role: --user NAME asks for the password. If that user "
+            "has "
+            "no password, give --cert and --key of a certificate with its name as the common name"
+      : error.code == http::failure::kUntrusted
+          ? "specify the cluster's CA with --cacert. If etcd runs with --auto-tls, there is no CA: "
+            "add --insecure-skip-tls-verify"
+          : "specify the cluster's CA and a valid client certificate with --cacert, --cert and "
+            "--key";
+  return Fail(ErrorKind::kRefused, "access-denied", "rejoin: " + error.message, hint);
 }
 
 Result<Cluster> ClusterWatcher::Find(std::vector<std::string> endpoints) {
@@ -236,6 +244,14 @@ void ClusterWatcher::AskMember(ClusterMember& each) const {
   if (SharesUrl(member.peer_urls, local_.peer_urls)) {
     AddEndpoints(member.client_urls, local_.listen_client_urls);
   }
+  // A clone of this member that once ran here has published this machine's client URLs for it.
+  if (member.id == local_.id && !SharesUrl(member.peer_urls, local_.peer_urls)) {
+    for (const std::string& url : each.member.client_urls) {
+      http::Server server = http::Server::Of(url);
+      server.host = "0.0.0.0";
+      member.client_urls.push_back((server.tls ? "https://" : "http://") + server.Authority());
+    }
+  }
   each.error = Error(ErrorKind::kOther, "not-started", "it has never started");
   bool is_first = true;
   for (const std::string& endpoint : EndpointsOf(member)) {
@@ -262,6 +278,22 @@ Result<Cluster> ClusterWatcher::Survey() {
   if (!alarms) return Fail(ErrorKind::kRefused, "no-leader", "rejoin: " + alarms.error().message);
   cluster.alarms = *std::move(alarms);
   return cluster;
+}
+
+Fact ClusterWatcher::ServesOtherCluster() const {
+  const bool has_other_voters =
+      std::ranges::contains(local_.others, false, &raftlog::Member::is_learner);
+  if (!local_.is_running || local_.cluster_id == cluster_id_ || !has_other_voters)
+    return Fact::No();
+  raftlog::Member self = local_.in_data.value_or(raftlog::Member());
+  AddEndpoints(self.client_urls, local_.listen_client_urls);
+  for (const std::string& endpoint : EndpointsOf(self)) {
+    const auto status = client_.GetStatus(endpoint);
+    if (status && status->cluster_id == local_.cluster_id && status->member_id == local_.id) {
+      return Fact::Observed(status->leader != 0);
+    }
+  }
+  return Fact::Unknown();
 }
 
 Result<bool> ClusterWatcher::HashesMatch(const std::string& endpoint,

@@ -32,6 +32,9 @@ class ClusterWatcher {
   // Fills in the endpoint and status of a member, or the error.
   void AskMember(ClusterMember& each) const;
 
+  // Returns whether the local etcd has a leader in another cluster, which has further voters.
+  Fact ServesOtherCluster() const;
+
   // Returns whether two voters have the same keys at a recent revision.
   Result<bool> HashesMatch(const std::string& endpoint, const std::string& other) const;
   Result<Health> CheckHealth(const Cluster& cluster, const ClusterMember& own) const;

@@ -10,6 +10,8 @@ constexpr std::chrono::seconds kToRespond{3};
 constexpr std::chrono::seconds kToCommit{20};
 constexpr std::chrono::minutes kToHash{5};
 constexpr std::uint64_t kDeactivateAlarm = 2;
+constexpr std::uint64_t kBytesInPage = 2 * kMiB;
+constexpr std::uint64_t kMaxKeysInPage = 10'000;
 
 template <typename... T>
 std::string EncodeRequest(const Field<T>&... fields) {
@@ -23,6 +25,17 @@ template <typename... T>
 Status ReadResponse(ByteView message, const Field<T>&... fields) {
   if (ReadMessage(message, "response", fields...)) return {};
   return Fail(ErrorKind::kOther, http::failure::kMalformed, "etcd's response cannot be decoded");
+}
+
+Result<std::pair<std::string_view, etcd::KeyState>> ReadKeyValue(ByteView message) {
+  etcd::KeyState state;
+  ByteView key;
+  ByteView value;
+  RETURN_IF_ERROR(ReadResponse(message, Field{1, key}, Field{2, state.created},
+                               Field{3, state.modified}, Field{4, state.version}, Field{5, value},
+                               Field{6, state.lease}));
+  state.value = etcd::DigestOf(value);
+  return std::pair(AsText(key), state);
 }
 
 bool NeedsLogin(const Error& error) {
@@ -105,10 +118,12 @@ Result<MemberStatus> EtcdClient::GetStatus(const std::string& endpoint) {
   ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Maintenance/Status", {}, kToRespond));
   MemberStatus status;
   ByteView header;
-  RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{1, header}, Field{2, status.version},
-                               Field{3, status.db_size}, Field{4, status.leader},
-                               Field{5, status.commit_index}, Field{6, status.term},
-                               Field{7, status.applied_index}));
+  std::vector<ByteView> errors;
+  RETURN_IF_ERROR(ReadResponse(
+      AsBytes(response), Field{1, header}, Field{2, status.version}, Field{3, status.db_size},
+      Field{4, status.leader}, Field{5, status.commit_index}, Field{6, status.term},
+      Field{7, status.applied_index}, Field{8, errors}, Field{12, status.quota}));
+  status.has_errors = !errors.empty();
   RETURN_IF_ERROR(ReadResponse(header, Field{1, status.cluster_id}, Field{2, status.member_id},
                                Field{3, status.revision}));
   return status;
@@ -147,13 +162,47 @@ Result<etcd::KeyState> EtcdClient::GetKey(const std::string& endpoint, std::stri
   ASSIGN_OR_RETURN(const auto response, Call(endpoint, "KV/Range", request, kToCommit));
   std::optional<ByteView> found;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{2, found}));
-  etcd::KeyState state;
-  if (!found) return state;
-  ByteView value;
-  RETURN_IF_ERROR(ReadResponse(*found, Field{2, state.created}, Field{3, state.modified},
-                               Field{4, state.version}, Field{5, value}, Field{6, state.lease}));
-  state.value = etcd::DigestOf(value);
-  return state;
+  if (!found) return etcd::KeyState();
+  ASSIGN_OR_RETURN(const auto key_value, ReadKeyValue(*found));
+  return key_value.second;
+}
+
+Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
+                              const KeyVisitor& visit) {
+  constexpr std::string_view kNoEnd("\0", 1);
+  const ByteView end = AsBytes(to.empty() ? kNoEnd : std::string_view(to));
+  for (std::uint64_t has_more = 1; has_more != 0;) {
+    const std::uint64_t limit = keys_in_page_;
+    const ByteView start = AsBytes(from);
+    const auto response =
+        Call(endpoint, "KV/Range", EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit}),
+             kToCommit);
+    if (!response) {
+      // After small values, a page of large ones may exceed the limit of a response.
+      if (limit == 1 || response.error().code != http::failure::kMalformed) {
+        return Fail(response.error());
+      }
+      keys_in_page_ = std::max<std::uint64_t>(limit / 16, 1);
+      continue;
+    }
+    std::vector<ByteView> found;
+    has_more = 0;
+    RETURN_IF_ERROR(ReadResponse(AsBytes(*response), Field{2, found}, Field{3, has_more}));
+    if (found.empty()) break;
+    std::string_view last;
+    for (const ByteView message : found) {
+      ASSIGN_OR_RETURN(const auto key_value, ReadKeyValue(message));
+      last = key_value.first;
+      visit(last, key_value.second);
+    }
+    if (last < from) {
+      return Fail(ErrorKind::kOther, http::failure::kMalformed, "etcd returned keys out of order");
+    }
+    from = std::string(last) + '\0';
+    keys_in_page_ = std::clamp<std::uint64_t>(kBytesInPage * found.size() / response->size(), 1,
+                                              std::min(4 * limit, kMaxKeysInPage));
+  }
+  return {};
 }
 
 Result<KeyHash> EtcdClient::HashKeys(const std::string& endpoint, std::uint64_t revision) {
@@ -174,12 +223,12 @@ Status EtcdClient::CheckAdministrator(const std::string& endpoint) {
   return Fail(hash.error());
 }
 
-Status EtcdClient::AddLearner(const std::string& endpoint,
-                              const std::vector<std::string>& peer_urls) {
+Status EtcdClient::AddMember(const std::string& endpoint, const std::vector<std::string>& peer_urls,
+                             bool is_learner) {
   std::string request;
   ProtoWriter writer(request);
   for (const std::string& url : peer_urls) writer.add_string(1, url);
-  writer.add_bool(2, true);
+  writer.add_bool(2, is_learner);
   return Change(endpoint, "Cluster/MemberAdd", request);
 }
 

@@ -2,6 +2,7 @@
 // Each call is sent once to the given endpoint; retrying is up to the caller.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include "rescue/base/secret_bytes.h"
@@ -21,6 +22,8 @@ struct MemberStatus {
   std::uint64_t commit_index = 0;
   std::uint64_t term = 0;
   std::uint64_t applied_index = 0;
+  bool has_errors = false;  // an alarm of any member is one
+  std::uint64_t quota = 0;  // 0 before etcd 3.6
 };
 
 struct KeyHash {
@@ -28,6 +31,8 @@ struct KeyHash {
   std::uint32_t hash = 0;
   std::int64_t compact_revision = 0;
 };
+
+using KeyVisitor = std::function<void(std::string_view key, const etcd::KeyState&)>;
 
 struct Credentials {
   http::TlsContext tls;
@@ -54,11 +59,16 @@ class EtcdClient {
   // Revision 0 is the current one. A key that does not exist has `created` 0.
   Result<etcd::KeyState> GetKey(const std::string& endpoint, std::string_view key,
                                 std::uint64_t revision);
+  // Visits the current keys from `from` up to `to`, which is empty for no limit. They are read in
+  // pages of a few MiB, each at the revision that is current then.
+  Status ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
+                    const KeyVisitor& visit);
   Result<KeyHash> HashKeys(const std::string& endpoint, std::uint64_t revision);
   // Fails if the credentials do not allow membership changes. It changes nothing.
   Status CheckAdministrator(const std::string& endpoint);
 
-  Status AddLearner(const std::string& endpoint, const std::vector<std::string>& peer_urls);
+  Status AddMember(const std::string& endpoint, const std::vector<std::string>& peer_urls,
+                   bool is_learner);
   Status RemoveMember(const std::string& endpoint, std::uint64_t id);
   Status PromoteMember(const std::string& endpoint, std::uint64_t id);
   Status MoveLeader(const std::string& endpoint, std::uint64_t to);
@@ -75,6 +85,7 @@ class EtcdClient {
   Result<std::string> LogIn(const std::string& endpoint) const;
 
   const Credentials credentials_;
+  std::atomic<std::uint64_t> keys_in_page_ = 16;  // adapts to the size of the values
   std::mutex mutex_;
   std::string login_endpoint_;
   std::map<std::string, std::string> tokens_;  // by endpoint, which may be of different clusters

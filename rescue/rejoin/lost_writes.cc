@@ -1,179 +1,314 @@
 #include "rescue/rejoin/lost_writes.h"
 
-#include <ranges>
+#include "rescue/base/side_by_side.h"
+#include "rescue/rejoin/write_table.h"
 
 namespace rescue::rejoin {
 namespace {
 
-using KeyStates = std::map<std::string, etcd::KeyState, std::less<>>;
-
-LocalWrite WriteOf(const etcd::KeyRecord& record) {
-  return {std::string(AsText(record.key)), etcd::HeldOf(record).state, record.revision.main};
-}
-
-// Visits the database's records from the newest to the oldest, until `visit` returns false.
-Status ForEachRecordBack(const bolt::Database& database,
-                         const std::function<bool(const etcd::KeyRecord&)>& visit) {
-  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(etcd::kKeyBucket)));
-  if (!bucket) return {};
-  bool is_corrupt = false;
-  ASSIGN_OR_RETURN(const std::uint64_t damaged_pages,
-                   bucket->ForEachBack([&](ByteView key, ByteView value, bool) {
-                     const auto record = etcd::DecodeKeyRecord(key, value);
-                     is_corrupt = is_corrupt || !record;
-                     // A revision bump leaves a record without a key.
-                     return !record || record->key.empty() || visit(*record);
-                   }));
-  if (damaged_pages == 0 && !is_corrupt) return {};
-  return Fail(ErrorKind::kDataDamaged, "backend-damaged", "the database is corrupt");
-}
-
-Status ForEachTailRequest(const FileView& data, const etcd::Findings& findings,
-                          std::uint64_t through,
-                          const std::function<void(const etcd::KeyRequest&)>& visit) {
-  if (!findings.log) return {};
-  raftlog::EntryReader reader(data, *findings.log);
-  for (const raftlog::EntryRef& entry : findings.log->entries) {
-    if (entry.index <= findings.ConsistentIndex() || entry.index > through) continue;
-    ASSIGN_OR_RETURN(const auto request, etcd::ReadKeyRequest(reader, entry));
-    if (request) visit(*request);
-  }
-  return {};
-}
-
-// Returns the database's state of each key that the tail of the WAL writes.
-Result<KeyStates> ReadStatesBeforeTail(const FileView& data, const etcd::Findings& findings,
-                                       const bolt::Database& database, std::uint64_t through) {
-  std::set<std::string, std::less<>> wanted;
-  RETURN_IF_ERROR(ForEachTailRequest(data, findings, through, [&](const auto& request) {
-    etcd::ForEachWrite(request, [&](const etcd::Operation& write) { wanted.emplace(write.key); });
-    for (const etcd::Condition& each : request.operation.comparisons) wanted.emplace(each.key);
-  }));
-  KeyStates states;
-  if (wanted.empty()) return states;
-  RETURN_IF_ERROR(ForEachRecordBack(database, [&](const etcd::KeyRecord& record) {
-    if (const auto key = wanted.find(AsText(record.key)); key != wanted.end()) {
-      states.emplace(*key, etcd::HeldOf(record).state);
-      wanted.erase(key);
-    }
-    return !wanted.empty();
-  }));
-  for (const std::string& key : wanted) states[key] = {};
-  return states;
-}
-
-// Returns the last write of each key in the tail, newest first. A request whose outcome the WAL
-// does not determine is assumed to have succeeded.
-Result<std::vector<LocalWrite>> ReplayTail(const FileView& data, const etcd::Findings& findings,
-                                           const bolt::Database& database, std::uint64_t through) {
-  ASSIGN_OR_RETURN(const KeyStates before, ReadStatesBeforeTail(data, findings, database, through));
-  const auto former = [&](std::string_view key) -> std::optional<etcd::KeyState> {
-    const auto found = before.find(key);
-    return found == before.end() ? std::nullopt : std::optional(found->second);
-  };
-  etcd::KeySpace space(former, findings.backend->users);
-  std::uint64_t revision =
-      std::max({findings.backend->latest.main, findings.backend->compacted, std::uint64_t{1}});
-  bool is_exact = true;
-  std::map<std::string, LocalWrite> last;
-  RETURN_IF_ERROR(ForEachTailRequest(data, findings, through, [&](const auto& request) {
-    const std::vector<etcd::Effect> possible = space.Possible(request, revision + 1);
-    const auto writes = std::ranges::find_if(possible, &etcd::Effect::writes);
-    const etcd::Effect& effect = writes != possible.end() ? *writes : possible.front();
-    is_exact = is_exact && possible.size() == 1;
-    if (effect.writes()) ++revision;
-    for (const etcd::WrittenRecord& record : effect.records) {
-      last[record.key] = {record.key, record.state, revision, is_exact};
-    }
-    space.Take(request, effect);
-  }));
-  std::vector<LocalWrite> writes;
-  writes.reserve(last.size());
-  for (LocalWrite& write : last | std::views::values) writes.push_back(std::move(write));
-  std::ranges::stable_sort(writes, std::greater(), &LocalWrite::revision);
-  return writes;
-}
-
-Status AddLocalWrites(const FileView& data, const etcd::Findings& findings, std::uint64_t through,
-                      LocalWrites& local) {
-  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-  std::set<std::string> seen;
-  const auto add = [&](const LocalWrite& write) {
-    if (seen.contains(write.key)) return true;
-    local.has_more = seen.size() == kMaxComparedKeys;
-    if (local.has_more) return false;
-    seen.insert(write.key);
-    local.newest_first.push_back(write);
-    return true;
-  };
-  ASSIGN_OR_RETURN(const auto tail, ReplayTail(data, findings, database, through));
-  if (!std::ranges::all_of(tail, add)) return {};
-  return ForEachRecordBack(database, [&](const auto& record) { return add(WriteOf(record)); });
-}
-
-enum class Verdict { kShared, kHarmless, kLost, kMaybeLost };
+// Above this size of the current keys and values, hashing is faster than fetching them.
+constexpr std::uint64_t kBytesWorthHashing = 32 * kMiB;
+// etcd counts all keys of a range for every page, so the key space is read in ranges of this size.
+constexpr std::uint64_t kBytesInRange = 2 * kMiB;
+constexpr std::uint64_t kBytesAroundKey = 64;
+// Each of these takes a request.
+constexpr std::size_t kMaxHistoryReads = 1000;
 
 bool HasSameContent(const etcd::KeyState& a, const etcd::KeyState& b) {
   return (a.created == 0) == (b.created == 0) && (a.created == 0 || a.value == b.value);
 }
 
-// Judges a write whose content the cluster does not have now, without the cluster's history.
-Verdict JudgeByCurrentState(const LocalWrite& write, const etcd::KeyState& now) {
-  const etcd::KeyState& own = write.state;
-  // A key with a lease was meant to expire.
-  if (now.created == 0) return own.lease != 0 ? Verdict::kHarmless : Verdict::kMaybeLost;
-  if (own.created == 0) return now.created < write.revision ? Verdict::kLost : Verdict::kHarmless;
-  const bool has_fewer_versions = now.created == own.created && now.version <= own.version;
-  const bool is_older = write.is_exact && now.modified <= write.revision;
-  return has_fewer_versions || is_older ? Verdict::kLost : Verdict::kHarmless;
+bool IsSettled(const WriteSummary& write) { return write.fate >= WriteFate::kPresent; }
+
+// The newest write of each local key.
+struct LocalKeys {
+  WriteTable table;
+  std::set<std::string> range_starts = {std::string(1, '\0')};
+  std::uint64_t bytes = 0;
+  std::uint64_t revision = 0;  // up to which the local history is known
+  Status read;
+};
+
+// Stops early once the keys have more than `max_bytes`.
+LocalKeys ReadLocalKeys(const LocalHistory& local, std::uint64_t max_bytes) {
+  LocalKeys keys;
+  keys.read = local.for_each(WriteOrder::kAny, [&](const LocalWrite& write) {
+    if (write.is_exact) keys.revision = std::max(keys.revision, write.revision);
+    if (!keys.table.Add(write)) return true;
+    keys.bytes += write.key.size() + etcd::LengthIn(write.state.value) + kBytesAroundKey;
+    if (keys.bytes > keys.range_starts.size() * kBytesInRange) keys.range_starts.insert(write.key);
+    return keys.bytes <= max_bytes;
+  });
+  return keys;
 }
 
-Result<Verdict> Judge(const LocalWrite& write, bool shares_history, const ReadClusterKey& read) {
-  ASSIGN_OR_RETURN(const auto current, read(write.key, 0));
-  const etcd::KeyState now = current.value_or(etcd::KeyState());
-  const bool is_put = write.state.created != 0;
-  if (is_put && now == write.state) return Verdict::kShared;
-  if (HasSameContent(now, write.state)) return Verdict::kHarmless;
-  std::optional<etcd::KeyState> then;
-  if (write.is_exact) {
-    ASSIGN_OR_RETURN(then, read(write.key, write.revision));
+Result<bool> HasEqualHash(const LocalHistory& local, const ClusterKeys& cluster) {
+  if (local.database_revision > cluster.revision) return false;
+  ASSIGN_OR_RETURN(const auto any_key, cluster.read("/", local.database_revision));
+  if (!any_key) return false;
+  Result<etcd::KeySpaceHash> own;
+  Result<KeyHash> theirs;
+  SideBySide(2, [&](std::size_t side) {
+    if (side == 0) own = local.hash(std::nullopt);
+    if (side == 1) theirs = cluster.hash(local.database_revision);
+  });
+  if (!own || !theirs) return false;
+  const auto compacted =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(theirs->compact_revision, 0));
+  if (compacted != own->compact_revision) own = local.hash(compacted);
+  return own && own->revision == local.database_revision && own->hash == theirs->hash;
+}
+
+Result<bool> HasAllByHash(const LocalHistory& local, const ClusterKeys& cluster) {
+  if (local.after_database.size() > kMaxHistoryReads) return false;
+  for (const LocalWrite& write : local.after_database) {
+    ASSIGN_OR_RETURN(const auto then, cluster.read(write.key, write.revision));
+    if (!then || !HasSameContent(*then, write.state)) return false;
   }
-  if (then && HasSameContent(*then, write.state)) {
-    return is_put && *then == write.state ? Verdict::kShared : Verdict::kHarmless;
+  return HasEqualHash(local, cluster);
+}
+
+class KeyComparison {
+ public:
+  KeyComparison(const LocalHistory& local, LocalKeys keys, const ClusterKeys& cluster,
+                bool has_same_ids)
+      : local_(local), keys_(std::move(keys)), cluster_(cluster), has_same_ids_(has_same_ids) {}
+
+  Result<LostWrites> Run();
+
+ private:
+  enum class Verdict { kHarmless, kUnproven, kMaybeLost, kLost };
+
+  Status CompareWithCurrentKeys();
+  WriteFate CompareWithCurrent(const WriteSummary& own, const etcd::KeyState& now);
+  Status CompareWithHistory();
+  void LookUpInWal();
+  void FindSharedHistory();
+  Verdict Judge(const WriteSummary& write) const;
+  std::vector<LocalWrite> NewestWrites(std::size_t limit,
+                                       const std::function<bool(const WriteSummary&)>& is_wanted);
+
+  void NoteContradiction(std::uint64_t revision) {
+    oldest_contradiction_ = std::min(oldest_contradiction_, revision);
+    newest_contradiction_ = std::max(newest_contradiction_, revision);
   }
-  if (shares_history) {
-    return then && then->created == 0 && now.created == 0 ? Verdict::kLost : Verdict::kHarmless;
+  bool has_diverged() const { return newest_contradiction_ > shared_through_; }
+
+  const LocalHistory& local_;
+  LocalKeys keys_;
+  const ClusterKeys& cluster_;
+  const bool has_same_ids_;
+  // The revisions at which the cluster's history provably differs from the local one.
+  std::uint64_t oldest_contradiction_ = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t newest_contradiction_ = 0;
+  // The newest identical write, if most of the writes before it are identical too; otherwise 0.
+  std::uint64_t shared_through_ = 0;
+  bool is_mostly_identical_ = false;  // counting the writes after that one too
+};
+
+WriteFate KeyComparison::CompareWithCurrent(const WriteSummary& own, const etcd::KeyState& now) {
+  if (own.is_deletion) {
+    if (now.created >= own.revision) return WriteFate::kPresent;
+    if (own.is_exact) NoteContradiction(own.revision);
+    return own.is_exact ? WriteFate::kDenied : WriteFate::kMissing;
   }
-  return then ? Verdict::kLost : JudgeByCurrentState(write, now);
+  const bool is_same_key = static_cast<std::uint32_t>(now.created) == own.created;
+  const auto version = static_cast<std::uint32_t>(now.version);
+  const bool is_later = is_same_key && version > own.version;
+  if (!own.is_exact) {
+    if (now.value == own.value) return WriteFate::kPresent;
+    return is_later ? WriteFate::kOverwritten : WriteFate::kMissing;
+  }
+  if (now.value == own.value && is_same_key && now.modified == own.revision &&
+      version == own.version) {
+    return WriteFate::kIdentical;
+  }
+  const bool is_behind = now.modified <= own.revision || (is_same_key && !is_later);
+  if (is_behind) {
+    NoteContradiction(own.revision);
+  } else if (keys_.read) {
+    // In a shared history, each later version has a revision of its own after the local ones.
+    const std::uint64_t first_change =
+        is_same_key
+            ? now.modified - std::min<std::uint64_t>(now.modified, version - own.version - 1)
+            : now.created;
+    if (first_change <= keys_.revision) NoteContradiction(first_change);
+  }
+  if (now.value == own.value) return WriteFate::kPresent;
+  if (is_behind) return WriteFate::kDenied;
+  return is_later ? WriteFate::kOverwritten : WriteFate::kMissing;
+}
+
+Status KeyComparison::CompareWithCurrentKeys() {
+  const KeyVisitor compare = [&](std::string_view key, const etcd::KeyState& now) {
+    if (WriteSummary* const own = keys_.table.Find(key)) {
+      own->fate = CompareWithCurrent(*own, now);
+    } else if (keys_.read && now.created <= keys_.revision) {
+      NoteContradiction(now.created);
+    }
+  };
+  for (auto start = keys_.range_starts.begin(); start != keys_.range_starts.end(); ++start) {
+    const auto end = std::next(start);
+    RETURN_IF_ERROR(
+        cluster_.for_each(*start, end == keys_.range_starts.end() ? "" : *end, compare));
+  }
+  return {};
+}
+
+// The table has no keys, so the local data is read again for them.
+std::vector<LocalWrite> KeyComparison::NewestWrites(
+    std::size_t limit, const std::function<bool(const WriteSummary&)>& is_wanted) {
+  std::size_t wanted = 0;
+  for (WriteSummary& write : keys_.table.writes()) {
+    write.is_wanted = is_wanted(write);
+    if (write.is_wanted) ++wanted;
+  }
+  std::vector<LocalWrite> found;
+  if (wanted == 0) return found;
+  (void)local_.for_each(WriteOrder::kNewestFirst, [&](const LocalWrite& write) {
+    WriteSummary* const summary = keys_.table.Find(write.key);
+    if (summary != nullptr && summary->is_wanted && summary->revision == write.revision) {
+      summary->is_wanted = false;
+      found.push_back(write);
+    }
+    return found.size() < std::min(wanted, limit);
+  });
+  return found;
+}
+
+Status KeyComparison::CompareWithHistory() {
+  const auto is_open = [](const WriteSummary& write) {
+    return write.is_exact && !IsSettled(write);
+  };
+  for (WriteSummary& write : keys_.table.writes()) {
+    if (!is_open(write) || write.revision <= cluster_.revision) continue;
+    write.fate = WriteFate::kDenied;
+    NoteContradiction(write.revision);
+  }
+  const auto is_readable = [&](const WriteSummary& write) {
+    return is_open(write) && write.fate != WriteFate::kDenied;
+  };
+  for (const LocalWrite& write : NewestWrites(kMaxHistoryReads, is_readable)) {
+    ASSIGN_OR_RETURN(const auto then, cluster_.read(write.key, write.revision));
+    if (!then) break;
+    const bool is_same = HasSameContent(*then, write.state);
+    keys_.table.Find(write.key)->fate = *then == write.state ? WriteFate::kIdentical
+                                        : is_same            ? WriteFate::kPresent
+                                                             : WriteFate::kDenied;
+    if (!is_same) NoteContradiction(write.revision);
+  }
+  return {};
+}
+
+// The WAL has checksums, so it shows whether a record that differs was written or is corrupt.
+void KeyComparison::LookUpInWal() {
+  if (!local_.for_each_logged_put) {
+    for (WriteSummary& write : keys_.table.writes()) write.is_value_in_wal = true;
+    return;
+  }
+  local_.for_each_logged_put([&](std::string_view key, std::optional<std::uint64_t> value) {
+    WriteSummary* const write = keys_.table.Find(key);
+    if (write == nullptr || write->is_deletion) return;
+    write->is_key_in_wal = true;
+    if (value.value_or(write->value) == write->value) write->is_value_in_wal = true;
+  });
+}
+
+void KeyComparison::FindSharedHistory() {
+  std::uint64_t identical = 0;
+  std::uint64_t newest = 0;
+  for (const WriteSummary& write : keys_.table.writes()) {
+    if (write.fate != WriteFate::kIdentical) continue;
+    ++identical;
+    newest = std::max<std::uint64_t>(newest, write.revision);
+  }
+  std::uint64_t different = 0;
+  std::uint64_t different_before = 0;
+  for (const WriteSummary& write : keys_.table.writes()) {
+    const bool is_different =
+        write.fate == WriteFate::kDenied || (write.fate == WriteFate::kMissing && !write.has_lease);
+    if (is_different) ++different;
+    if (is_different && write.revision <= newest) ++different_before;
+  }
+  if (identical > 1 && identical > different_before) shared_through_ = newest;
+  is_mostly_identical_ = identical > 1 && identical > different;
+}
+
+KeyComparison::Verdict KeyComparison::Judge(const WriteSummary& write) const {
+  if (IsSettled(write)) return Verdict::kHarmless;
+  const bool is_in_shared_part = write.revision <= shared_through_;
+  if (write.fate == WriteFate::kOverwritten) {
+    if (is_in_shared_part) return Verdict::kHarmless;
+    if (has_diverged() && write.is_exact) return Verdict::kMaybeLost;
+    return has_same_ids_ && !has_diverged() ? Verdict::kHarmless : Verdict::kUnproven;
+  }
+  if (write.fate == WriteFate::kDenied) {
+    const bool is_corrupt =
+        !write.is_value_in_wal && (is_in_shared_part || (has_same_ids_ && write.is_key_in_wal));
+    return is_corrupt ? Verdict::kUnproven : Verdict::kLost;
+  }
+  // A key with a lease was meant to expire.
+  if (write.has_lease) return Verdict::kHarmless;
+  if (is_in_shared_part) {
+    const bool is_doubtful = write.is_value_in_wal && oldest_contradiction_ <= shared_through_;
+    return is_doubtful ? Verdict::kMaybeLost : Verdict::kUnproven;
+  }
+  // Without an exact revision, the write may never have been committed.
+  const bool is_believable = is_mostly_identical_ || !write.is_exact;
+  return has_same_ids_ && is_believable && !has_diverged() ? Verdict::kUnproven
+                                                           : Verdict::kMaybeLost;
+}
+
+Result<LostWrites> KeyComparison::Run() {
+  LostWrites lost;
+  lost.compared = keys_.table.writes().size();
+  if (lost.compared > 0) {
+    RETURN_IF_ERROR(CompareWithCurrentKeys());
+    RETURN_IF_ERROR(CompareWithHistory());
+  }
+  if (newest_contradiction_ != 0) LookUpInWal();
+  FindSharedHistory();
+  for (const WriteSummary& write : keys_.table.writes()) {
+    const Verdict verdict = Judge(write);
+    if (verdict == Verdict::kUnproven) ++lost.unproven;
+    if (verdict >= Verdict::kMaybeLost) ++lost.count;
+    if (verdict == Verdict::kMaybeLost) lost.is_uncertain = true;
+  }
+  const auto is_lost = [&](const WriteSummary& each) { return Judge(each) >= Verdict::kMaybeLost; };
+  for (LocalWrite& write : NewestWrites(kMaxListedKeys, is_lost)) {
+    lost.keys.push_back(std::move(write.key));
+  }
+  if (!keys_.read) lost.gap = keys_.read.error().message;
+  return lost;
 }
 
 }  // namespace
 
-LocalWrites ReadLocalWrites(const FileView& data, const etcd::Findings& findings,
-                            std::uint64_t through) {
-  LocalWrites local;
-  if (!findings.backend) {
-    if (findings.LastIndex() > 0) local.unreadable = "the database is missing or corrupt";
-  } else if (const Status read = AddLocalWrites(data, findings, through, local); !read) {
-    local.unreadable = read.error().message;
+Result<LostWrites> FindLostWrites(
+    const LocalHistory& local, const ClusterKeys& cluster, bool has_same_ids,
+    const std::function<std::optional<LocalHistory>()>& without_database) {
+  constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
+  const bool can_hash = local.hash && cluster.hash;
+  LocalKeys keys = ReadLocalKeys(local, can_hash ? kBytesWorthHashing : kAll);
+  if (can_hash && keys.bytes > kBytesWorthHashing) {
+    const bool is_readable = keys.read.has_value();
+    keys = {};
+    if (is_readable) {
+      ASSIGN_OR_RETURN(const bool has_all, HasAllByHash(local, cluster));
+      if (has_all) return LostWrites();
+    }
+    keys = ReadLocalKeys(local, kAll);
   }
-  return local;
-}
-
-Result<LostWrites> FindLostWrites(const LocalWrites& local, bool shares_history,
-                                  const ReadClusterKey& read) {
-  LostWrites lost;
-  for (const LocalWrite& write : local.newest_first) {
-    ASSIGN_OR_RETURN(const Verdict verdict, Judge(write, shares_history, read));
-    if (verdict == Verdict::kShared) return lost;
-    if (verdict == Verdict::kHarmless) continue;
-    lost.keys.push_back(write.key);
-    lost.is_uncertain = lost.is_uncertain || verdict == Verdict::kMaybeLost;
-  }
-  if (shares_history) return lost;
-  lost.has_more = local.has_more;
-  lost.unreadable = local.unreadable;
+  const Status read = keys.read;
+  // A WAL that has lost its end does not replace a database that can be read.
+  const bool lacks_database = !read && !read.error().code.starts_with("log-");
+  std::optional<LocalHistory> replayed;
+  if (lacks_database && without_database) replayed = without_database();
+  if (replayed) keys = ReadLocalKeys(*replayed, kAll);
+  KeyComparison comparison(replayed ? *replayed : local, std::move(keys), cluster, has_same_ids);
+  ASSIGN_OR_RETURN(LostWrites lost, comparison.Run());
+  if (replayed) lost.gap = read.error().message + ", so only the WAL was read";
+  lost.gap_may_hide_loss = lacks_database && !has_same_ids;
   return lost;
 }
 

@@ -1,51 +1,50 @@
-// Finds the writes that this member has and the cluster lacks.
+// Finds the writes that this member has and the cluster lacks, by the content of all keys.
 //
-// The newest write of each local key is compared with the cluster, newest first. The first write
-// that the cluster has with the same revision ends the search: the history up to it is shared.
+// Equal hashes at the revision of the local database settle the question for a large one. Otherwise
+// the newest write of every local key is compared with the cluster's keys, and a write that differs
+// is looked up in the cluster's history. Where that history has been compacted, a missing key may
+// have been deleted since. That is only believed if most writes are identical, and none of the
+// cluster's keys contradicts the local history.
 #pragma once
 
-#include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/rejoin/etcd_client.h"
+#include "rescue/rejoin/local_history.h"
 
 namespace rescue::rejoin {
 
-struct LocalWrite {
-  std::string key;
-  etcd::KeyState state;  // `created` is 0 for a deletion
-  std::uint64_t revision = 0;
-  bool is_exact = true;  // false: the WAL does not determine the revision
-};
-
-struct LocalWrites {
-  std::vector<LocalWrite> newest_first;
-  bool has_more = false;   // there are older keys than these
-  std::string unreadable;  // why some writes are missing from the list; may be empty
-};
-
 struct LostWrites {
-  std::vector<std::string> keys;  // whose newest local write the cluster lacks
-  // The cluster has compacted its history, so it may have had some of them and deleted them since.
+  std::uint64_t count = 0;        // of keys whose newest local write the cluster lacks
+  std::vector<std::string> keys;  // the newest kMaxListedKeys of them
+  // The cluster has compacted its history, so it may have had some of them and replaced them since.
   bool is_uncertain = false;
-  bool has_more = false;   // the comparison ended before it found shared history
-  std::string unreadable;  // why the local data could not be compared
 
-  bool any() const { return !keys.empty() || has_more || !unreadable.empty(); }
+  // How far the comparison went.
+  std::uint64_t compared = 0;  // keys; 0 too if equal hashes made that unnecessary
+  std::uint64_t unproven = 0;  // of these, keys that are corrupt here, or probably deleted there
+  std::string gap;             // why some local writes were not compared; may be empty
+  bool gap_may_hide_loss = false;
+
+  bool any() const { return count > 0 || gap_may_hide_loss; }
+  // Returns whether the local data is of no further use.
+  bool cluster_has_everything() const { return count == 0 && unproven == 0 && gap.empty(); }
 };
 
-inline constexpr std::size_t kMaxComparedKeys = 1000;
+inline constexpr std::size_t kMaxListedKeys = 1000;
 
-// Reads the database, and the WAL entries after it up to the index `through`.
-LocalWrites ReadLocalWrites(const FileView& data, const etcd::Findings& findings,
-                            std::uint64_t through);
+// The cluster's keys, as its leader has them.
+struct ClusterKeys {
+  std::uint64_t revision = 0;
+  // Returns a key's state at a revision (0: now), or nullopt if that revision has been compacted.
+  std::function<Result<std::optional<etcd::KeyState>>(std::string_view, std::uint64_t)> read;
+  // Visits the current keys from the first argument up to the second, which is empty for no limit.
+  std::function<Status(const std::string&, const std::string&, const KeyVisitor&)> for_each;
+  std::function<Result<KeyHash>(std::uint64_t revision)> hash = {};
+};
 
-// Returns a key's state in the cluster at a revision (0: now), or nullopt if that revision has been
-// compacted.
-using ReadClusterKey =
-    std::function<Result<std::optional<etcd::KeyState>>(std::string_view, std::uint64_t)>;
-
-// With `shares_history` (plan.h), a difference means that the local data is corrupt or old. Only a
-// key that the cluster provably never had is reported then.
-Result<LostWrites> FindLostWrites(const LocalWrites& local, bool shares_history,
-                                  const ReadClusterKey& read);
+// `has_same_ids` (plan.h) proves nothing, but without it no doubt is decided in the cluster's
+// favor. `without_database` is asked for other writes if the database cannot be read.
+Result<LostWrites> FindLostWrites(
+    const LocalHistory& local, const ClusterKeys& cluster, bool has_same_ids,
+    const std::function<std::optional<LocalHistory>()>& without_database = {});
 
 }  // namespace rescue::rejoin

@@ -1,12 +1,14 @@
 #include "rescue/rejoin/machine.h"
 
+#include <unistd.h>
+
 #include <filesystem>
 
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/peer_probe.h"
+#include "rescue/live/rejoin_site.h"
 #include "rescue/node/machine.h"
 #include "rescue/rejoin/cluster.h"
-#include "rescue/rejoin/local_etcd.h"
 #include "rescue/rejoin/member_files.h"
 
 namespace rescue::rejoin {
@@ -53,36 +55,6 @@ Result<datadir::Target> OpenTarget(const Request& request) {
               "specify etcd's --data-dir. To create the directory, add --peer-url");
 }
 
-// The new member would never start on this directory, or would leave the cluster at once.
-Status CheckNode(const datadir::Target& target) {
-  if (!target.node) return {};
-  const node::Layout& layout = target.node->layout;
-  const auto refuse = [&](std::string_view reason, std::string_view hint) {
-    return Fail(ErrorKind::kRefused, "other-directory",
-                fmt::format("rejoin {}: {}", target.name, reason), hint);
-  };
-  if (layout.is_mounted) {
-    return refuse("the directory is on the disk of another node",
-                  "boot the node that owns the disk, and run rejoin there");
-  }
-  if (!layout.covered_by.empty()) {
-    return refuse(fmt::format("the volume {} is not mounted over this directory",
-                              Printable(layout.covered_by)),
-                  "mount etcd's volume, then run this command again");
-  }
-  if (!layout.instead.empty()) {
-    return refuse(fmt::format("the node's etcd uses /{}", Printable(layout.instead)),
-                  "etcd-rescue rejoin " + ShellWord("/" + layout.instead));
-  }
-  if (!layout.etcd || !layout.etcd->force_new_cluster) return {};
-  const auto where = layout.etcd->where.find("force-new-cluster");
-  return Fail(
-      ErrorKind::kRefused, "force-new-cluster",
-      "rejoin: etcd is configured with --force-new-cluster, so it would leave the cluster",
-      fmt::format("remove {}, restart etcd, and run this command again",
-                  where == layout.etcd->where.end() ? "that flag" : Printable(where->second, 200)));
-}
-
 void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
   local.revision = findings.backend ? findings.backend->latest.main : 0;
   // An etcd that fails to start leaves an empty database behind.
@@ -98,6 +70,7 @@ void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
     local.commit_index = findings.CommitIndex();
     local.term = findings.log->last_term();
   }
+  local.roles = FindRaftRoles(findings);
   const auto identity = etcd::Identify(findings, local.name);
   if (!identity) {
     if (findings.backend) local.others = findings.backend->members;
@@ -105,6 +78,7 @@ void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
   }
   local.others = identity->others;
   if (local.id == 0) local.id = identity->self.id;
+  if (!local.in_data) local.in_data = identity->self;
   if (local.is_configured || (!local.name.empty() && local.name != identity->self.name)) return;
   local.name = identity->self.name;
   if (local.peer_urls.empty()) local.peer_urls = identity->self.peer_urls;
@@ -114,7 +88,9 @@ Status ReadData(Machine& machine) {
   const FileView& data = *machine.target.data;
   LocalMember& local = machine.local;
   local.is_running = datadir::IsLocked(machine.target.places).is_yes();
-  if (const auto unfinished = ReadUnfinished(data)) {
+  ASSIGN_OR_RETURN(const auto unfinished, ReadUnfinished(machine.target));
+  if (unfinished) {
+    local.in_data = {0, unfinished->marker.name, unfinished->marker.peer_urls, {}};
     if (local.name.empty()) local.name = unfinished->marker.name;
     if (!local.is_configured) local.peer_urls = unfinished->marker.peer_urls;
     local.is_configured = !local.peer_urls.empty();
@@ -168,13 +144,22 @@ std::unexpected<Error> NoEndpoints(std::string_view reason) {
 Result<Machine> ReadMachine(const Request& request) {
   Machine machine;
   ASSIGN_OR_RETURN(machine.target, OpenTarget(request));
-  RETURN_IF_ERROR(CheckNode(machine.target));
+  RETURN_IF_ERROR(causes::MayRejoinOnNode({.name = {},
+                                           .peer_urls = {},
+                                           .site = live::ObserveRejoinSite(machine.target),
+                                           .rejoin = request.command}));
   LocalMember& local = machine.local;
+  local.kind = machine.target.places.kind;
+  local.command = request.command;
   local.name = request.name;
   if (!request.peer_urls.empty()) {
     ASSIGN_OR_RETURN(local.peer_urls, etcd::CheckPeerUrls(request.peer_urls));
   }
+  local.is_named_by_options = !local.name.empty() || !local.peer_urls.empty();
   if (const node::Manifest* const etcd = machine.target.manifest()) {
+    local.is_named_by_options = (!local.name.empty() && local.name != etcd->name) ||
+                                (!local.peer_urls.empty() &&
+                                 !SharesUrl(local.peer_urls, etcd->initial_advertise_peer_urls));
     if (local.name.empty()) local.name = etcd->name;
     if (local.peer_urls.empty()) local.peer_urls = etcd->initial_advertise_peer_urls;
     local.listen_client_urls = etcd->listen_client_urls;
@@ -182,7 +167,49 @@ Result<Machine> ReadMachine(const Request& request) {
   }
   local.is_configured = !local.peer_urls.empty();
   if (machine.target.data) RETURN_IF_ERROR(ReadData(machine));
+  ObserveSite(machine, {});
+  local.peer_urls =
+      std::vector(causes::PeerUrlsToRejoinWith({.name = local.name,
+                                                .peer_urls = local.peer_urls,
+                                                .site = local.site,
+                                                .data_member = local.in_data,
+                                                .is_named_by_options = local.is_named_by_options}));
   return machine;
+}
+
+void ObserveSite(Machine& machine, std::vector<std::string> peer_urls) {
+  LocalMember& local = machine.local;
+  std::ranges::copy(local.peer_urls, std::back_inserter(peer_urls));
+  if (local.in_data) std::ranges::copy(local.in_data->peer_urls, std::back_inserter(peer_urls));
+  local.site = live::ObserveRejoinSite(machine.target, peer_urls);
+}
+
+void ProbePeerPorts(const Machine& machine, Cluster& cluster) {
+  const datadir::Target& target = machine.target;
+  const std::vector<std::string>& own_urls = machine.local.peer_urls;
+  if (!live::SharesNetworkWithEtcd(target) || !live::WhyNotProbed(target, own_urls).empty()) return;
+  // A member is probed with etcd's own peer certificate, which must be known.
+  const auto key = target.node->layout.tls.find("peer-key-file");
+  const bool has_key =
+      key != target.node->layout.tls.end() && ::access(("/" + key->second).c_str(), R_OK) == 0;
+  std::vector<raftlog::Member> serving;
+  for (const ClusterMember& each : cluster.members) {
+    const auto is_plain = [](const std::string& url) { return url.starts_with("http://"); };
+    if (cluster.FollowsLeader(each) && !SharesUrl(each.member.peer_urls, own_urls) &&
+        (has_key || std::ranges::all_of(each.member.peer_urls, is_plain))) {
+      serving.push_back(each.member);
+    }
+  }
+  // A busy member may miss one probe.
+  for (int attempt = 0; attempt < 2 && !serving.empty(); ++attempt) {
+    for (const live::Peer& peer : live::ProbePeers(target, {}, 0, std::vector(serving))) {
+      const auto probed = std::ranges::find(cluster.members, peer.member.id,
+                                            [](const auto& each) { return each.member.id; });
+      if (probed == cluster.members.end()) continue;
+      probed->peer_port_responds = Fact::Observed(!peer.members.empty());
+      if (!peer.members.empty()) serving.clear();
+    }
+  }
 }
 
 Result<std::vector<std::string>> FindEndpoints(const Request& request, const Machine& machine) {

@@ -20,6 +20,12 @@ struct Machine {
 // "force-new-cluster"; those of datadir::OpenDirectory and datadir::RefuseUnfinished.
 Result<Machine> ReadMachine(const Request& request);
 
+// Fills in LocalMember::site, which also gets the given peer URLs.
+void ObserveSite(Machine& machine, std::vector<std::string> peer_urls);
+
+// Fills in ClusterMember::peer_port_responds, where this machine connects as its etcd would.
+void ProbePeerPorts(const Machine& machine, Cluster& cluster);
+
 // Returns the client URLs at which to look for the cluster: those of --endpoints, or else those of
 // the members that the data and the node's configuration list. Errors: kUsage "no-endpoints";
 // kRefused "only-member".

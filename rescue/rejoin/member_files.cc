@@ -1,19 +1,21 @@
 #include "rescue/rejoin/member_files.h"
 
+#include <filesystem>
+
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
-#include "rescue/datadir/rejoin_marker.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/live/rejoin_site.h"
 #include "rescue/raftlog/continuation.h"
 
 namespace rescue::rejoin {
 namespace {
 
+using datadir::kRejoinGuard;
+
 constexpr std::uint64_t kMaxMarkerBytes = 64 * kKiB;
 // The start script of older Bitnami images passes the ID in this file to `etcdctl member update`.
 constexpr std::string_view kMemberIdFile = "member_id";
-
-bool Has(const FileView& data, std::string_view path) { return data.Stat(path).has_value(); }
 
 std::vector<std::string> TextsAt(const nlohmann::json& document, const char* field) {
   std::vector<std::string> texts;
@@ -42,17 +44,46 @@ bool RemoveIfEmpty(FileSystem& data, const std::string& path, int depth) {
   return is_empty && data.Remove(path).has_value();
 }
 
+// `path` is absolute. Returns whether it is gone.
+bool RemoveIfEmpty(const std::string& path, int depth) {
+  const auto parent = RealFileSystem::OpenRoot(ParentPath(path));
+  return parent && RemoveIfEmpty(**parent, LastName(path), depth);
+}
+
+Status MoveDurably(FileSystem& files, const std::string& from, const std::string& to) {
+  RETURN_IF_ERROR(files.Rename(from, to));
+  RETURN_IF_ERROR(files.SyncDirectory(ParentPath(to)));
+  return files.SyncDirectory(ParentPath(from));
+}
+
+// `path` is absolute. A starting etcd may create it too.
+Status MakeAbsoluteDirectory(const std::filesystem::path& path, const Attributes& attributes) {
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) return {};
+  if (error) return FailErrno("look for", path.string(), error.value());
+  ASSIGN_OR_RETURN(const auto parent, RealFileSystem::OpenRoot(path.parent_path()));
+  const Status made = parent->MakeDirectory(path.filename().string(), attributes);
+  return made || std::filesystem::exists(path, error) ? parent->SyncDirectory("") : made;
+}
+
 }  // namespace
 
-std::optional<Unfinished> ReadUnfinished(const FileView& data) {
-  const std::vector<std::string> directories = datadir::FindUnfinishedRejoins(data).value_or(std::vector<std::string>());
-  if (directories.empty()) return std::nullopt;
+Result<std::optional<Unfinished>> ReadUnfinished(const datadir::Target& target) {
+  if (!target.data) return std::nullopt;
+  const FileView& data = *target.data;
+  ASSIGN_OR_RETURN(const auto runs, datadir::FindUnfinishedRejoins(data));
+  if (runs.empty()) return std::nullopt;
   Unfinished unfinished;
-  unfinished.is_guarded = Has(data, kGuardSegment);
-  unfinished.is_seeded =
-      !unfinished.is_guarded && Has(data, JoinPath(directories.back(), etcd::kSnapDirectory));
+  unfinished.name = runs.back();
+  ASSIGN_OR_RETURN(unfinished.is_guarded, Exists(data, kRejoinGuard));
+  ASSIGN_OR_RETURN(const auto kept, datadir::PlaceOfKeptData(target, unfinished.name));
+  std::error_code error;
+  const bool is_moved = std::filesystem::exists(JoinPath(kept.path, etcd::kSnapDirectory), error);
+  if (error) return FailErrno("look into", kept.path, error.value());
+  unfinished.is_seeded = is_moved && !unfinished.is_guarded;
   const auto text =
-      ReadWhole(data, JoinPath(directories.back(), datadir::kRejoinMarker), kMaxMarkerBytes);
+      ReadWhole(data, JoinPath(unfinished.name, datadir::kRejoinMarker), kMaxMarkerBytes);
+  if (!text && IsReadError(text.error())) return Fail(text.error());
   if (const auto document = ParseJson(text ? AsText(*text) : "")) {
     unfinished.marker = {TextAt(*document, "/name"), TextsAt(*document, "peer_urls"),
                          TextsAt(*document, "endpoints")};
@@ -60,54 +91,81 @@ std::optional<Unfinished> ReadUnfinished(const FileView& data) {
   return unfinished;
 }
 
-std::string NextKeptDirectory(const FileView& data) {
-  const auto unfinished = ReadUnfinished(data);
-  if (unfinished && !unfinished->is_seeded) return datadir::FindUnfinishedRejoins(data).value_or(std::vector<std::string>()).back();
-  std::uint64_t last = 0;
-  for (const DirectoryEntry& entry : data.List("").value_or(std::vector<DirectoryEntry>())) {
-    if (!entry.name.starts_with(datadir::kBeforeRejoin)) continue;
-    last = std::max<std::uint64_t>(
-        last, std::strtoul(entry.name.c_str() + datadir::kBeforeRejoin.size(), nullptr, 10));
+Result<datadir::KeptData> NextKeptData(const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const auto unfinished, ReadUnfinished(target));
+  if (unfinished && !unfinished->is_seeded) {
+    return datadir::PlaceOfKeptData(target, unfinished->name);
   }
-  return fmt::format("{}{}", datadir::kBeforeRejoin, last + 1);
+  ASSIGN_OR_RETURN(const std::string name, datadir::NextRejoinName(target));
+  return datadir::PlaceOfKeptData(target, name);
 }
 
-MemberFiles::MemberFiles(FileSystem& data, bool has_separate_wal)
-    : data_(data), has_separate_wal_(has_separate_wal), directory_(KeptBeside(data, 0700)) {
-  // In a pod, the volume may belong to root while etcd runs as another user.
-  if (const auto member = data.Stat("member"); member && OwnAttributes(0).uid == 0) {
-    directory_.uid = member->attributes.uid;
-    directory_.gid = member->attributes.gid;
+Status CreateMemberDirectory(const datadir::Target& target) {
+  const Attributes for_etcd = live::AttributesForEtcd(target);
+  const std::filesystem::path data = datadir::RealPathOf(target);
+  std::filesystem::path above;
+  for (const std::filesystem::path& name : data.parent_path()) {
+    above /= name;
+    RETURN_IF_ERROR(MakeAbsoluteDirectory(above, OwnAttributes(0755)));
   }
-  file_ = directory_;
-  file_.mode = 0600;
+  RETURN_IF_ERROR(MakeAbsoluteDirectory(data, for_etcd));
+  return MakeAbsoluteDirectory(data / "member", for_etcd);
 }
 
-Status MemberFiles::MakeDirectories(const std::string& path) {
-  if (path.empty() || Has(data_, path)) return {};
-  RETURN_IF_ERROR(MakeDirectories(ParentPath(path)));
+Result<std::vector<std::string>> FinishRejoins(const datadir::Target& target) {
+  FileSystem& data = *target.data;
+  std::vector<std::string> directories;
+  ASSIGN_OR_RETURN(const auto runs, datadir::FindUnfinishedRejoins(data));
+  for (const std::string& name : runs) {
+    ASSIGN_OR_RETURN(const auto kept, datadir::PlaceOfKeptData(target, name));
+    RETURN_IF_ERROR(data.Remove(JoinPath(name, datadir::kRejoinMarker)));
+    RETURN_IF_ERROR(data.SyncDirectory(name));
+    (void)RemoveIfEmpty(data, name, 2);
+    if (!RemoveIfEmpty(kept.path, 2)) directories.push_back(kept.path);
+  }
+  return directories;
+}
+
+MemberFiles::MemberFiles(const datadir::Target& target, datadir::KeptData kept)
+    : target_(target),
+      data_(*target.data),
+      kept_(std::move(kept)),
+      directory_(live::AttributesForEtcd(target)),
+      file_(directory_) {
+  file_.mode &= 0666;
+}
+
+Status MemberFiles::MakeDirectories(FileSystem& files, const std::string& path) const {
+  if (path.empty()) return {};
+  ASSIGN_OR_RETURN(const bool exists, Exists(files, path));
+  if (exists) return {};
+  RETURN_IF_ERROR(MakeDirectories(files, ParentPath(path)));
   // A starting etcd creates some of these directories too.
-  if (Status made = data_.MakeDirectory(path, directory_); !made && !Has(data_, path)) return made;
-  return data_.SyncDirectory(ParentPath(path));
+  if (Status made = files.MakeDirectory(path, directory_); !made && !files.Stat(path)) return made;
+  return files.SyncDirectory(ParentPath(path));
 }
 
-Status MemberFiles::Move(const std::string& from, const std::string& to) {
-  RETURN_IF_ERROR(data_.Rename(from, to));
-  RETURN_IF_ERROR(data_.SyncDirectory(ParentPath(to)));
-  return data_.SyncDirectory(ParentPath(from));
-}
-
+// The kept directory is created before the old member is removed, which shows that it can be.
 Status MemberFiles::Begin(const Marker& marker) {
-  kept_ = NextKeptDirectory(data_);
-  RETURN_IF_ERROR(MakeDirectories(kept_));
-  const std::string path = JoinPath(kept_, datadir::kRejoinMarker);
-  if (Has(data_, path)) return {};
-  const nlohmann::json document = {{"version", 1},
-                                   {"name", marker.name},
-                                   {"peer_urls", marker.peer_urls},
-                                   {"endpoints", marker.endpoints}};
-  RETURN_IF_ERROR(WriteWhole(data_, path, file_, AsBytes(JsonText(document) + "\n")));
-  return data_.SyncDirectory(kept_);
+  std::string root = datadir::RealPathOf(target_);
+  if (!kept_.path.starts_with(root + "/")) {
+    data_path_ = LastName(root);
+    root = ParentPath(root);
+    ASSIGN_OR_RETURN(parent_, RealFileSystem::OpenRoot(root + "/"));
+  }
+  kept_path_ = kept_.path.substr(root.size() + 1);
+  RETURN_IF_ERROR(MakeDirectories(data_, kept_.name));
+  const std::string path = JoinPath(kept_.name, datadir::kRejoinMarker);
+  ASSIGN_OR_RETURN(const bool has_marker, Exists(data_, path));
+  if (!has_marker) {
+    const nlohmann::json document = {{"version", 1},
+                                     {"name", marker.name},
+                                     {"peer_urls", marker.peer_urls},
+                                     {"endpoints", marker.endpoints}};
+    RETURN_IF_ERROR(WriteWhole(data_, path, file_, AsBytes(JsonText(document) + "\n")));
+    RETURN_IF_ERROR(data_.SyncDirectory(kept_.name));
+  }
+  return MakeDirectories(common(), JoinPath(kept_path_, "member"));
 }
 
 // An etcd that has just found no WAL replaces the whole WAL directory, and the guard with it.
@@ -115,20 +173,49 @@ Status MemberFiles::PlaceGuard(const StopEtcd& stop) {
   constexpr int kAttempts = 5;
   // Behind an old segment, this one fails etcd's CRC check. Alone, its name is out of range.
   ASSIGN_OR_RETURN(const Bytes content, EncodeEmptyWal({}));
+  const auto place = [&]() -> Status {
+    RETURN_IF_ERROR(MakeDirectories(data_, std::string(etcd::kLogDirectory)));
+    ASSIGN_OR_RETURN(const bool is_placed, Exists(data_, kRejoinGuard));
+    if (!is_placed) RETURN_IF_ERROR(WriteWhole(data_, kRejoinGuard, file_, content));
+    return data_.SyncDirectory(etcd::kLogDirectory);
+  };
   Status placed;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    placed = MakeDirectories(std::string(etcd::kLogDirectory));
-    if (placed && !Has(data_, kGuardSegment)) {
-      placed = WriteWhole(data_, kGuardSegment, file_, content);
-    }
-    if (placed) placed = data_.SyncDirectory(etcd::kLogDirectory);
+    placed = place();
     if (!placed) continue;
-    RETURN_IF_ERROR(stop(std::string(etcd::kBackendPath)));
-    const auto guard = data_.Stat(kGuardSegment);
+    RETURN_IF_ERROR(stop(target_, std::string(etcd::kBackendPath)));
+    const auto guard = data_.Stat(kRejoinGuard);
     if (guard) return {};
     placed = Fail(guard.error());
   }
   return placed;
+}
+
+// A WAL on storage of its own is kept on that storage.
+Status MemberFiles::MoveWalFiles() {
+  const bool stays = !kept_.wal_path.empty();
+  FileSystem& files = stays ? data_ : common();
+  const std::string from = JoinPath(stays ? "" : data_path_, etcd::kLogDirectory);
+  const std::string to =
+      stays ? JoinPath(from, kept_.name) : JoinPath(kept_path_, etcd::kLogDirectory);
+  ASSIGN_OR_RETURN(const auto entries, files.List(from));
+  for (const DirectoryEntry& entry : entries) {
+    if (entry.type == FileType::kDirectory || entry.name == LastName(kRejoinGuard)) continue;
+    RETURN_IF_ERROR(MakeDirectories(files, to));
+    RETURN_IF_ERROR(MoveDurably(files, JoinPath(from, entry.name), JoinPath(to, entry.name)));
+  }
+  return {};
+}
+
+Status MemberFiles::StopEtcdOnKeptDatabase(const StopEtcd& stop) const {
+  if (!parent_) return stop(target_, JoinPath(kept_path_, etcd::kBackendPath));
+  ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(kept_.path));
+  datadir::Target kept;
+  kept.name = kept_.path;
+  kept.places.directory = files.get();
+  kept.places.kind = target_.places.kind;
+  kept.data = std::move(files);
+  return stop(kept, std::string(etcd::kBackendPath));
 }
 
 // The order of writes. Each rename is made durable before the next step.
@@ -142,51 +229,42 @@ Status MemberFiles::PlaceGuard(const StopEtcd& stop) {
 //  6. Seed: the guard gets the new IDs, and then the name of a first segment.
 Status MemberFiles::MoveAside(const StopEtcd& stop) {
   RETURN_IF_ERROR(PlaceGuard(stop));
-  const std::string kept_wal = has_separate_wal_ ? JoinPath(etcd::kLogDirectory, kept_)
-                                                 : JoinPath(kept_, etcd::kLogDirectory);
-  ASSIGN_OR_RETURN(const auto entries, data_.List(etcd::kLogDirectory));
-  for (const DirectoryEntry& entry : entries) {
-    const std::string path = JoinPath(etcd::kLogDirectory, entry.name);
-    if (entry.type == FileType::kDirectory || path == kGuardSegment) continue;
-    RETURN_IF_ERROR(MakeDirectories(kept_wal));
-    RETURN_IF_ERROR(Move(path, JoinPath(kept_wal, entry.name)));
+  RETURN_IF_ERROR(MoveWalFiles());
+  const std::string snap = JoinPath(data_path_, etcd::kSnapDirectory);
+  const std::string kept_snap = JoinPath(kept_path_, etcd::kSnapDirectory);
+  ASSIGN_OR_RETURN(const bool is_moved, Exists(common(), kept_snap));
+  if (!is_moved) {
+    RETURN_IF_ERROR(MakeDirectories(common(), snap));
+    RETURN_IF_ERROR(MoveDurably(common(), snap, kept_snap));
   }
-  const std::string snap(etcd::kSnapDirectory);
-  if (!Has(data_, JoinPath(kept_, snap))) {
-    RETURN_IF_ERROR(MakeDirectories(JoinPath(kept_, "member")));
-    RETURN_IF_ERROR(MakeDirectories(snap));
-    RETURN_IF_ERROR(Move(snap, JoinPath(kept_, snap)));
-  }
-  return stop(JoinPath(kept_, etcd::kBackendPath));
+  return StopEtcdOnKeptDatabase(stop);
 }
 
 Status MemberFiles::UpdateMemberIdFile(std::uint64_t id) {
-  const std::string path(kMemberIdFile);
-  const std::string kept = JoinPath(kept_, path);
-  if (Has(data_, path)) RETURN_IF_ERROR(Has(data_, kept) ? data_.Remove(path) : Move(path, kept));
-  if (!Has(data_, kept)) return {};
-  RETURN_IF_ERROR(WriteWhole(data_, path, file_, AsBytes(raftlog::FormatMemberId(id) + "\n")));
+  const std::string path = JoinPath(data_path_, kMemberIdFile);
+  const std::string kept = JoinPath(kept_path_, kMemberIdFile);
+  ASSIGN_OR_RETURN(const bool exists, Exists(common(), path));
+  ASSIGN_OR_RETURN(const bool is_kept, Exists(common(), kept));
+  if (!exists && !is_kept) return {};
+  // With `member` on a mount of its own, the file cannot be renamed into the kept directory.
+  if (!is_kept) {
+    ASSIGN_OR_RETURN(const Bytes old, ReadWhole(common(), path, kMaxMarkerBytes));
+    RETURN_IF_ERROR(WriteWhole(common(), kept, file_, old));
+    RETURN_IF_ERROR(common().SyncDirectory(kept_path_));
+  }
+  if (exists) RETURN_IF_ERROR(common().Remove(path));
+  RETURN_IF_ERROR(WriteWhole(common(), path, file_, AsBytes(raftlog::FormatMemberId(id) + "\n")));
   return data_.SyncDirectory("");
 }
 
 Status MemberFiles::Seed(const raftlog::Metadata& ids) {
   RETURN_IF_ERROR(UpdateMemberIdFile(ids.node_id));
   ASSIGN_OR_RETURN(const Bytes content, EncodeEmptyWal(ids));
-  RETURN_IF_ERROR(data_.Truncate(kGuardSegment, 0));
-  RETURN_IF_ERROR(data_.WriteAt(kGuardSegment, 0, content));
-  RETURN_IF_ERROR(data_.SyncFile(kGuardSegment));
-  return Move(std::string(kGuardSegment),
-              JoinPath(etcd::kLogDirectory, raftlog::FormatSegmentName({0, 0})));
-}
-
-Result<std::vector<std::string>> MemberFiles::Finish() {
-  std::vector<std::string> kept;
-  for (const std::string& directory : datadir::FindUnfinishedRejoins(data_).value_or(std::vector<std::string>())) {
-    RETURN_IF_ERROR(data_.Remove(JoinPath(directory, datadir::kRejoinMarker)));
-    RETURN_IF_ERROR(data_.SyncDirectory(directory));
-    if (!RemoveIfEmpty(data_, directory, 2)) kept.push_back(directory);
-  }
-  return kept;
+  RETURN_IF_ERROR(data_.Truncate(kRejoinGuard, 0));
+  RETURN_IF_ERROR(data_.WriteAt(kRejoinGuard, 0, content));
+  RETURN_IF_ERROR(data_.SyncFile(kRejoinGuard));
+  return MoveDurably(data_, std::string(kRejoinGuard),
+                     JoinPath(etcd::kLogDirectory, raftlog::FormatSegmentName({0, 0})));
 }
 
 }  // namespace rescue::rejoin

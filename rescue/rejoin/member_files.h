@@ -5,15 +5,10 @@
 // --initial-cluster flags once it has a WAL, and receives everything else from the leader.
 #pragma once
 
-#include "rescue/base/file.h"
+#include "rescue/datadir/rejoin_marker.h"
 #include "rescue/raftlog/log.h"
 
 namespace rescue::rejoin {
-
-// While this segment exists, etcd neither starts on the old data nor founds a new cluster: it has a
-// WAL, and cannot read it.
-inline constexpr std::string_view kGuardSegment =
-    "member/wal/ffffffffffffffff-fffffffffffffffe.wal";
 
 // What a later run needs to know after the old data has been moved.
 struct Marker {
@@ -26,42 +21,53 @@ struct Marker {
 
 // How far an unfinished rejoin got.
 struct Unfinished {
+  std::string name;  // of the run
   Marker marker;
   bool is_guarded = false;  // the old data may be partly moved
   bool is_seeded = false;   // member/ belongs to the new member
 };
 
-std::optional<Unfinished> ReadUnfinished(const FileView& data);
+Result<std::optional<Unfinished>> ReadUnfinished(const datadir::Target& target);
 
-// Returns the directory, relative to the data directory, that will hold the old data.
-std::string NextKeptDirectory(const FileView& data);
+// Returns where this run keeps the old data. It continues a run that has not seeded the new WAL.
+Result<datadir::KeptData> NextKeptData(const datadir::Target& target);
+
+// Creates the data directory and member/ for etcd's user, unless they exist.
+Status CreateMemberDirectory(const datadir::Target& target);
+
+// Removes the markers of all runs, and returns the directories that hold their old data.
+Result<std::vector<std::string>> FinishRejoins(const datadir::Target& target);
 
 class MemberFiles {
  public:
-  // Returns when no etcd has the database at this path open any more.
-  using StopEtcd = std::function<Status(const std::string& database)>;
+  // Returns when no etcd has a database open any more. Its path is in the given directory.
+  using StopEtcd = std::function<Status(const datadir::Target&, const std::string& database)>;
 
-  // `data` shows the WAL at member/wal. A WAL on other storage is kept on that storage.
-  MemberFiles(FileSystem& data, bool has_separate_wal);
+  // `target` must outlive this object.
+  MemberFiles(const datadir::Target& target, datadir::KeptData kept);
 
   // Each step can be repeated after an interruption, starting with Begin.
   Status Begin(const Marker& marker);
   Status MoveAside(const StopEtcd& stop);
   Status Seed(const raftlog::Metadata& ids);
-  // Removes the markers, and returns the directories that hold old data.
-  Result<std::vector<std::string>> Finish();
 
  private:
-  Status MakeDirectories(const std::string& path);
-  Status Move(const std::string& from, const std::string& to);
+  Status MakeDirectories(FileSystem& files, const std::string& path) const;
   Status PlaceGuard(const StopEtcd& stop);
+  Status MoveWalFiles();
+  Status StopEtcdOnKeptDatabase(const StopEtcd& stop) const;
   Status UpdateMemberIdFile(std::uint64_t id);
+  // The file system that holds both the data directory and the kept one.
+  FileSystem& common() const { return parent_ ? *parent_ : data_; }
 
-  FileSystem& data_;
-  bool has_separate_wal_;
-  Attributes directory_;  // of new directories
-  Attributes file_;       // of new files
-  std::string kept_;
+  const datadir::Target& target_;
+  FileSystem& data_;  // it shows the WAL at member/wal
+  const datadir::KeptData kept_;
+  const Attributes directory_;              // of new directories
+  Attributes file_;                         // of new files
+  std::unique_ptr<RealFileSystem> parent_;  // set if the old data leaves the data directory
+  std::string data_path_;                   // in common()
+  std::string kept_path_;                   // in common()
 };
 
 }  // namespace rescue::rejoin

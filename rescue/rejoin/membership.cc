@@ -1,6 +1,5 @@
 #include "rescue/rejoin/membership.h"
 
-#include "rescue/rejoin/local_etcd.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::rejoin {
@@ -9,49 +8,33 @@ namespace {
 // etcd refuses changes until its connections to the other members are 5 s old. If it still refuses
 // after this time, another member is down.
 constexpr std::chrono::seconds kToBecomeHealthy{45};
+// Another run promotes its learner as soon as that follows the leader. After this time, the learner
+// is a permanent one.
+constexpr std::chrono::seconds kToBePromoted{15};
 constexpr std::string_view kUnhealthy = "cluster-unhealthy";
-
-std::unexpected<Error> NotYet(std::string reason) {
-  return Fail(ErrorKind::kOther, "not-yet", std::move(reason));
-}
+constexpr unsigned kFirstWithSeveralLearners = 3005;
 
 Result<bool> AskAgain(const Status& sent) {
   if (sent) return false;
   if (!EtcdSaid(sent.error(), "unhealthy cluster")) return Fail(sent.error());
   return Fail(ErrorKind::kOther, kUnhealthy,
-              "etcd accepts no new member until it has been connected to the other voters for 5 s; "
-              "if a voter is down, start it or run rejoin on its node");
+              "etcd accepts no change until it has been connected to the other voters for 5 s");
 }
 
-Status CheckTurn(const Cluster& cluster, const std::vector<std::string>& own_urls) {
-  for (const ClusterMember& each : cluster.members) {
-    if (!each.member.is_learner || SharesUrl(each.member.peer_urls, own_urls)) continue;
-    return NotYet(
-        fmt::format("waiting for {} to join; if it will never start, run: etcdctl member remove {}",
-                    report::NameOf(each.member), raftlog::FormatMemberId(each.member.id)));
-  }
-  return {};
-}
-
-Result<ClusterMember> FindNewMember(const Cluster& cluster, std::uint64_t id) {
-  if (const ClusterMember* const found = cluster.Find(id)) return *found;
-  return Fail(ErrorKind::kRefused, "plan-stale",
-              "rejoin: the new member has been removed from the cluster",
-              "find out who or what removed the new member, then run the same command again");
-}
-
-// Returns the size of the database, or of the snapshot that is being received.
-std::uint64_t ReceivedBytes(const FileView& data) {
-  std::uint64_t largest = 0;
-  for (const auto& entry :
-       data.List(etcd::kSnapDirectory).value_or(std::vector<DirectoryEntry>())) {
-    const auto file = data.Stat(JoinPath(etcd::kSnapDirectory, entry.name));
-    if (file) largest = std::max(largest, file->size);
-  }
-  return largest;
+// Nothing can listen on port 0.
+std::string UnreachableUrlLike(const std::string& peer_url) {
+  http::Server server = http::Server::Of(peer_url);
+  server.port = "0";
+  return (server.tls ? "https://" : "http://") + server.Authority();
 }
 
 }  // namespace
+
+std::unexpected<Error> NotYet(std::string reason, Steps steps) {
+  Error error(ErrorKind::kOther, "not-yet", std::move(reason));
+  error.steps = std::move(steps);
+  return Fail(std::move(error));
+}
 
 Status Membership::Repeat(const Attempt& attempt, bool with_survey) {
   waiter_.Restart();
@@ -71,31 +54,82 @@ Status Membership::Repeat(const Attempt& attempt, bool with_survey) {
     const bool is_unhealthy = error.code == kUnhealthy;
     if (is_unhealthy && !was_unhealthy) waiter_.Restart();
     was_unhealthy = is_unhealthy;
-    RETURN_IF_ERROR(
-        waiter_.Wait(error.message, is_unhealthy ? std::optional(kToBecomeHealthy) : std::nullopt));
+    Status waited =
+        waiter_.Wait(error.message, is_unhealthy ? std::optional(kToBecomeHealthy) : std::nullopt);
+    if (waited) continue;
+    waited.error().steps = error.steps;
+    if (!cluster) {
+      waited.error().steps = {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}};
+    }
+    return waited;
   }
 }
 
+// etcd does not tell its --max-learners. This adds a learner that nobody can reach, and removes it.
+Result<Fact> Membership::TryAnotherLearner(const Cluster& cluster) {
+  const std::vector urls = {UnreachableUrlLike(plan_.peer_urls.front())};
+  const auto is_trial = [&](const raftlog::Member& member) { return member.peer_urls == urls; };
+  const std::string& leader = cluster.leader().endpoint;
+  if (std::ranges::none_of(cluster.members, is_trial, &ClusterMember::member)) {
+    const Status added = client_.AddMember(leader, urls, /*is_learner=*/true);
+    if (!added && EtcdSaid(added.error(), "too many learner")) return Fact::No();
+    if (!added && EtcdSaid(added.error(), "unhealthy cluster")) return Fact::Unknown();
+    RETURN_IF_ERROR(added);
+  }
+  ASSIGN_OR_RETURN(const auto members, client_.ListMembers(leader));
+  for (const raftlog::Member& member : members) {
+    if (is_trial(member)) RETURN_IF_ERROR(client_.RemoveMember(leader, member.id));
+  }
+  return Fact::Yes();
+}
+
 Status Membership::WaitForTurn() {
-  return Repeat(
-      [&](const Cluster& cluster) -> Result<bool> {
-        RETURN_IF_ERROR(CheckTurn(cluster, plan_.peer_urls));
-        // The operator may have taken a long time to answer.
-        const auto has_changed = [&](const ClusterMember& each) {
-          if (each.member.id == old_id()) {
-            return !plan_.was_serving && !each.member.is_learner && cluster.FollowsLeader(each);
-          }
-          return !each.member.is_learner && SharesUrl(each.member.peer_urls, plan_.peer_urls);
-        };
-        if (std::ranges::any_of(cluster.members, has_changed)) {
-          return Fail(ErrorKind::kRefused, "plan-stale",
-                      "rejoin: this member has come back online since the plan was made",
-                      "run the same command again to check the member's health");
-        }
-        RETURN_IF_ERROR(CheckQuorum(cluster, old_id()));
-        return true;
-      },
-      /*with_survey=*/true);
+  using Clock = std::chrono::steady_clock;
+  std::optional<std::size_t> learners_when_full;
+  Clock::time_point last_joining = Clock::now();
+  const auto attempt = [&](const Cluster& cluster) -> Result<bool> {
+    // The operator may have taken a long time to answer.
+    const auto has_changed = [&](const ClusterMember& each) {
+      if (each.member.id == old_id()) {
+        return !plan_.was_serving && !each.member.is_learner && cluster.FollowsLeader(each);
+      }
+      return SharesUrl(each.member.peer_urls, plan_.peer_urls);
+    };
+    if (std::ranges::any_of(cluster.members, has_changed)) {
+      return Fail(ErrorKind::kRefused, "plan-stale",
+                  "rejoin: this member has come back online since the plan was made",
+                  "run the same command again to check the member's health");
+    }
+    causes::RejoinFacts facts = GatherFacts(local_, cluster, cluster.Find(old_id()));
+    facts.rejoin.clear();
+    Status allowed = causes::MayRejoin(facts);
+    if (!allowed && allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
+    std::size_t learners = 0;
+    for (const causes::ClusterPeer& other : facts.others) {
+      if (other.member.is_learner) ++learners;
+      const bool is_joining =
+          other.member.name.empty() || (other.member.is_learner && !other.follows_leader.is_yes());
+      if (is_joining) last_joining = Clock::now();
+    }
+    if (learners > 0 && !facts.site.max_learners &&
+        facts.cluster_version >= kFirstWithSeveralLearners) {
+      Fact has_room = Fact::No();
+      if (learners != learners_when_full) {
+        ASSIGN_OR_RETURN(has_room, TryAnotherLearner(cluster));
+      }
+      if (has_room.is_no()) learners_when_full = learners;
+      facts.site.max_learners = has_room.is_yes() ? learners + 1 : learners;
+      allowed = causes::MayRejoin(facts);
+    }
+    if (allowed) return true;
+    Error& refusal = allowed.error();
+    if (Clock::now() - last_joining < kToBePromoted) {
+      return NotYet("waiting for another member to join; " + refusal.hint, refusal.steps);
+    }
+    refusal.steps.push_back({.command = local_.command, .action = Action::kRejoin});
+    return Fail(std::move(refusal));
+  };
+  return Repeat(attempt, /*with_survey=*/true);
 }
 
 Status Membership::DisarmFormerMembers(const Cluster& cluster) {
@@ -127,97 +161,66 @@ Status Membership::RemoveOldMember() {
   });
 }
 
-Result<std::uint64_t> Membership::AddLearner() {
-  waiter_.Say("adding this member as a learner");
+Error Membership::ExplainRefusedAddition(const Cluster& cluster, const Error& error) const {
+  const bool is_full = EtcdSaid(error, "too many learner");
+  if (!is_full && error.code != kUnhealthy) return error;
+  const causes::RejoinFacts facts = GatherFacts(local_, cluster, nullptr);
+  for (ClusterMember each : cluster.members) {
+    if (each.member.is_learner != is_full || each.status) continue;
+    const std::string name = report::NameOf(each.member);
+    if (is_full) {
+      const Step removal = causes::MemberRemovalStep(
+          facts, each.member, fmt::format("unless {} is joining right now, remove it", name));
+      return NotYet(fmt::format("waiting for {} to join", name), {removal}).error();
+    }
+    watcher_.AskMember(each);
+    if (each.status) continue;
+    Error down(ErrorKind::kOther, kUnhealthy,
+               fmt::format("this release of etcd adds no member while {0} is down: start {0}, run "
+                           "rejoin on its node, or remove it from the cluster",
+                           name));
+    down.steps = {
+        {.sentence = "start etcd on " + name, .action = Action::kStart, .members = {name}}};
+    return down;
+  }
+  return error;
+}
+
+Result<std::uint64_t> Membership::AddMember() {
+  const bool is_learner = !plan_.adds_voter;
+  waiter_.Say(is_learner ? "adding this member as a learner" : "adding this member as a voter");
   std::uint64_t id = 0;
   RETURN_IF_ERROR(Repeat([&](const Cluster& cluster) -> Result<bool> {
     for (const ClusterMember& each : cluster.members) {
-      // A learner that was listed before has been removed, so this one has received nothing yet.
-      if (!each.member.is_learner || !SharesUrl(each.member.peer_urls, plan_.peer_urls)) continue;
+      // The old member has been removed, so this one has received nothing yet.
+      if (!each.member.name.empty() || !SharesUrl(each.member.peer_urls, plan_.peer_urls)) continue;
       id = each.member.id;
       return true;
     }
-    RETURN_IF_ERROR(CheckTurn(cluster, plan_.peer_urls));
-    return AskAgain(client_.AddLearner(cluster.leader().endpoint, plan_.peer_urls));
+    // A voter counts from the moment that it is added.
+    if (!is_learner) {
+      ASSIGN_OR_RETURN(const Cluster surveyed, watcher_.Survey());
+      if (!HasQuorumWithOneMoreVoter(GatherFacts(local_, surveyed, nullptr))) {
+        return NotYet("too few of the other members are up to add a voter");
+      }
+    }
+    const auto asked =
+        AskAgain(client_.AddMember(cluster.leader().endpoint, plan_.peer_urls, is_learner));
+    return asked ? asked : Fail(ExplainRefusedAddition(cluster, asked.error()));
   }));
   return id;
 }
 
-Status Membership::WaitUntilCaughtUp(std::uint64_t id, const datadir::Target& target) {
-  waiter_.Say("waiting for etcd to start and catch up");
-  std::optional<MemberStatus> goal;  // the leader's state when the member first responded
-  std::uint64_t most_bytes = 0;
-  std::uint64_t most_applied = 0;
-  const auto note = [&](std::uint64_t now, std::uint64_t& most) {
-    if (now > most) waiter_.Restart();
-    most = std::max(most, now);
-  };
-  return Repeat([&](const Cluster& cluster) -> Result<bool> {
-    ASSIGN_OR_RETURN(ClusterMember own, FindNewMember(cluster, id));
-    const MemberStatus& leader = *cluster.leader().status;
-    const std::uint64_t bytes = ReceivedBytes(*target.data);
-    note(bytes, most_bytes);
-    if (datadir::IsLocked(target.places).is_no()) {
-      return NotYet("etcd is not running: " + HowToStart(target));
-    }
-    // etcd serves clients only after it has applied the entry that publishes its client URLs.
-    if (!own.status && !own.member.client_urls.empty()) watcher_.AskMember(own);
-    if (own.error && own.error->code != http::failure::kTimeout) return Fail(*own.error);
-    if (!own.status) {
-      return NotYet(fmt::format("etcd is running, and has received {} of the leader's {} database",
-                                FormatSize(std::min(bytes, leader.db_size)),
-                                FormatSize(leader.db_size)));
-    }
-    if (!goal) goal = leader;
-    note(own.status->applied_index, most_applied);
-    if (own.status->applied_index >= goal->commit_index && own.status->revision >= goal->revision) {
-      return true;
-    }
-    return NotYet(fmt::format("etcd has applied {} of {} Raft entries, and is at revision {} of {}",
-                              own.status->applied_index, goal->commit_index, own.status->revision,
-                              goal->revision));
-  });
-}
-
-Status Membership::Promote(std::uint64_t id) {
-  waiter_.Say("promoting it to a voter");
-  return Repeat([&](const Cluster& cluster) -> Result<bool> {
-    ASSIGN_OR_RETURN(ClusterMember own, FindNewMember(cluster, id));
-    if (!own.member.is_learner) return true;
-    // etcd would promote a learner that has just died, and a cluster of one would lose its quorum.
-    watcher_.AskMember(own);
-    if (own.error) return Fail(*own.error);
-    return AskAgain(client_.PromoteMember(cluster.leader().endpoint, id));
-  });
-}
-
-Result<std::size_t> Membership::Verify(std::uint64_t id) {
-  waiter_.Say("comparing the new member's hash with the leader's");
-  std::size_t voters = 0;
-  RETURN_IF_ERROR(Repeat([&](const Cluster& cluster) -> Result<bool> {
-    ASSIGN_OR_RETURN(ClusterMember own, FindNewMember(cluster, id));
-    if (!own.status) watcher_.AskMember(own);
-    if (own.error) return Fail(*own.error);
-    ClusterMember reference = cluster.leader();
-    voters = 0;
-    for (const ClusterMember& each : cluster.members) {
-      if (each.member.is_learner) continue;
-      ++voters;
-      // The new member may have been elected in the meantime.
-      if (each.member.id == id || (reference.member.id != id && reference.status)) continue;
-      reference = each;
-      watcher_.AskMember(reference);
-    }
-    if (reference.member.id == id || !reference.status) return NotYet("no other voter responds");
-    ASSIGN_OR_RETURN(const bool matches, watcher_.HashesMatch(own.endpoint, reference.endpoint));
-    if (matches) return true;
-    return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
-                fmt::format("rejoin: the new member's hash differs from that of {}",
-                            report::NameOf(reference.member)),
-                "one of the two members is corrupt: `etcdctl endpoint hashkv --cluster` shows "
-                "which members agree. Run rejoin on the member whose hash differs");
-  }));
-  return voters;
+bool Membership::Withdraw(std::uint64_t id) {
+  const auto cluster = watcher_.AskLeader();
+  if (!cluster) return false;
+  const std::string& leader = cluster->leader().endpoint;
+  waiter_.Say("removing the new member again");
+  if (!client_.RemoveMember(leader, id)) return false;
+  const auto alarms = client_.ListAlarms(leader);
+  return alarms && std::ranges::all_of(*alarms, [&](const etcd::Alarm& alarm) {
+           return alarm.member_id != id || client_.Disarm(leader, alarm);
+         });
 }
 
 }  // namespace rescue::rejoin

@@ -1,40 +1,54 @@
-// The steps of `rejoin` that change the cluster or wait for it. Each one asks the leader, acts, and
-// asks again, because a request that times out may still have been committed.
+// The steps of `rejoin` that change the member list. Each one asks the leader, acts, and asks again,
+// because a request that times out may still have been committed.
 #pragma once
 
-#include "rescue/datadir/data_dir.h"
 #include "rescue/rejoin/cluster.h"
 #include "rescue/rejoin/waiter.h"
 
 namespace rescue::rejoin {
 
+// The reason for a step to wait. If the wait times out, `steps` become the error's.
+std::unexpected<Error> NotYet(std::string reason, Steps steps = {});
+
 class Membership {
  public:
-  Membership(EtcdClient& client, ClusterWatcher& watcher, const Plan& plan, Waiter waiter)
-      : client_(client), watcher_(watcher), plan_(plan), waiter_(std::move(waiter)) {}
+  // Returns true when the step is done. An error is the reason to wait, if its kind is kOther.
+  using Attempt = std::function<Result<bool>(const Cluster&)>;
 
-  // Waits until no other machine is joining, then checks the plan against the cluster once more.
-  // Errors (kRefused): "no-quorum", "plan-stale".
+  // All arguments but the last must outlive this object.
+  Membership(EtcdClient& client, ClusterWatcher& watcher, const LocalMember& local,
+             const Plan& plan, Waiter waiter)
+      : client_(client),
+        watcher_(watcher),
+        local_(local),
+        plan_(plan),
+        waiter_(std::move(waiter)) {}
+
+  // Waits until etcd has room for a learner, and checks the preconditions once more. Errors
+  // (kRefused): "plan-stale", and those of causes::MayRejoin.
   Status WaitForTurn();
   // Also disarms the CORRUPT alarms of members that are no longer listed. They block all writes.
   Status RemoveOldMember();
-  // Returns the learner's ID.
-  Result<std::uint64_t> AddLearner();
-  Status WaitUntilCaughtUp(std::uint64_t id, const datadir::Target& target);
-  Status Promote(std::uint64_t id);
-  // Returns the number of voters. Error: kVerificationFailed "hash-mismatch".
-  Result<std::size_t> Verify(std::uint64_t id);
+  // Adds a learner, or with Plan::adds_voter a voter, and returns its ID.
+  Result<std::uint64_t> AddMember();
+  // Removes a new member that cannot become a voter, because it would keep other machines from
+  // joining, and disarms its alarms. Returns whether that has succeeded.
+  bool Withdraw(std::uint64_t id);
+
+  // Repeats the attempt with the leader's current member list until it is done, is refused, or makes
+  // no progress.
+  Status Repeat(const Attempt& attempt, bool with_survey = false);
+  Waiter& waiter() { return waiter_; }
 
  private:
-  // Returns true when the step is done. An error is the reason to wait, unless it is a refusal.
-  using Attempt = std::function<Result<bool>(const Cluster&)>;
-
-  Status Repeat(const Attempt& attempt, bool with_survey = false);
   Status DisarmFormerMembers(const Cluster& cluster);
+  Result<Fact> TryAnotherLearner(const Cluster& cluster);
+  Error ExplainRefusedAddition(const Cluster& cluster, const Error& error) const;
   std::uint64_t old_id() const { return plan_.listed ? plan_.listed->id : 0; }
 
   EtcdClient& client_;
   ClusterWatcher& watcher_;
+  const LocalMember& local_;
   const Plan& plan_;
   Waiter waiter_;
 };

@@ -1,7 +1,10 @@
 // What `rejoin` knows about this machine and about the cluster, as plain values.
 #pragma once
 
+#include "rescue/causes/may_rejoin.h"
+#include "rescue/node/kinds.h"
 #include "rescue/rejoin/etcd_client.h"
+#include "rescue/rejoin/raft_roles.h"
 
 namespace rescue::rejoin {
 
@@ -12,6 +15,7 @@ struct LocalMember {
   // The URLs come from an option or the node's configuration. They then take precedence over the
   // data, which may have been copied from another member.
   bool is_configured = false;
+  bool is_named_by_options = false;  // they say something that the node's configuration does not
   std::vector<std::string> listen_client_urls;
   std::string version;  // of the etcd that the node starts; may be empty
 
@@ -20,13 +24,20 @@ struct LocalMember {
   bool is_damaged = false;
   std::uint64_t id = 0;
   std::uint64_t cluster_id = 0;
+  std::optional<raftlog::Member> in_data;  // as the data, or an unfinished rejoin, describes it
   std::vector<raftlog::Member> others;
+  RaftRoles roles;
   std::uint64_t commit_index = 0;
   std::uint64_t term = 0;
   std::uint64_t revision = 0;
 
   bool is_running = false;
   bool is_new = false;  // an unfinished rejoin has created this data
+  Fact serves_other_cluster;
+
+  causes::RejoinSite site;
+  const node::NodeKind* kind = &node::NodeKinds().back();
+  std::string command;  // that runs this rejoin again
 };
 
 struct ClusterMember {
@@ -35,6 +46,7 @@ struct ClusterMember {
   std::string endpoint = {};
   std::optional<MemberStatus> status = {};
   std::optional<Error> error = {};  // why it has no status
+  Fact peer_port_responds = {};
 };
 
 // The membership as the leader has it.

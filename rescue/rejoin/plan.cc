@@ -1,43 +1,24 @@
 #include "rescue/rejoin/plan.h"
 
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/node/etcdctl.h"
+#include "rescue/node/quota.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::rejoin {
 namespace {
 
-constexpr unsigned kFirstWithLearners = 3004;
+bool IsFalseVoter(const LocalMember& local, const Cluster& cluster, const raftlog::Member& member) {
+  const bool is_of_this_cluster = local.cluster_id == cluster.id;
+  return is_of_this_cluster && !member.is_learner && local.roles.false_voters.contains(member.id);
+}
 
-std::vector<raftlog::Member> LiveVoters(const Cluster& cluster, std::uint64_t own_id) {
+std::vector<raftlog::Member> LiveVoters(const causes::RejoinFacts& facts) {
   std::vector<raftlog::Member> voters;
-  for (const ClusterMember& each : cluster.members) {
-    if (each.member.id != own_id && !each.member.is_learner && cluster.FollowsLeader(each)) {
-      voters.push_back(each.member);
-    }
+  for (const causes::ClusterPeer& other : facts.others) {
+    if (causes::VotesInRaft(other) && other.follows_leader.is_yes()) voters.push_back(other.member);
   }
   return voters;
-}
-
-std::size_t CountVoters(const Cluster& cluster) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      cluster.members, [](const ClusterMember& each) { return !each.member.is_learner; }));
-}
-
-Status CheckAlarms(const Cluster& cluster, std::uint64_t own_id) {
-  if (std::ranges::contains(cluster.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type)) {
-    return Fail(ErrorKind::kRefused, "cluster-alarm",
-                "rejoin: the cluster has a NOSPACE alarm, and a new member would copy the "
-                "oversized database",
-                "compact, defragment and disarm the alarm first; `etcd-rescue next` on a running "
-                "member prints the commands");
-  }
-  if (cluster.leader_id == own_id || !cluster.IsCorrupt(cluster.leader_id)) return {};
-  const std::string leader = report::NameOf(cluster.leader().member);
-  return Fail(ErrorKind::kRefused, "cluster-alarm",
-              fmt::format("rejoin: the leader {} has a CORRUPT alarm, and this member would copy "
-                          "its data",
-                          leader),
-              fmt::format("run `etcd-rescue diagnose` on {}", leader));
 }
 
 // Returns the cluster's version, which is that of its oldest member, as MinorOf does.
@@ -49,22 +30,20 @@ unsigned VersionOf(const Cluster& cluster) {
   return oldest;
 }
 
-Status CheckHasLearners(const Cluster& cluster) {
-  const unsigned version = VersionOf(cluster);
-  if (version == 0 || version >= kFirstWithLearners) return {};
-  return Fail(ErrorKind::kRefused, "version-too-old",
-              fmt::format("rejoin: {} does not support learners", etcd::ReleaseOf(version)),
-              "replace the member with `etcdctl member remove` and `etcdctl member add`");
-}
-
 std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
                            const ClusterMember* own, Health health) {
+  if (own != nullptr && IsFalseVoter(local, cluster, own->member)) {
+    return "this member is listed as a voter, but is a learner in Raft";
+  }
   if (health == Health::kCorrupt)
     return "this member's data differs from that of the other members";
   if (health == Health::kLagging) return "this member is not catching up with the leader";
   if (!local.has_data) return "this member has no data";
   if (local.cluster_id != 0 && local.cluster_id != cluster.id) {
     return "this member's data belongs to another cluster";
+  }
+  if (const ClusterMember* const owner = cluster.Find(local.id); owner != nullptr && owner != own) {
+    return fmt::format("this member's data is a copy of {}'s", report::NameOf(owner->member));
   }
   if (own == nullptr || (local.id != 0 && local.id != own->member.id)) {
     return "this member was removed from the cluster";
@@ -85,9 +64,10 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id) continue;
     const std::string name = report::NameOf(each.member);
-    if (each.member.is_learner) {
-      warnings.push_back(
-          fmt::format("{} is joining the cluster; this member has to wait for its turn", name));
+    if (each.member.is_learner || each.member.name.empty()) continue;
+    if (IsFalseVoter(local, cluster, each.member)) {
+      warnings.push_back(fmt::format(
+          "{} is listed as a voter, but is a learner in Raft: run rejoin on it afterwards", name));
     } else if (!cluster.FollowsLeader(each)) {
       warnings.push_back(
           fmt::format("{} is down too. Older etcd releases refuse to add a member until the "
@@ -97,6 +77,11 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
       warnings.push_back(
           fmt::format("{} has a CORRUPT alarm: run rejoin on that member afterwards", name));
     }
+  }
+  if (!local.site.quota && cluster.leader().status->db_size >= node::kDefaultQuota) {
+    warnings.push_back(fmt::format(
+        "this node's --quota-backend-bytes is unknown. It must be above {}, and the default is not",
+        FormatSize(cluster.leader().status->db_size)));
   }
   if (cluster.IsCorrupt(0)) {
     warnings.emplace_back(
@@ -127,7 +112,7 @@ const ClusterMember* FindOwnMember(const LocalMember& local, const Cluster& clus
   return local.is_configured || !local.name.empty() ? nullptr : by_id;
 }
 
-bool SharesHistory(const LocalMember& local, const Cluster& cluster) {
+bool HasSameIds(const LocalMember& local, const Cluster& cluster) {
   if (local.cluster_id != 0 && local.cluster_id != cluster.id) return false;
   // A restore from a snapshot can reproduce all IDs, but it starts with a short Raft log.
   const MemberStatus& leader = *cluster.leader().status;
@@ -140,19 +125,44 @@ bool SharesHistory(const LocalMember& local, const Cluster& cluster) {
          (is_listed(local.id) ? 1 : 2);
 }
 
-Status CheckQuorum(const Cluster& cluster, std::uint64_t own_id) {
-  const std::size_t voters = CountVoters(cluster);
-  const std::size_t live = LiveVoters(cluster, own_id).size();
-  if (2 * live > voters) return {};
-  std::string message = fmt::format(
-      "rejoin: without this member, {} of {} voters are up, which is not a quorum", live, voters);
-  for (const ClusterMember& each : cluster.members) {
-    if (each.member.id == own_id || !each.error) continue;
-    message += fmt::format("; {}: {}", report::NameOf(each.member), each.error->message);
+causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster,
+                                const ClusterMember* own) {
+  causes::RejoinFacts facts = {.name = local.name, .peer_urls = local.peer_urls};
+  if (own != nullptr) {
+    facts.listed = own->member;
+    if (facts.name.empty()) facts.name = own->member.name;
+    if (!local.is_configured) facts.peer_urls = own->member.peer_urls;
+    if (IsFalseVoter(local, cluster, own->member)) facts.is_raft_learner = Fact::Yes();
   }
-  return Fail(ErrorKind::kRefused, "no-quorum", message,
-              "start the other members first. If those members are lost, run `etcd-rescue plan` on "
-              "the member with the newest data");
+  for (const ClusterMember& each : cluster.members) {
+    if (&each == own) continue;
+    facts.others.push_back(
+        {.member = each.member,
+         .follows_leader = Fact::Observed(cluster.FollowsLeader(each)),
+         .is_leader = each.member.id == cluster.leader_id,
+         .has_corrupt_alarm = cluster.IsCorrupt(each.member.id),
+         .is_raft_learner = IsFalseVoter(local, cluster, each.member) ? Fact::Yes() : Fact(),
+         .peer_port_responds = each.peer_port_responds,
+         .problem = each.error ? each.error->message : ""});
+  }
+  facts.data_id = local.id;
+  facts.data_member = local.in_data;
+  facts.is_named_by_options = local.is_named_by_options;
+  facts.serves_other_cluster = local.serves_other_cluster;
+  facts.has_no_space_alarm = Fact::Observed(
+      std::ranges::contains(cluster.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
+  facts.leader_db_size = cluster.leader().status->db_size;
+  facts.cluster_version = VersionOf(cluster);
+  facts.site = local.site;
+  facts.etcdctl = node::EtcdctlFor(*local.kind, cluster.leader().endpoint);
+  if (own != &cluster.leader()) facts.etcdctl_on = report::NameOf(cluster.leader().member);
+  facts.rejoin = local.command;
+  return facts;
+}
+
+bool HasQuorumWithOneMoreVoter(const causes::RejoinFacts& facts) {
+  const auto voters = std::ranges::count_if(facts.others, causes::VotesInRaft) + 1;
+  return std::cmp_greater(2 * LiveVoters(facts).size(), voters);
 }
 
 std::unexpected<Error> OnlyMember() {
@@ -165,48 +175,40 @@ std::unexpected<Error> OnlyMember() {
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health) {
   const ClusterMember* const own = FindOwnMember(local, cluster);
   const std::uint64_t own_id = own != nullptr ? own->member.id : 0;
+  causes::RejoinFacts facts = GatherFacts(local, cluster, own);
+  facts.is_healthy = Fact::Observed(health == Health::kHealthy);
   Plan plan;
-  plan.name = local.name;
-  plan.peer_urls = local.peer_urls;
-  if (own != nullptr) {
-    plan.listed = own->member;
-    if (plan.name.empty()) plan.name = own->member.name;
-    if (!local.is_configured) plan.peer_urls = own->member.peer_urls;
-    // A learner that was added by hand only needs its promotion, too.
-    plan.continues = own_id == local.id && !local.is_damaged &&
-                     (local.is_new || (own->member.is_learner && local.is_running));
-    if (!own->member.is_learner && CountVoters(cluster) == 1) return OnlyMember();
+  plan.name = facts.name;
+  plan.peer_urls = causes::PeerUrlsToRejoinWith(facts);
+  plan.listed = facts.listed;
+  // A learner that was added by hand only needs its promotion, too.
+  plan.continues = own != nullptr && own_id == local.id && !local.is_damaged &&
+                   !facts.is_raft_learner.is_yes() &&
+                   (local.is_new || (own->member.is_learner && local.is_running));
+  plan.warnings = FindWarnings(local, cluster, own_id);
+  if (const Status allowed = plan.continues ? Status() : causes::MayRejoin(facts); !allowed) {
+    if (allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
+    plan.warnings.push_back(fmt::format(
+        "another member is joining, so this one may have to wait; {}", allowed.error().hint));
   }
   if (plan.peer_urls.empty()) {
     return Fail(ErrorKind::kUsage, "no-peer-url",
                 "rejoin: cannot identify this member from its data or the node's configuration",
                 "add --name and --peer-url, with etcd's --name and --initial-advertise-peer-urls");
   }
-  if (!plan.continues) {
-    if (health == Health::kHealthy) {
-      return Fail(ErrorKind::kRefused, "member-healthy",
-                  fmt::format("rejoin: {} is a healthy member with the same data as the others",
-                              Printable(plan.name, 40)),
-                  "nothing needs to be done here. To move this member into another cluster, "
-                  "specify a member of that cluster with --endpoints");
-    }
-    RETURN_IF_ERROR(CheckQuorum(cluster, own_id));
-    RETURN_IF_ERROR(CheckAlarms(cluster, own_id));
-    RETURN_IF_ERROR(CheckHasLearners(cluster));
-  }
   plan.cluster_id = cluster.id;
-  plan.voters = LiveVoters(cluster, own_id);
+  plan.voters = LiveVoters(facts);
+  plan.adds_voter = facts.is_raft_learner.is_yes() && HasQuorumWithOneMoreVoter(facts);
   for (const raftlog::Member& voter : plan.voters) {
     if (cluster.IsCorrupt(voter.id)) plan.corrupt_voters.insert(voter.id);
   }
-  plan.was_serving = health != Health::kDown;
+  plan.was_serving = health != Health::kDown || facts.is_raft_learner.is_yes();
   plan.leader = cluster.leader().member;
   plan.db_size = cluster.leader().status->db_size;
   plan.has_data = local.has_data;
   plan.kills_etcd = local.is_running && !plan.continues;
   plan.reason = plan.continues ? "this member has already been added, but has not been verified yet"
                                : DescribeReason(local, cluster, own, health);
-  plan.warnings = FindWarnings(local, cluster, own_id);
   return plan;
 }
 

@@ -1,5 +1,5 @@
-// Decides from the observations whether this member may be replaced, and what remains to be done.
-// Everything here is pure.
+// Hands the observations to causes::MayRejoin, and decides what remains to be done. Everything here
+// is pure.
 #pragma once
 
 #include "rescue/rejoin/lost_writes.h"
@@ -27,6 +27,9 @@ struct Plan {
   std::optional<raftlog::Member> listed;
   bool continues = false;    // the data directory already belongs to the new member
   bool was_serving = false;  // it follows the leader, but is corrupt or lags
+  // The old member's learner flag was cleared by `member update`, which a start script may do to the
+  // next learner too. The others have a quorum even with one more voter.
+  bool adds_voter = false;
   bool has_data = false;
   bool kills_etcd = false;
   std::string reason;  // "is not in the member list"
@@ -37,16 +40,20 @@ struct Plan {
 // Returns the cluster's entry for this machine, or null.
 const ClusterMember* FindOwnMember(const LocalMember& local, const Cluster& cluster);
 
-// Returns true if the local data provably has the same history as the cluster. A rescue leaves only
-// one member, so two surviving members prove that there was none.
-bool SharesHistory(const LocalMember& local, const Cluster& cluster);
+// Returns true if the IDs and the Raft position of the local data fit the cluster. A rescue leaves
+// only one member, so two surviving members show that there was none. A cluster that was rolled back
+// or bootstrapped again can still have the same IDs.
+bool HasSameIds(const LocalMember& local, const Cluster& cluster);
 
-// Fails with kRefused "no-quorum" unless the other voters that follow the leader are a majority.
-// `own_id` is 0 if this machine is not listed.
-Status CheckQuorum(const Cluster& cluster, std::uint64_t own_id);
+// `own` is null if this machine is not listed. RejoinFacts::is_healthy is left unknown.
+causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster,
+                                const ClusterMember* own);
 
-// Leaves Plan::lost empty. Errors (kRefused): "only-member", "member-healthy", "no-quorum",
-// "cluster-alarm", "version-too-old"; kUsage "no-peer-url".
+// Returns whether the other members would keep their quorum beside a voter that has not started.
+bool HasQuorumWithOneMoreVoter(const causes::RejoinFacts& facts);
+
+// Leaves Plan::lost empty. A member that is in the way only causes a warning, because the plan waits
+// for it. Errors: those of causes::MayRejoin; kUsage "no-peer-url".
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health);
 
 std::unexpected<Error> OnlyMember();

@@ -97,16 +97,30 @@ TEST_CASE("ARunContinuesOnlyWithIntactDataOfTheListedMember") {
   CHECK(!continues(local));
 }
 
-TEST_CASE("ARescueOrARestoreOnEitherSideEndsTheSharedHistory") {
+TEST_CASE("AFalseVoterIsReplacedByAVoterOnlyWhereThatKeepsTheQuorum") {
   LocalMember local = FirstMember();
-  CHECK(SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
-  CHECK(SharesHistory(local, ClusterOf({2, 3}, {})));
-  CHECK(!SharesHistory(local, ClusterOf({2, 8}, {})));
+  local.is_new = true;
+  local.roles.false_voters = {1};
+  const Plan of_three = MakePlan(local, ClusterOf({1, 2, 3}, {}), Health::kHealthy).value();
+  CHECK(!of_three.continues);
+  CHECK(of_three.adds_voter);
+  CHECK(!MakePlan(local, ClusterOf({1, 2}, {}), Health::kHealthy).value().adds_voter);
+  CHECK(!MakePlan(local, ClusterOf({1, 2, 3, 4}, {4}), Health::kHealthy).value().adds_voter);
+  local.roles.false_voters = {3};
+  local.is_new = false;
+  CHECK(RefusalOf(ClusterOf({1, 2, 3}, {}), Health::kCorrupt, local) == "no-quorum");
+}
+
+TEST_CASE("ARescueOrARestoreOnEitherSideChangesTheIds") {
+  LocalMember local = FirstMember();
+  CHECK(HasSameIds(local, ClusterOf({1, 2, 3}, {1})));
+  CHECK(HasSameIds(local, ClusterOf({2, 3}, {})));
+  CHECK(!HasSameIds(local, ClusterOf({2, 8}, {})));
   local.commit_index = 201;
-  CHECK(!SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
+  CHECK(!HasSameIds(local, ClusterOf({1, 2, 3}, {1})));
   local = FirstMember();
   local.others.clear();
-  CHECK(!SharesHistory(local, ClusterOf({1, 2, 3}, {1})));
+  CHECK(!HasSameIds(local, ClusterOf({1, 2, 3}, {1})));
 }
 
 }  // namespace

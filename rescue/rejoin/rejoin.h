@@ -2,8 +2,10 @@
 // and the data directory.
 #pragma once
 
+#include "rescue/datadir/rejoin_marker.h"
 #include "rescue/rejoin/cluster.h"
 #include "rescue/rejoin/machine.h"
+#include "rescue/rejoin/membership.h"
 
 namespace rescue::rejoin {
 
@@ -15,11 +17,14 @@ struct Outcome {
   std::optional<Plan> plan;
   std::string kept_directory;  // where the plan puts the old data
   std::string unit;            // the systemd unit that the plan starts; may be empty
+  std::string moved_manifest;  // the static pod's manifest that the plan moves back; may be empty
 
   bool has_begun = false;  // the cluster or the data directory may have been changed
   std::uint64_t member_id = 0;
   std::size_t voters = 0;
   std::vector<std::string> kept;  // the directories with old data
+  // After a failure: the newest old data, which is the survivor if the other members are lost.
+  std::optional<datadir::KeptData> survivor;
   bool is_verified = false;
 };
 
@@ -35,9 +40,13 @@ class Rejoin {
   Status Execute(const Progress& progress);
 
  private:
+  Status Observe(SecretBytes password);
   Result<LostWrites> CompareWithCluster(const Cluster& cluster);
-  Status CheckFreeSpace(std::uint64_t db_size) const;
-  Status CreateDirectory();
+  Result<std::uint64_t> ReplaceMember(const Plan& plan, Membership& membership,
+                                      const Progress& progress);
+  Status Join(const Plan& plan, const Progress& progress);
+  Result<Plan> PlanForFalseVoter();
+  Status WithAdvice(Status status);
 
   const Request request_;
   Outcome& outcome_;

@@ -13,6 +13,7 @@ struct Request {
   std::vector<std::string> endpoints;
   live::TlsFiles tls;  // what is empty comes from the node's configuration
   std::string user;
+  std::string command;  // as it is typed to run this request again
   // How long a step may go without progress.
   std::chrono::seconds timeout = std::chrono::minutes(10);
 };

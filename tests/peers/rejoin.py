@@ -12,9 +12,10 @@ import re
 import shutil
 import subprocess
 
+import rejoin_checks
 from alarms import set_alarm
 from bench import check, folder, versions
-from rejoin_lab import PASSWORD, Cluster, wait_until
+from rejoin_lab import IN_A_POD, PASSWORD, Cluster, corrupt, empty, wait_until
 
 # The calls that change the data directory, and the one that begins each request to the cluster.
 STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,pidfd_send_signal"
@@ -22,13 +23,6 @@ KILL_PARTS = 16
 
 
 # Ways to break a member. Each leaves it powered off.
-
-def empty(cluster, member):
-    member.power_off()
-    shutil.rmtree(member.data)
-    shutil.rmtree(member.root + "/wal", ignore_errors=True)
-    cluster.write(cluster.members[0], "emptied", 3)
-
 
 def remove(cluster, member):
     own = member.id()
@@ -44,13 +38,6 @@ def roll_back(cluster, member):
     member.power_off()
     shutil.rmtree(member.data)
     os.rename(member.root + "/before", member.data)
-
-
-def corrupt(_cluster, member):
-    member.power_off()
-    with open(member.data + "/member/snap/db", "r+b") as database:
-        database.seek(2 * 4096)
-        database.write(bytes(os.path.getsize(database.name) - 2 * 4096))
 
 
 def change_a_record(_cluster, member):
@@ -85,56 +72,48 @@ def broken_members(bench, version, breakages, **setup):
             check(result["verified"] and result["voters"] == len(cluster.members), str(result))
             kept = [glob.glob(path + "/member/snap/db") for path in result["old_data"]]
             check(breakage is empty or any(kept), "the old database is gone: %s" % result)
-        return cluster.check_whole()
-
-
-def check_refused(member, code, *arguments, status=7, **options):
-    done = member.run("rejoin", member.data, "--yes", "--json", *arguments, status=status, **options)
-    document = json.loads(done.stdout)
-    check(document["error"]["code"] == code and not document["rejoin"]["changed"], done.said)
-    return document
+            cluster.check_votes(member, freeze=True)
+        return cluster.check_whole(member)
 
 
 def refusals(bench, version):
     with Cluster(bench, version) as cluster:
         first, second, member = cluster.members
         cluster.lead(first)
-        members = first.client().members()
-        check_refused(member, "member-healthy")
-        check_refused(first, "member-healthy")
+        member.check_refused("member-healthy")
+        first.check_refused("member-healthy")
 
         member.power_off()
         before = folder.fingerprint(member.data)
         planned = member.rejoin("--dry-run")
         check("remove the old member" in planned.said and "next etcd-rescue rejoin" in planned.said, planned.said)
         check("--yes" in member.rejoin(status=7).said, "it does not say how to confirm")
-        check_refused(member, "password-in-arguments", "--user=root:x", status=2)
+        member.check_refused("password-in-arguments", "--user=root:x", status=2)
         member.write_unit([*member.flags, "--force-new-cluster"])
-        check_refused(member, "force-new-cluster")
+        member.check_refused("force-new-cluster")
         member.write_unit(member.flags)
         set_alarm(first.client(), first.id(), "NOSPACE")
-        check_refused(member, "cluster-alarm")
+        member.check_refused("cluster-alarm")
         set_alarm(first.client(), first.id(), "NOSPACE", "DEACTIVATE")
-        check(members == first.client().members(), "a refusal changed the membership")
 
         second.power_off()
         wait_until("the loss of quorum", lambda: not first.client().status().get("leader"))
-        check_refused(member, "no-leader")
+        member.check_refused("no-leader")
         check(not folder.differences(before, folder.fingerprint(member.data)), "a refusal changed the data")
 
         # With this member the cluster has its quorum again, but not without it.
         member.start()
         member.wait_ready()
         set_alarm(first.client(), member.id(), "CORRUPT")
-        check_refused(member, "no-quorum")
+        member.check_refused("no-quorum")
     return "refused seven times, and nothing changed"
 
 
 def only_member(bench, version):
     with Cluster(bench, version, size=1) as cluster:
         member = cluster.members[0]
-        check_refused(member, "only-member")
-        check_refused(member, "only-member", "--endpoints", member.url)
+        member.check_refused("only-member")
+        member.check_refused("only-member", "--endpoints", member.url)
         member.power_off()
         k3s = "/var/lib/rancher/k3s/server/db/etcd"
         setup = "mount -t tmpfs lib /var/lib && mkdir -p {0} && cp -a {1}/member {0} &&".format(k3s, member.data)
@@ -149,12 +128,12 @@ def corrupt_leader(bench, version):
         member = cluster.members[1]
         cluster.lead(member)
         set_alarm(member.client(), member.id(), "CORRUPT")
-        check("--user" in check_refused(member, "access-denied")["error"]["hint"], "--user is not named")
-        check_refused(member, "access-denied", "--user=root", stdin="wrong\n")
+        check("--user" in member.check_refused("access-denied")["error"]["hint"], "--user is not named")
+        member.check_refused("access-denied", "--user=root", stdin="wrong\n")
         with open(bench.path("password"), "w") as file:
             file.write(PASSWORD)
         member.run("rejoin", "--yes", "--user=root", "--password-file", file.name)
-        return cluster.check_whole()
+        return cluster.check_whole(member)
 
 
 def after_a_rescue(bench, version, strategy):
@@ -177,7 +156,7 @@ def after_a_rescue(bench, version, strategy):
                     for member in others}
         old_files = {member: member.file_hashes() for member in others}
         for member in others:
-            lost = check_refused(member, "would-lose-writes")["rejoin"]["plan"]["lost_keys"]
+            lost = member.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
             check(lost == ["/missed/2", "/missed/1", "/missed/0"], "the lost keys are %s" % lost)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             runs = [pool.submit(member.run, *commands[member], "--yes", "--accept-loss") for member in others]
@@ -192,7 +171,7 @@ def after_a_rescue(bench, version, strategy):
                 run.result()
         for member in others:
             check(old_files[member] <= member.file_hashes(), member.name + ": old files were changed or deleted")
-        return cluster.check_whole()
+        return cluster.check_whole(*others)
 
 
 def in_a_pod(bench, version):
@@ -202,7 +181,6 @@ def in_a_pod(bench, version):
         cluster.lead(first)
         cluster.keep_writing(first)
         os.remove(member.root + "/etc/systemd/system/etcd.service")
-        pod = {"namespaces": ("--pid", "--fork", "--mount-proc")}
         options = ["--name", member.name, "--endpoints", first.url, "--cacert", bench.path("pki/ca.crt"),
                    "--cert", bench.path("pki/node.crt"), "--key", bench.path("pki/node.key")]
         found_own_cluster(cluster, member, b"/only-here")
@@ -210,16 +188,18 @@ def in_a_pod(bench, version):
             file.write("1234\n")
         member.start()
         member.wait_ready()
-        lost = check_refused(member, "would-lose-writes", *options, **pod)["rejoin"]["plan"]["lost_keys"]
+        lost = member.check_refused("would-lose-writes", *options, **IN_A_POD)["rejoin"]["plan"]["lost_keys"]
         check(lost == ["/only-here"], "the lost keys are %s" % lost)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            run = pool.submit(member.rejoin, "--yes", "--accept-loss", *options, **pod)
+            run = pool.submit(member.rejoin, "--yes", "--accept-loss", *options, **IN_A_POD)
             wait_until("the guard", lambda: run.done() or glob.glob(member.data + "/member/wal/ffff*.wal"))
             member.etcd.kill()   # kubectl delete pod
             run.result()
         with open(member.data + "/member_id") as file:
             check(int(file.read(), 16) == int(member.id()), "member_id has the old ID")
-        return cluster.check_whole()
+        check(os.path.exists(member.data + ".rejoin/before-rejoin-1/member/snap/db"),
+              "the old data is where the start script may delete it")
+        return cluster.check_whole(member)
 
 
 def under_systemd(bench, version):
@@ -247,7 +227,7 @@ def under_systemd(bench, version):
             run.result()
         check(read_calls() == ["reset-failed -- etcd", "start --no-block -- etcd"], str(read_calls()))
         check(old_files <= member.file_hashes(), "old files were changed or deleted")
-        return cluster.check_whole()
+        return cluster.check_whole(member)
 
 
 def two_of_five(bench, version):
@@ -263,7 +243,7 @@ def two_of_five(bench, version):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for run in [pool.submit(member.rejoin, "--yes") for member in broken]:
                 run.result()
-        return cluster.check_whole()
+        return cluster.check_whole(*broken)
 
 
 def killed(bench, version, part):
@@ -284,7 +264,7 @@ def killed(bench, version, part):
             return subprocess.run(words, stdin=subprocess.DEVNULL, check=False).returncode
 
         check(traced_rejoin() == 0, "rejoin fails under strace")
-        cluster.check_whole()
+        cluster.check_whole(member, freeze=True)
         with open(trace) as lines:
             calls = [match[1] for line in lines if (match := re.match(r"(\w+)\(", line))]
         counts = collections.Counter()
@@ -304,7 +284,7 @@ def killed(bench, version, part):
             # A run that was killed after it removed its marker has nothing left to do.
             is_done = not glob.glob(member.data + "/before-rejoin-*/unfinished") and is_member(member, first)
             member.rejoin("--yes", status=7 if is_done else 0)
-            cluster.check_whole()
+            cluster.check_whole(member, freeze=True)
             check(glob.glob(member.data + "/before-rejoin-*/member/snap/db"), "the old database is gone")
         check(kills > 0, "no run was killed")
         return "%d kills of %d possible, each followed by three voters with equal hashes" % (kills, len(points))
@@ -337,4 +317,12 @@ def groups():
          **of_each_version("after-restore", after_a_rescue, strategy="restore")},
         {**of_each_version("pod", in_a_pod), **of_each_version("systemd", under_systemd),
          **of_each_version("corrupt-leader", corrupt_leader)},
-        {**of_each_version("refusals", refusals), **of_each_version("only-member", only_member)}]
+        {**of_each_version("refusals", refusals), **of_each_version("only-member", only_member)},
+        {**of_each_version("wrong-data", rejoin_checks.wrong_data),
+         **of_each_version("obstacles", rejoin_checks.obstacles),
+         **of_each_version("only-copy", rejoin_checks.only_copy),
+         **of_each_version("others-lost", rejoin_checks.others_lost)},
+        {**of_each_version("member-update", rejoin_checks.member_update),
+         **of_each_version("closed-client-port", rejoin_checks.closed_client_port),
+         **of_each_version("learners", rejoin_checks.learners),
+         **of_each_version("unknown-quota", rejoin_checks.unknown_quota)}]

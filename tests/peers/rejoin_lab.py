@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -15,6 +16,8 @@ from etcdlab.client import EtcdClient, EtcdError
 
 PASSWORD = "s3cret pass:word"
 SECONDS = 90
+# rejoin then sees no process of etcd.
+IN_A_POD = {"namespaces": ("--pid", "--fork", "--mount-proc")}
 # As kubeadm's: one CA, and a certificate with a common name for both server and client use.
 MAKE_CERTIFICATES = """set -e
 cd "$1"; export OPENSSL_CONF=/dev/null
@@ -36,6 +39,20 @@ def wait_until(what, condition):
         time.sleep(0.05)
 
 
+def empty(cluster, member):
+    member.power_off()
+    shutil.rmtree(member.data)
+    shutil.rmtree(member.root + "/wal", ignore_errors=True)
+    cluster.write(cluster.members[0], "emptied", 3)
+
+
+def corrupt(_cluster, member):
+    member.power_off()
+    with open(member.data + "/member/snap/db", "r+b") as database:
+        database.seek(2 * 4096)
+        database.write(bytes(os.path.getsize(database.name) - 2 * 4096))
+
+
 class Member:
     def __init__(self, cluster, number, port):
         self.cluster, self.name = cluster, "m%d" % number
@@ -48,6 +65,7 @@ class Member:
         self.plain_url = "http://127.0.0.1:%d" % (port + 2)
         self.flags, self.etcd, self.supervisor = [], None, None
         self.stopping = threading.Event()
+        self.before_start = lambda: True   # a start script; etcd starts only if it succeeds
 
     def configure(self, initial_cluster, flags):
         def listen(url):
@@ -75,6 +93,9 @@ class Member:
         """Starts the supervisor. etcd dies with the thread that has started it."""
         def supervise():
             while not self.stopping.is_set():
+                if not self.before_start():
+                    self.stopping.wait(0.2)
+                    continue
                 self.etcd = process.Etcd(self.cluster.etcd, [*self.flags, *more_flags], self.root + ".log")
                 self.etcd.start()
                 while self.etcd.process.poll() is None and not self.stopping.wait(0.05):
@@ -90,6 +111,14 @@ class Member:
         self.stopping.set()
         if self.supervisor:
             self.supervisor.join()
+
+    def is_on(self):
+        return self.supervisor is not None and self.supervisor.is_alive()
+
+    def set_flag(self, name, value):
+        """Changes the flag for the next start, in the unit too."""
+        self.flags = [flag for flag in self.flags if not flag.startswith(name + "=")] + ["%s=%s" % (name, value)]
+        self.write_unit(self.flags)
 
     def wait_ready(self):
         wait_until(self.name + " to serve", lambda: self.client().reads())
@@ -116,6 +145,24 @@ class Member:
         if self.cluster.auth:
             arguments, options = (*arguments, "--user", "root"), {**options, "stdin": PASSWORD + "\n"}
         return self.run("rejoin", self.data, "--timeout=%d" % SECONDS, *arguments, **options)
+
+    def files(self):
+        """Returns a fingerprint of the data. Of the files of a running etcd, it has only the directories."""
+        if self.is_on():
+            return sorted(parent for parent, _, _ in os.walk(self.root) if not parent.startswith(self.root + "/etc/"))
+        return sorted(os.listdir(self.root)), os.path.exists(self.data) and folder.fingerprint(self.data)
+
+    def check_refused(self, code, *arguments, status=7, **options):
+        """Runs rejoin, which must refuse without a change to any member list or file. Returns its JSON."""
+        def state():
+            return [(member.files(), self.cluster.list_of(member)) for member in self.cluster.members]
+
+        before = state()
+        done = self.run("rejoin", self.data, "--yes", "--json", *arguments, status=status, **options)
+        document = json.loads(done.stdout)
+        check(document["error"]["code"] == code and not document["rejoin"]["changed"], done.said)
+        check(state() == before, "the refusal %s has changed a member list or a file" % code)
+        return document
 
     def file_hashes(self):
         """Returns the hashes of all databases and WAL segments on this machine."""
@@ -158,8 +205,8 @@ class Cluster:
         self.etcd, self.etcdctl = (versions.program(version, name) for name in ("etcd", "etcdctl"))
         self.tls, self.auth, self.hosts = tls, auth, hosts
         self.acknowledged, self.writer = {}, None
-        port = process.reserve_ports()
-        self.members = [Member(self, number, port + 3 * number) for number in range(size)]
+        self.port = process.reserve_ports()
+        self.members = [Member(self, number, self.port + 3 * number) for number in range(size)]
         if hosts == "dns":
             self.add_host_names()
         flags = [*flags, *(self.make_certificates() if tls else [])]
@@ -225,10 +272,36 @@ class Cluster:
     def keep_writing(self, member):
         self.writer = Writer(member, self.acknowledged)
 
-    def check_whole(self):
+    @staticmethod
+    def list_of(member):
+        """Returns the member list according to this member, or None if it is down."""
+        with contextlib.suppress(OSError, EtcdError):
+            return member.client().members()
+        return None
+
+    def check_votes(self, *rejoined, freeze=False):
+        """With as many other members stopped as the cluster tolerates, it accepts writes. Only voters in
+        Raft make that possible. After `freeze`, etcd accepts the next change of membership at once."""
+        others = [member for member in reversed(self.members) if member not in rejoined]
+        stopped = others[:(len(self.members) - 1) // 2]
+        for member in stopped:
+            if freeze:
+                member.etcd.process.send_signal(signal.SIGSTOP)
+            else:
+                member.power_off()
+        self.write(rejoined[0], "without-" + stopped[0].name, 1)
+        for member in stopped:
+            if freeze:
+                member.etcd.process.send_signal(signal.SIGCONT)
+            else:
+                member.start()
+            member.wait_ready()
+
+    def check_whole(self, *rejoined, freeze=False):
         """Every member is a voter, has every acknowledged write, and has the same hash."""
         if self.writer:
             self.writer.stop()
+        self.check_votes(*rejoined, freeze=freeze)
         listed = self.members[0].client().members()[1]
         check(sorted((m["name"], m["learner"]) for m in listed) == [(m.name, False) for m in self.members],
               "the members are %s" % listed)
