@@ -175,7 +175,7 @@ int RejoinCommand::Run(const Typed& typed) const {
         {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
   } else {
     last = rejoin::DescribeSurvivor(outcome);
-    if (!status.error().steps.empty()) report::SaySteps("next", status.error().steps, last);
+    if (!status.error().steps.empty()) report::SayStep("next", TextOf(status.error().steps), last);
   }
   const int code = Finish(status, outcome.has_begun, [&](Console& console) {
     if (json) {

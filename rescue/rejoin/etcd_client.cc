@@ -11,6 +11,7 @@ constexpr std::chrono::seconds kToCommit{20};
 constexpr std::chrono::minutes kToHash{5};
 constexpr std::uint64_t kDeactivateAlarm = 2;
 constexpr std::uint64_t kBytesInPage = 2 * kMiB;
+constexpr std::uint32_t kMaxBytesInPage = 16 * kMiB;
 constexpr std::uint64_t kMaxKeysInPage = 10'000;
 
 template <typename... T>
@@ -92,12 +93,13 @@ Result<std::string> EtcdClient::LogIn(const std::string& endpoint) const {
 }
 
 Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_view method,
-                                     std::string_view message, Timeout timeout) {
+                                     std::string_view message, Timeout timeout,
+                                     std::optional<std::uint32_t> max_response) {
   std::unique_lock lock(mutex_);
   const std::string known = tokens_[endpoint];
   const std::string voter = login_endpoint_;
   lock.unlock();
-  auto response = Send(endpoint, {method, message, known}, timeout);
+  auto response = Send(endpoint, {method, message, known, max_response}, timeout);
   if (response || credentials_.user.empty() || !NeedsLogin(response.error())) return response;
   auto token = LogIn(endpoint);
   if (!token && EtcdSaid(token.error(), "learner") && !voter.empty()) token = LogIn(voter);
@@ -105,7 +107,7 @@ Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_vi
   lock.lock();
   tokens_[endpoint] = *token;
   lock.unlock();
-  return Send(endpoint, {method, message, *token}, timeout);
+  return Send(endpoint, {method, message, *token, max_response}, timeout);
 }
 
 Status EtcdClient::Change(const std::string& endpoint, std::string_view method,
@@ -174,9 +176,9 @@ Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, con
   for (std::uint64_t has_more = 1; has_more != 0;) {
     const std::uint64_t limit = keys_in_page_;
     const ByteView start = AsBytes(from);
-    const auto response =
-        Call(endpoint, "KV/Range", EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit}),
-             kToCommit);
+    const std::string request = EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit});
+    const auto response = Call(endpoint, "KV/Range", request, kToCommit,
+                               limit == 1 ? std::nullopt : std::optional(kMaxBytesInPage));
     if (!response) {
       // After small values, a page of large ones may exceed the limit of a response.
       if (limit == 1 || response.error().code != http::failure::kMalformed) {

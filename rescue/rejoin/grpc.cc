@@ -32,6 +32,8 @@ std::string_view ViewOf(const std::uint8_t* data, std::size_t size) {
 // never with the announced length.
 class MessageReader {
  public:
+  explicit MessageReader(std::uint32_t limit = kMaxMessage) : limit_(limit) {}
+
   // Returns false if the data cannot be part of such a message.
   bool Add(std::string_view data) {
     const std::string_view head = data.substr(0, kMessagePrefix - prefix_.size());
@@ -39,7 +41,7 @@ class MessageReader {
     data.remove_prefix(head.size());
     const auto length = Length();
     if (!length) return true;
-    if (prefix_.front() != '\0' || *length > kMaxMessage) return false;
+    if (prefix_.front() != '\0' || *length > limit_) return false;
     if (data.size() > *length - message_.size()) return false;
     message_ += data;
     return true;
@@ -55,6 +57,7 @@ class MessageReader {
     return ByteReader(AsBytes(prefix_).subspan(1)).Read<ub32>().value().Get();
   }
 
+  std::uint32_t limit_;
   std::string prefix_;
   std::string message_;
 };
@@ -65,6 +68,7 @@ class UnaryCall {
   UnaryCall(http::Stream& stream, http::Timer timer) : stream_(stream), timer_(std::move(timer)) {}
 
   Result<std::string> Run(const http::Server& server, const GrpcRequest& request) {
+    response_ = MessageReader(request.max_response.value_or(kMaxMessage));
     RETURN_IF_ERROR(OpenSession());
     RETURN_IF_ERROR(Submit(server, request));
     std::array<char, 16 * kKiB> buffer{};

@@ -16,6 +16,8 @@ struct GrpcRequest {
   std::string_view method;  // "Cluster/MemberList", in the package etcdserverpb
   std::string_view message;
   std::string_view token = {};
+  // A larger response fails with "bad-response", before it is received.
+  std::optional<std::uint32_t> max_response = {};
 };
 
 // Prepares a TLS context for CallGrpc. It is then unsuitable for HTTP/1.1.
