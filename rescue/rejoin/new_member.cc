@@ -126,10 +126,6 @@ Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberS
 
 Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
-  // Nobody can promote a learner that has never started.
-  if (is_fresh_learner_ && !own.member.is_learner && own.member.name.empty()) {
-    return ListedAsVoter();
-  }
   const MemberStatus& leader = *cluster.leader().status;
   const std::uint64_t bytes = ReceivedBytes(*target_.data);
   if (!goal_) NoteProgress(bytes, most_bytes_);
@@ -188,6 +184,7 @@ Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
   return NotYet("the member list shows a voter, but the member's WAL does not yet");
 }
 
+// A false voter catches up too, because only a connected etcd learns of its removal and exits.
 Status NewMember::MakeVoter() {
   membership_.waiter().Say("waiting for etcd to start and catch up");
   RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) { return IsCaughtUp(cluster); }));

@@ -11,11 +11,10 @@ inline constexpr std::string_view kFalseVoter = "learner-listed-as-voter";
 
 class NewMember {
  public:
-  // All references must outlive this object. `is_fresh_learner`: this run has just added it as one.
-  NewMember(std::uint64_t id, bool is_fresh_learner, const datadir::Target& target,
-            EtcdClient& client, ClusterWatcher& watcher, Membership& membership)
+  // All references must outlive this object.
+  NewMember(std::uint64_t id, const datadir::Target& target, EtcdClient& client,
+            ClusterWatcher& watcher, Membership& membership)
       : id_(id),
-        is_fresh_learner_(is_fresh_learner),
         target_(target),
         client_(client),
         watcher_(watcher),
@@ -40,7 +39,6 @@ class NewMember {
   void NoteProgress(std::uint64_t now, std::uint64_t& most);
 
   const std::uint64_t id_;
-  const bool is_fresh_learner_;
   const datadir::Target& target_;
   EtcdClient& client_;
   ClusterWatcher& watcher_;

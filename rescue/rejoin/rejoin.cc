@@ -181,8 +181,7 @@ Status Rejoin::Join(const Plan& plan, const Progress& progress) {
     ASSIGN_OR_RETURN(outcome_.member_id, ReplaceMember(plan, membership, progress));
   }
   StartEtcd(outcome_, target, progress);
-  NewMember member(outcome_.member_id, !plan.continues && !plan.adds_voter, target, *client_,
-                   *watcher_, membership);
+  NewMember member(outcome_.member_id, target, *client_, *watcher_, membership);
   Status status = member.MakeVoter();
   if (!status && status.error().code == kFalseVoter && !plan.adds_voter) {
     const Result<Plan> again = PlanForFalseVoter();
