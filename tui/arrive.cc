@@ -60,9 +60,9 @@ Effects Refused(Model& model, const Error& error) {
   WipeSecret(model);
   if (AsksForPin(model, error)) return {};
   if (error.code == "wrong-secret") {
-    // Behind the words stands the option of the command line.
+    // Unlike the hint, the steps name no option of the command line.
     Error said = error;
-    said.hint.resize(std::min(said.hint.find(": --"), said.hint.size()));
+    if (!error.steps.empty()) said.hint = TextOf(error.steps);
     model.notice = ErrorLines(said);
     if (model.setup.appliance && model.step == SecretStep::kTyping) {
       model.notice.push_back(

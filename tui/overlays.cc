@@ -109,7 +109,9 @@ View ShowDetails(const Model& model) {
   const bool over = model.screen == Screen::kReport;
   const bool planned = model.screen == Screen::kReview && model.plan.plan;
   const auto& outcome = over ? model.result : planned ? model.plan : model.look;
-  view.body = FromReport(report::ToText(outcome));
+  const bool is_safe_to_boot =
+      outcome.disk && outcome.disk->boot.answer == report::BootSafety::Answer::kYes;
+  view.body = FromReport(report::ToText(outcome), is_safe_to_boot);
   return view;
 }
 

@@ -61,18 +61,18 @@ std::vector<Setting> Settings(const Model& model) {
         (option.Is(session::Option::kRestoreOnly) && needed.strategy != etcd::Strategy::kRestore)) {
       continue;
     }
-    Setting setting{{.label = std::string(option.name), .note = std::string(option.help)}, &option};
+    Setting setting{{.label = std::string(option.name), .note = option.Help()}, &option};
     const session::Slot slot = option.slot(now);
     setting.field.value = session::OptionText(slot);
     if (std::holds_alternative<bool*>(slot)) {
       setting.field.kind = Field::Kind::kToggle;
       setting.field.on = setting.field.value == "yes";
-      if (!option.WorstCase().empty()) {
+      if (!option.worst_case.empty()) {
         if (session::OptionText(option.slot(with_way)) != "yes") continue;
         const std::string loss = option.name == "accept-loss" ? "; this strategy loses " : "";
         AddAcceptance(
             std::move(setting),
-            std::string(option.WorstCase()) + (loss.empty() ? "" : loss + etcd::Describe(way.loss)),
+            std::string(option.worst_case) + (loss.empty() ? "" : loss + etcd::Describe(way.loss)),
             settings);
         continue;
       }

@@ -75,10 +75,7 @@ View ShowDisks(const Model& model) {
     }
     if (disks) {
       const auto& disk = model.disks[i];
-      // The same words as `disks`: what it is up to the colon, why in a line of its own.
-      const std::string text = disk::Describe(disk);
-      const auto why = text.rfind(": " + disk.why);
-      choice.label = text.substr(0, why);
+      choice.label = disk::Identify(disk);
       choice.details = {Text(disk.why)};
       if (!disk.etcds.empty()) {
         // Who has to choose knows the node, not its device.

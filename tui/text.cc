@@ -29,7 +29,7 @@ char32_t TakeCharacter(std::string_view& text) {
   return whole ? value : U'?';
 }
 
-Style StyleOf(std::string_view label, std::string_view text) {
+Style StyleOf(std::string_view label, bool is_safe_to_boot) {
   constexpr std::pair<std::string_view, Style> kStyles[] = {
       {"WARNING", Style::kBad},    {"corrupt", Style::kBad},      {"at risk", Style::kWarn},
       {"DIVERGENCE", Style::kBad}, {"error", Style::kBad},        {"alarm", Style::kWarn},
@@ -37,7 +37,7 @@ Style StyleOf(std::string_view label, std::string_view text) {
       {"remove", Style::kStrong},  {"RECOMMENDED", Style::kGood}, {"recommended", Style::kGood},
       {"verified", Style::kGood},  {"rehearsal", Style::kGood},   {"boot", Style::kWarn},
       {"cause", Style::kStrong},   {"kept", Style::kGood}};
-  if (text.starts_with("nothing") || text.starts_with("safe to boot: yes")) return Style::kGood;
+  if (label == "boot" && is_safe_to_boot) return Style::kGood;
   const auto* const found =
       std::ranges::find(kStyles, label, [](const auto& s) { return s.first; });
   return found == std::end(kStyles) ? Style::kPlain : found->second;
@@ -130,14 +130,15 @@ std::vector<Line> FromAnswer(const std::vector<report::AnswerLine>& answer) {
   std::vector<Line> lines;
   Style style = Style::kPlain;
   for (const auto& part : answer) {
-    if (!part.label.empty()) style = StyleOf(part.label, part.text);
+    // An answer shows a disk that is not safe to boot under the label WARNING.
+    if (!part.label.empty()) style = StyleOf(part.label, /*is_safe_to_boot=*/true);
     const bool first = lines.empty();
     lines.push_back({part.label, part.text, first ? Style::kStrong : style, !first, part.to_type});
   }
   return lines;
 }
 
-std::vector<Line> FromReport(const std::vector<std::string>& lines) {
+std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot) {
   constexpr std::size_t kWidth = report::kLabelWidth + 1;
   std::vector<Line> result;
   Style style = Style::kPlain;
@@ -151,7 +152,7 @@ std::vector<Line> FromReport(const std::vector<std::string>& lines) {
     label.erase(label.find_last_not_of(' ') + 1);
     std::string text = line.substr(kWidth);
     // What continues a warning is part of it.
-    if (!label.empty()) style = StyleOf(label, text);
+    if (!label.empty()) style = StyleOf(label, is_safe_to_boot);
     result.push_back({std::move(label), std::move(text), style, true});
   }
   return result;

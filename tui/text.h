@@ -53,7 +53,7 @@ std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t
 // The short answer, with its first line standing out.
 std::vector<Line> FromAnswer(const std::vector<report::AnswerLine>& answer);
 // The lines of a report: label, padding, text. Their style follows the label.
-std::vector<Line> FromReport(const std::vector<std::string>& lines);
+std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot = false);
 
 // A screen as a grid of cells: what drawing makes, what a terminal shows and what tests compare.
 

@@ -133,7 +133,9 @@ std::string TextAt(const json& document, const std::string& place) {
 }
 
 json ToJson(const Error& error) {
-  return {{"code", error.code}, {"message", error.message}, {"hint", error.hint}};
+  json document = {{"code", error.code}, {"message", error.message}, {"hint", error.hint}};
+  if (!error.steps.empty()) document["steps"] = ToJson(error.steps);
+  return document;
 }
 
 std::string JsonText(const json& document) {

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "rescue/base/command.h"
+#include "rescue/base/step_list.h"
 
 namespace rescue {
 namespace {
@@ -28,11 +28,6 @@ std::string PlaceInJson(const StepPlace& place) {
   return place.name.empty() ? "here" : place.name;
 }
 
-bool IsIntroducedBySentence(const Step& step) {
-  return step.sentence.empty() ||
-         (step.command.empty() && step.place.kind != StepPlace::Kind::kLocal);
-}
-
 }  // namespace
 
 std::string_view Name(Action action) {
@@ -49,9 +44,7 @@ std::vector<StepLine> Render(const Steps& steps) {
     const Step& step = steps[i];
     const std::string prefix = PrefixOf(step.place);
     if (step.command.empty()) {
-      const bool introduces =
-          prefix.empty() && i + 1 < steps.size() && IsIntroducedBySentence(steps[i + 1]);
-      lines.push_back({fmt::format("{}{}{}", prefix, step.sentence, introduces ? ":" : "")});
+      lines.push_back({prefix + step.sentence + (IsHeading(steps, i) ? ":" : "")});
     } else if (step.is_one_line && !step.sentence.empty()) {
       lines.push_back({fmt::format("{}{}: {}", prefix, step.sentence, step.command), true});
     } else {

@@ -6,6 +6,7 @@
 
 #include "rescue/base/command.h"
 #include "rescue/base/json.h"
+#include "rescue/base/step_list.h"
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/confirmation.h"
 #include "rescue/cli/new_machine.h"
@@ -22,7 +23,7 @@ namespace {
 // `verb` for the same data: what was typed, without what this verb does not take and what `way`
 // decides.
 std::string Repeat(const Typed& line, const std::vector<std::string>& words, const char* verb,
-                   std::span<const std::string> way = {}) {
+                   std::span<const RetryOption> way = {}) {
   const CLI::App* const typed = line.program.get_subcommand(words.front());
   const CLI::App* const other = line.program.get_subcommand(verb);
   std::string repeated = fmt::format("etcd-rescue {}", verb);
@@ -45,7 +46,7 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
     } while (option->get_allow_extra_args() && i + 1 < words.size() &&
              !words[i + 1].starts_with('-'));
   }
-  for (const std::string& option : way) repeated += " " + option;
+  if (!way.empty()) repeated += " " + FormatOptions(way);
   return repeated;
 }
 
@@ -73,8 +74,8 @@ Status AskForWord(const session::Request& request, const session::Outcome& outco
 void SayWorstCases(session::Request request, Console& out) {
   const std::set<std::string> accepted = request.change.options.accepted;
   for (const auto& option : session::AllOptions()) {
-    if (option.WorstCase().empty() || session::OptionText(option.slot(request)) != "yes") continue;
-    out.Line(fmt::format("--{}: at worst, {}", option.name, option.WorstCase()));
+    if (option.worst_case.empty() || session::OptionText(option.slot(request)) != "yes") continue;
+    out.Line(fmt::format("--{}: at worst, {}", option.name, option.worst_case));
   }
   for (const auto& [code, worst_case] : etcd::kAcceptable) {
     if (!accepted.contains(std::string(code))) continue;
@@ -305,7 +306,9 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
   request.diagnose = false;
   auto commands = FindWholeCommands(std::move(request), outcome_, error);
   for (WholeCommand& command : commands) {
-    if (own_) command.options.insert(command.options.begin(), Options(*own_));
+    if (!own_) continue;
+    command.options.insert(command.options.begin(),
+                           {{"--name", own_->name}, {"--peer-url", own_->peer_url}});
   }
   return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_);
 }
@@ -387,7 +390,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
   words.has_strategy = strategy != nullptr && strategy->count() > 0;
   words.next = CommandsForSameData(typed, line);
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
-  words.otherwise = [&](const char* verb, std::span<const std::string> way) {
+  words.otherwise = [&](const char* verb, std::span<const RetryOption> way) {
     return Repeat(typed, line, verb, way);
   };
   return Conversation(command, words).Run();

@@ -41,9 +41,8 @@ struct OpenedData {
   const datadir::Target* target;  // null for a snapshot file
 
   std::string Etcdctl() const {
-    return target == nullptr
-               ? "etcdctl"
-               : undelete::WithStandardInput(node::EtcdctlFor(*target->places.kind, ""));
+    return target == nullptr ? "etcdctl"
+                             : node::EtcdctlFor(*target->places.kind, "", /*reads_input=*/true);
   }
 };
 

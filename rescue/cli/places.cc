@@ -142,7 +142,7 @@ void PlaceWords::Add(CLI::App& command, unsigned kinds) {
     Group(command, HeadingOf(option), option.Is(session::Option::kForExperts));
     const std::string name =
         fmt::format("--{}{}", option.name, option.name == "data-dir" ? ",DIRECTORY" : "");
-    const std::string help(option.help);
+    const std::string help = option.Help();
     const auto list = lists.find(option.name);
     CLI::Option* const added =
         list == lists.end()

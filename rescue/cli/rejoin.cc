@@ -166,7 +166,7 @@ int RejoinCommand::Run(const Typed& typed) const {
   if (outcome.is_verified) {
     last = rejoin::DescribeResult(outcome);
   } else if (!outcome.own_way.empty()) {
-    report::SayStep("next", outcome.own_way, last);
+    report::SaySteps("next", outcome.own_way, last);
   } else if (status || status.error().code == "not-confirmed" ||
              status.error().code == "would-lose-writes") {
     // Scripts run the command behind `next`, so one that accepts a loss has another label.
@@ -175,7 +175,7 @@ int RejoinCommand::Run(const Typed& typed) const {
         {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
   } else {
     last = rejoin::DescribeSurvivor(outcome);
-    if (!status.error().steps.empty()) report::SayStep("next", TextOf(status.error().steps), last);
+    report::SaySteps("next", status.error().steps, last);
   }
   const int code = Finish(status, outcome.has_begun, [&](Console& console) {
     if (json) {

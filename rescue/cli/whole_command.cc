@@ -1,8 +1,6 @@
 #include "rescue/cli/whole_command.h"
 
-#include "rescue/base/command.h"
 #include "rescue/cli/new_machine.h"
-#include "rescue/datadir/wal_dir.h"
 #include "rescue/disk/refusals.h"
 
 namespace rescue::cli {
@@ -15,42 +13,57 @@ using session::Request;
 constexpr std::size_t kMaxPlans = 32;
 constexpr std::string_view kNotUnlocked = "not-unlocked";
 
+const RetryOption* FindOption(std::span<const RetryOption> options, std::string_view name) {
+  const auto found = std::ranges::find(options, name, &RetryOption::name);
+  return found == options.end() ? nullptr : &*found;
+}
+
+bool HasOption(std::span<const RetryOption> options, const RetryOption& option) {
+  return std::ranges::contains(options, option);
+}
+
+bool AcceptsAnything(const Request& request) {
+  const etcd::PlanOptions& options = request.change.options;
+  return options.accept_loss || options.accept_cut_tail || !options.accepted.empty() ||
+         request.change.backup.content.accept_hash_mismatch ||
+         (request.disk && !request.disk->policy.accepted.empty());
+}
+
 struct Attempt {
   Request request;
   WholeCommand command;
 
   etcd::PlanOptions& options() { return request.change.options; }
-  void Add(std::string option) {
+  void Add(RetryOption option) {
     if (!std::ranges::contains(command.options, option))
       command.options.push_back(std::move(option));
   }
   void Set(std::string_view option, bool& flag) {
-    if (!std::exchange(flag, true)) Add(std::string(option));
+    if (!std::exchange(flag, true)) Add({std::string(option)});
   }
   void Accept(const std::string& code) {
-    if (options().accepted.insert(code).second) Add("--accept " + code);
+    if (options().accepted.insert(code).second) Add({"--accept", code});
   }
   void SetName(const std::string& name) {
     options().name = name;
-    Add("--name " + ShellWord(Printable(name, 4 * name.size())));
+    Add({"--name", name});
   }
   void SetPeerUrls(const std::vector<std::string>& urls) {
     options().peer_urls = urls;
-    for (const std::string& url : urls)
-      Add("--peer-url " + ShellWord(Printable(url, 4 * url.size())));
+    for (const std::string& url : urls) Add({"--peer-url", url});
   }
   // Takes the strategy and the consent that it needs. This must agree with IsReplaced.
   void Follow(const etcd::PlanOptions& way) {
     const bool restores = way.strategy == etcd::Strategy::kRestore;
-    std::erase_if(command.options, [&](const std::string& option) {
-      return option.starts_with("--strategy ") || option == "--keep-ids" ||
-             (!restores && option.starts_with("--name "));
+    std::erase_if(command.options, [&](const RetryOption& option) {
+      return option.name == "--strategy" || option.name == "--keep-ids" ||
+             (!restores && option.name == "--name");
     });
     request.change.recommend = false;
     options().strategy = way.strategy;
     options().keep_ids = way.keep_ids;
-    Add(fmt::format("--strategy {}", etcd::Name(way.strategy)));
-    if (way.keep_ids) Add("--keep-ids");
+    Add({"--strategy", std::string(etcd::Name(way.strategy))});
+    if (way.keep_ids) Add({"--keep-ids"});
     if (!restores) options().name.clear();
     if (!restores || way.keep_ids) options().token.clear();
     if (way.accept_cut_tail) Set("--accept-cut-tail", options().accept_cut_tail);
@@ -84,18 +97,18 @@ std::vector<Attempt> FollowAdvice(Attempt attempt, const Outcome& outcome) {
   return {};
 }
 
-// After a failed rehearsal, only the hint names the strategy that passes one.
-std::optional<etcd::PlanOptions> WayInHint(const std::string& hint) {
+// Returns the strategy that these options select, with the consent that they give.
+std::optional<etcd::PlanOptions> WayOf(std::span<const RetryOption> retry) {
   using enum etcd::Strategy;
   for (const etcd::Strategy strategy : {kForceNewCluster, kRestore, kRebuild}) {
-    if (!hint.contains(fmt::format("--strategy {}", etcd::Name(strategy)))) continue;
+    if (!HasOption(retry, {"--strategy", std::string(etcd::Name(strategy))})) continue;
     etcd::PlanOptions way;
     way.strategy = strategy;
-    way.keep_ids = hint.contains("--keep-ids");
-    way.accept_cut_tail = hint.contains("--accept-cut-tail");
-    way.accept_loss = hint.contains("--accept-loss");
-    for (const auto& row : etcd::kAcceptable) {
-      if (hint.contains(fmt::format("--accept {}", row.code))) way.accepted.emplace(row.code);
+    way.keep_ids = HasOption(retry, {"--keep-ids"});
+    way.accept_cut_tail = HasOption(retry, {"--accept-cut-tail"});
+    way.accept_loss = HasOption(retry, {"--accept-loss"});
+    for (const RetryOption& option : retry) {
+      if (option.name == "--accept") way.accepted.insert(option.value);
     }
     return way;
   }
@@ -111,7 +124,7 @@ void AcceptHeader(const std::string& code, Attempt& attempt) {
   disk.secret = []() -> Result<secret::Secret> {
     return Fail(ErrorKind::kCannotUnlock, kNotUnlocked, "the disk was not unlocked");
   };
-  attempt.Add("--accept header:" + code);
+  attempt.Add({"--accept", "header:" + code});
 }
 
 // Returns the attempts that may get past the error.
@@ -124,23 +137,20 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   if (own) {
     if (lacks_name) attempt.SetName(own->name);
     if (change.options.peer_urls.empty()) attempt.SetPeerUrls({own->peer_url});
-  } else if (const auto directory = datadir::SuggestedLogDirectory(error)) {
-    attempt.request.log_directory = *directory;
-    attempt.Add("--wal-dir " + ShellWord(*directory));
+  } else if (const RetryOption* const directory = FindOption(error.retry, "--wal-dir")) {
+    attempt.request.log_directory = directory->value;
+    attempt.Add(*directory);
   } else if (code == "address-unclear" && outcome.node && outcome.node->layout.etcd) {
     attempt.SetPeerUrls(outcome.node->layout.etcd->initial_advertise_peer_urls);
   } else if (error.kind == ErrorKind::kRefused && etcd::CheckAcceptable(code)) {
-    if (!error.hint.contains("--accept " + code)) return {};  // the refusal offers no override
+    if (!HasOption(error.retry, {"--accept", code})) return {};  // it offers no override
     attempt.Accept(code);
-    attempt.command.overrides = true;
   } else if (attempt.request.disk && std::ranges::contains(disk::AcceptableCodes(), code)) {
     AcceptHeader(code, attempt);
-    attempt.command.overrides = true;
   } else if (code.starts_with("snapshot-hash-")) {
     attempt.Set("--accept-hash-mismatch", change.backup.content.accept_hash_mismatch);
-    attempt.command.overrides = true;
   } else if (code == "rehearsal-failed") {
-    if (const auto way = WayInHint(error.hint)) attempt.Follow(*way);
+    if (const auto way = WayOf(error.retry)) attempt.Follow(*way);
   } else if (outcome.advice && !outcome.plan) {
     return FollowAdvice(std::move(attempt), outcome);
   } else if (etcd::CheckAcceptable(code)) {
@@ -160,8 +170,12 @@ class Search {
   }
 
   void Plan(Attempt attempt) {
-    std::set<std::string> options(attempt.command.options.begin(), attempt.command.options.end());
+    std::set<std::string> options;
+    for (const RetryOption& option : attempt.command.options) {
+      options.insert(option.name + " " + option.value);
+    }
     if (tried_.size() == kMaxPlans || !tried_.insert(std::move(options)).second) return;
+    attempt.command.overrides = AcceptsAnything(attempt.request);
     session::Observer silent;
     Outcome outcome;
     const Status planned = session::Run(attempt.request, silent, outcome);
@@ -208,16 +222,12 @@ std::vector<WholeCommand> FindWholeCommands(Request request, const Outcome& outc
   return std::move(search.found);
 }
 
-bool IsReplaced(std::string_view typed, std::span<const std::string> options) {
-  const auto has = [&](std::string_view name) {
-    return std::ranges::any_of(options, [&](std::string_view option) {
-      return option == name || option.substr(0, option.find(' ')) == name;
-    });
-  };
+bool IsReplaced(std::string_view typed, std::span<const RetryOption> options) {
+  const auto has = [&](std::string_view name) { return FindOption(options, name) != nullptr; };
   if (typed == "--accept") return false;  // each one names another refusal
   if (has(typed)) return true;
   if (!has("--strategy")) return false;
-  const bool restores = has("--strategy restore");
+  const bool restores = HasOption(options, {"--strategy", "restore"});
   return typed == "--keep-ids" || (typed == "--name" && !restores) ||
          (typed == "--initial-cluster-token" && (!restores || has("--keep-ids")));
 }

@@ -7,8 +7,8 @@
 namespace rescue::cli {
 
 struct WholeCommand {
-  std::vector<std::string> options;  // each with its value, quoted for a shell
-  // The options override a safety check, so the command is possible but not recommended.
+  std::vector<RetryOption> options;  // to add to those that were typed
+  // The command has an --accept option, added or typed. It is possible, but never the next step.
   bool overrides = false;
   std::vector<std::string> also;  // the messages of the later refusals that the options resolve
   std::vector<std::string> lost;  // what the resulting plan loses
@@ -23,6 +23,6 @@ std::vector<WholeCommand> FindWholeCommands(session::Request request,
 
 // Returns whether an option that was typed, such as "--name", must be left out of a command to which
 // `options` are added.
-bool IsReplaced(std::string_view typed, std::span<const std::string> options);
+bool IsReplaced(std::string_view typed, std::span<const RetryOption> options);
 
 }  // namespace rescue::cli

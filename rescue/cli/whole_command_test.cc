@@ -54,6 +54,18 @@ TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {
   CHECK(RunProgram(LastCommandOf(refused)).status == 0);
 }
 
+TEST_CASE("ACommandThatAcceptsAnythingIsNeverTheNextStep") {
+  const Unpacked unpacked("3614-snap");
+  std::vector<std::string> typed = {"apply", unpacked.data(), "--yes"};
+  SECTION("the option is added") { fs::remove_all(unpacked.data() + "/member/wal"); }
+  SECTION("the option was typed") { typed.insert(typed.end(), {"--accept-loss", "--keep-ids"}); }
+  const auto refused = RunProgram(typed);
+  INFO(refused.errors);
+  CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-loss"));
+  CHECK(refused.errors.contains("\noverride "));
+  CHECK_FALSE(refused.errors.contains("\nnext "));
+}
+
 TEST_CASE("TheCommandNamesAWalThatIsNearby") {
   const Unpacked unpacked;
   fs::rename(unpacked.data() + "/member/wal", unpacked.data() + "/member/wal-1");

@@ -9,11 +9,13 @@
 
 #include "rescue/backup/restore_builder.h"
 #include "rescue/base/mounted_file_system.h"
+#include "rescue/base/step_list.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/datadir/interrupted_apply.h"
 #include "rescue/datadir/unlinked_files.h"
 #include "rescue/datadir/wal_dir.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/host/process.h"
 #include "rescue/host/processes.h"
 #include "rescue/kubernetes/object.h"
 #include "rescue/node/machine.h"
@@ -33,8 +35,9 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
   struct stat status{};
   (void)::fstat(fd.get(), &status);
   const pid_t locker = host::LockerOf(status.st_dev, status.st_ino);
-  const std::string who = locker == 0 ? "" : host::ProcessName(locker);
-  if (locker != 0 && !who.ends_with(fmt::format("({})", kind.program))) {
+  const host::Process holder(locker);
+  const std::string& who = holder.name();
+  if (locker != 0 && !holder.IsNamed(kind.program)) {
     return Fail(
         ErrorKind::kRefused, "in-use",
         fmt::format("cannot lock {}: it is locked by {}, which is not etcd", path, who),
@@ -282,7 +285,7 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
 
 // Cluster API writes into each Node which Cluster it belongs to.
 const node::NodeKind* WithCluster(const node::NodeKind* kind, const FileView& data) {
-  if (!kind->hold_back.contains("clusters.cluster.x-k8s.io CLUSTER")) return kind;
+  if (!kind->has_cluster_object) return kind;
   const auto backend = data.Open(etcd::kBackendPath);
   if (!backend) return kind;
   const auto node = kubernetes::DecodeObject(AsBytes(backup::NewestNode(**backend)));
@@ -411,9 +414,9 @@ std::string HowToExchange(const node::Layout& layout, const std::string& used) {
 Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const node::NodeKind& kind = *target.places.kind;
   if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
-    return Fail(ErrorKind::kRefused, "managed-etcd",
-                fmt::format("cannot rescue {}: {}", target.name, kind.refused),
-                "to rescue it anyway, add --accept managed-etcd");
+    return Overridable(Fail(ErrorKind::kRefused, "managed-etcd",
+                            fmt::format("cannot rescue {}: {}", target.name, kind.refused),
+                            "to rescue it anyway, add --accept managed-etcd"));
   }
   if (!target.node || options.accepted.contains("other-directory")) return {};
   const node::Layout& layout = target.node->layout;
@@ -421,27 +424,27 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const std::string& named = on_disk ? layout.data_directory : target.name;
   if (const std::string& cover = layout.covered_by; !cover.empty()) {
     const bool is_disk = !cover.starts_with('/') || cover.starts_with("/dev/");
-    return Fail(
+    return Overridable(Fail(
         ErrorKind::kRefused, "other-directory",
         fmt::format(
             "cannot rescue {}: etcd's data is on {}, which is normally mounted over this directory",
             named, Printable(cover)),
         fmt::format("use --{} {}; or, to rescue the data underneath the mount point, add --accept "
                     "other-directory",
-                    is_disk ? "disk" : "data-dir", ShellWord(cover)));
+                    is_disk ? "disk" : "data-dir", ShellWord(cover))));
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;
-  return Fail(
-      ErrorKind::kRefused, "other-directory",
-      fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,
-                  layout.manifest.empty()
-                      ? ""
-                      : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
-      fmt::format(
-          "{}{}{}; or, to rescue the specified directory anyway, add --accept other-directory",
-          on_disk ? "use --data-dir " : "etcd-rescue plan ", ShellWord(used),
-          on_disk ? "" : HowToExchange(layout, used)));
+  return Overridable(
+      Fail(ErrorKind::kRefused, "other-directory",
+           fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,
+                       layout.manifest.empty()
+                           ? ""
+                           : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
+           fmt::format(
+               "{}{}{}; or, to rescue the specified directory anyway, add --accept other-directory",
+               on_disk ? "use --data-dir " : "etcd-rescue plan ", ShellWord(used),
+               on_disk ? "" : HowToExchange(layout, used))));
 }
 
 Status RefuseLinked(const Target& target, const edit::EditList& edits) {
@@ -497,29 +500,31 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
     return {};
   }
   if (interrupted) {
-    const std::string way =
-        interrupted->finish
-            ? fmt::format("run `etcd-rescue apply {} --yes` to finish renaming the files",
-                          target.words)
-            : fmt::format(
-                  "run `etcd-rescue undo {} --yes` to roll back the interrupted apply, then plan "
-                  "again",
-                  target.words);
-    return Fail(
-        ErrorKind::kUnfinishedJournal, "unfinished-journal",
-        fmt::format("an earlier apply was interrupted: its undo journal {} in {} is unfinished",
-                    interrupted->journal, target.journal.display_path),
-        way);
+    const bool finishes = interrupted->finish.has_value();
+    const std::string command =
+        fmt::format("etcd-rescue {} {} --yes", finishes ? "apply" : "undo", target.words);
+    return WithSteps(
+        Fail(
+            ErrorKind::kUnfinishedJournal, "unfinished-journal",
+            fmt::format("an earlier apply was interrupted: its undo journal {} in {} is unfinished",
+                        interrupted->journal, target.journal.display_path),
+            fmt::format("run `{}` to {}", command,
+                        finishes ? "finish renaming the files"
+                                 : "roll back the interrupted apply, then plan again")),
+        {{.command = command, .action = finishes ? Action::kApply : Action::kUndo}});
   }
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
     if (!there) continue;
-    return Fail(
-        ErrorKind::kUnfinishedJournal, "unfinished-journal",
-        fmt::format("an earlier restore was interrupted and left {} behind, but its undo "
-                    "journal is not in {}",
-                    path, target.journal.display_path),
-        fmt::format("run undo with the same --journal as the interrupted restore; {}", way));
+    const std::string hint =
+        fmt::format("run undo with the same --journal as the interrupted restore; {}", way);
+    return WithSteps(
+        Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
+             fmt::format("an earlier restore was interrupted and left {} behind, but its undo "
+                         "journal is not in {}",
+                         path, target.journal.display_path),
+             hint),
+        {{.sentence = hint, .action = Action::kUndo}});
   }
   return {};
 }

@@ -38,21 +38,25 @@ std::filesystem::path TopOf(const Target& target) {
 
 }  // namespace
 
-std::string FreeDiskStep(const Target& target, const FileView& machine) {
+Steps FreeDiskStep(const Target& target, const FileView& machine) {
   const auto free = std::min(target.data->FreeSpaceAt("member/snap/db").value_or(kSegment),
                              target.data->FreeSpaceAt("member/wal").value_or(kSegment));
   if (free >= kSegment) return {};
-  std::string step = fmt::format(
-      "free up space on etcd's disk, but delete no etcd files: only {} is free, and etcd exits if "
-      "it cannot allocate {}",
-      FormatSize(free), FormatSize(kSegment));
-  if (target.volume != nullptr) return step;
+  Steps steps = {{.sentence = fmt::format("free up space on etcd's disk, but delete no etcd files: "
+                                          "only {} is free, and etcd exits if "
+                                          "it cannot allocate {}",
+                                          FormatSize(free), FormatSize(kSegment))}};
+  if (target.volume != nullptr) return steps;
   const std::uint64_t storage = target.data->StorageOf("member");
   for (const Spare& spare : kSpares) {
-    if (machine.StorageOf(spare.path) == storage) step += fmt::format("\nhere:  {}", spare.command);
+    if (machine.StorageOf(spare.path) != storage) continue;
+    steps.push_back({.command = std::string(spare.command), .place = StepPlace::Here()});
   }
-  return step +
-         fmt::format("\nhere:  du -xah {} | sort -h | tail", ShellWord(TopOf(target).string()));
+  steps.push_back(
+      {.command = fmt::format("du -xah {} | sort -h | tail", ShellWord(TopOf(target).string())),
+       .place = StepPlace::Here(),
+       .action = Action::kLook});
+  return steps;
 }
 
 }  // namespace rescue::datadir

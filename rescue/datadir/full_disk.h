@@ -6,8 +6,8 @@
 
 namespace rescue::datadir {
 
-// A step with its commands, as the next steps have them; empty where there is room enough. `machine`
-// is the node's root, as node::MachineFiles() gives it.
-std::string FreeDiskStep(const Target& target, const FileView& machine);
+// Returns the steps that free space, or none if there is enough. `machine` is the node's root, as
+// node::MachineFiles() gives it.
+Steps FreeDiskStep(const Target& target, const FileView& machine);
 
 }  // namespace rescue::datadir

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/base/step_list.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/host/processes.h"
 #include "rescue/node/kinds.h"
@@ -51,12 +52,16 @@ Status RefuseDeleted(const std::string& directory) {
         save += fmt::format(" && mkdir -p {} && cp --preserve=all {} {}",
                             ShellWord(ParentPath(file.path)), file.open, path);
       }
-      return Fail(ErrorKind::kRefused, "deleted-files",
-                  fmt::format("cannot open {}: {} was deleted, and the only remaining copy is held "
-                              "open by {}: do not stop that process",
-                              directory, etcd::kBackendPath, host::ProcessName(process)),
-                  fmt::format("copy the open files back, then let etcd restart: {} && kill -9 {}",
-                              save, process));
+      const Steps steps = {{.sentence = "copy the open files back, then let etcd restart",
+                            .command = fmt::format("{} && kill -9 {}", save, process),
+                            .action = Action::kRestart}};
+      return WithSteps(
+          Fail(ErrorKind::kRefused, "deleted-files",
+               fmt::format("cannot open {}: {} was deleted, and the only remaining copy is held "
+                           "open by {}: do not stop that process",
+                           directory, etcd::kBackendPath, host::ProcessName(process)),
+               InOneLine(steps)),
+          steps);
     }
   }
   return {};

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "rescue/base/step_list.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/raftlog/log.h"
 
@@ -157,14 +158,18 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
       const auto holds_log = HoldsLog(files, near);
       if (!holds_log && holds_log.error().code == "io") return Fail(holds_log.error());
       if (!holds_log.value_or(false)) continue;
-      const std::string shown = ShellWord(fmt::format("{}{}", root, near));
-      return Fail(
-          ErrorKind::kRefused, "log-nearby",
-          fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}", kLogPath, shown,
-                      layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
-          fmt::format("if those files are this member's WAL, add --wal-dir {}; if the WAL is lost, "
-                      "set --wal-dir to an empty directory",
-                      shown));
+      const std::string suggested = fmt::format("{}{}", root, near);
+      const std::string shown = ShellWord(suggested);
+      return WithRetry(
+          Fail(
+              ErrorKind::kRefused, "log-nearby",
+              fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}", kLogPath,
+                          shown, layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
+              fmt::format(
+                  "if those files are this member's WAL, add --wal-dir {}; if the WAL is lost, "
+                  "set --wal-dir to an empty directory",
+                  shown)),
+          {{"--wal-dir", suggested}});
     }
   }
   return usual;
@@ -177,14 +182,15 @@ Result<LogPlace> UnlessEmpty(const RealFileSystem& directory, const node::Layout
   if (is_where_named) return Checked(directory, std::move(by_node));
   ASSIGN_OR_RETURN(const bool is_in_member, HoldsLog(directory, kLogPath));
   if (!is_in_member) return Checked(directory, std::move(by_node));
-  return Fail(
-      ErrorKind::kRefused, "log-in-two-places",
-      fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
-                  Printable(layout.log_named), kLogPath),
-      fmt::format(
-          "add --wal-dir {}; before you start etcd, remove etcd's own --wal-dir flag from {}",
-          ShellWord(fmt::format("/{}/{}", layout.data_directory, kLogPath)),
-          Printable(layout.manifest)));
+  const std::string suggested = fmt::format("/{}/{}", layout.data_directory, kLogPath);
+  return WithRetry(
+      Fail(ErrorKind::kRefused, "log-in-two-places",
+           fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
+                       Printable(layout.log_named), kLogPath),
+           fmt::format(
+               "add --wal-dir {}; before you start etcd, remove etcd's own --wal-dir flag from {}",
+               ShellWord(suggested), Printable(layout.manifest))),
+      {{"--wal-dir", suggested}});
 }
 
 Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSystem& directory,
@@ -204,26 +210,6 @@ Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSyst
 }
 
 }  // namespace
-
-std::optional<std::string> SuggestedLogDirectory(const Error& error) {
-  constexpr std::string_view kOption = "--wal-dir ";
-  if (error.code != "log-nearby" && error.code != "log-in-two-places") return std::nullopt;
-  const std::size_t option = error.hint.find(kOption);
-  if (option == std::string::npos) return std::nullopt;
-  // This reverses ShellWord. The path ends at the first semicolon outside of quotes.
-  std::string path;
-  bool is_quoted = false;
-  for (std::size_t at = option + kOption.size(); at < error.hint.size(); ++at) {
-    const char letter = error.hint[at];
-    if (letter == ';' && !is_quoted) return path;
-    if (letter == '\'') {
-      is_quoted = !is_quoted;
-    } else {
-      path += letter == '\\' && !is_quoted ? error.hint[++at] : letter;
-    }
-  }
-  return std::nullopt;
-}
 
 std::string PathBelowRoot(const std::string& path) {
   std::string below = fs::path("/" + path).lexically_normal().relative_path().string();

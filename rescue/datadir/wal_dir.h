@@ -31,7 +31,4 @@ Result<LogPlace> FindLogOnVolume(const RealFileSystem& volume, const RealFileSys
 // A path of the operator's, below a volume's root: "/var//lib/" -> "var/lib".
 std::string PathBelowRoot(const std::string& path);
 
-// Returns the --wal-dir that an error of the two functions above suggests, if it suggests one.
-std::optional<std::string> SuggestedLogDirectory(const Error& error);
-
 }  // namespace rescue::datadir

@@ -98,7 +98,7 @@ class LookAhead {
     if (left > kSoon) return Praise("certificates valid until " + end);
     Worry(Topic::kCerts,
           fmt::format("the earliest certificate expiry is on {}, in {} days", end, left / kDay),
-          node::RenewStep(*target_.places.kind, faults));
+          TextOf(node::RenewStep(*target_.places.kind, faults)));
   }
 
   void LookAtQuota() {

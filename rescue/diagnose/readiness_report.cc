@@ -65,12 +65,13 @@ std::string_view Name(Topic topic) {
 }
 
 std::string AsScript(std::string_view step) {
-  if (!step.contains(report::kHere)) return std::string(step);
+  constexpr std::string_view kHere = "here:  ";
+  if (!step.contains(kHere)) return std::string(step);
   std::vector<std::string> lines;
   for (const auto part : std::views::split(step, '\n') | std::views::drop(1)) {
     const std::string_view line(part);
-    lines.push_back(line.starts_with(report::kHere) ? std::string(line.substr(report::kHere.size()))
-                                                    : fmt::format("# {}", line));
+    lines.push_back(line.starts_with(kHere) ? std::string(line.substr(kHere.size()))
+                                            : fmt::format("# {}", line));
   }
   return fmt::format("{}", fmt::join(lines, "\n"));
 }
@@ -107,7 +108,7 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     if (concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
       lines.push_back({"", readiness.diagnosis.cluster});
     }
-    if (is_diagnosed && !cause->note.empty()) report::SayStep("", cause->note, lines);
+    if (is_diagnosed) report::SaySteps("", report::FromStoredText(cause->note), lines);
     for (const auto line : std::views::split(concern.mend, '\n')) {
       lines.push_back({"", std::string(std::string_view(line)), true});
     }

@@ -378,12 +378,14 @@ Result<FoundDisk> ChooseDisk(const std::vector<FoundDisk>& disks) {
               "attach the broken node's disk, or specify it with --disk DEVICE");
 }
 
-std::string Describe(const FoundDisk& disk) {
+std::string Identify(const FoundDisk& disk) {
   std::string text = fmt::format("{}  {}", disk.path, FormatSize(disk.size));
   if (!disk.inside.word.empty()) text += "  " + disk.inside.word;
   if (!disk.inside.uuid.empty()) text += " " + disk.inside.uuid;
-  return text + ": " + disk.why;
+  return text;
 }
+
+std::string Describe(const FoundDisk& disk) { return Identify(disk) + ": " + disk.why; }
 
 DiskArrivals::Records DiskArrivals::Read() const {
   Records records;

@@ -91,6 +91,8 @@ Result<FoundDisk> ChooseDisk(const std::vector<FoundDisk>& disks);
 
 // "/dev/vdb  30 GiB  LUKS2 1234-...: state disk with Constellation's token": for lists.
 std::string Describe(const FoundDisk& disk);
+// The same up to the colon.
+std::string Identify(const FoundDisk& disk);
 
 // Disks that come late: clouds attach them while the machine starts, controllers take their time.
 

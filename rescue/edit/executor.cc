@@ -3,6 +3,7 @@
 #include <exception>
 
 #include "rescue/base/exception.h"
+#include "rescue/base/step_list.h"
 #include "rescue/edit/built_directory.h"
 #include "rescue/edit/draft.h"
 #include "rescue/edit/journal.h"
@@ -62,10 +63,12 @@ Status RefuseUnfinished(const FileView& data, const std::vector<Found>& journals
     if (found.state() != JournalState::kUnfinished) continue;
     ASSIGN_OR_RETURN(const bool stops, IsAbout(data, found));
     if (!stops) continue;
-    return Fail(
-        ErrorKind::kUnfinishedJournal, "unfinished-journal",
-        fmt::format("apply: an earlier change was interrupted (undo journal {})", found.name),
-        "run undo first to roll back the interrupted change");
+    const std::string hint = "run undo first to roll back the interrupted change";
+    return WithSteps(
+        Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
+             fmt::format("apply: an earlier change was interrupted (undo journal {})", found.name),
+             hint),
+        {{.sentence = hint, .action = Action::kUndo}});
   }
   return {};
 }

@@ -4,7 +4,6 @@
 #include "rescue/host/processes.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
-#include "rescue/report/steps.h"
 
 namespace rescue::live {
 namespace {
@@ -32,14 +31,15 @@ ApiServer FindApiServer(const datadir::Target& target) {
   return state;
 }
 
-std::string BackOffStep(ApiServer state) {
+Steps BackOffStep(ApiServer state) {
   if (state != ApiServer::kBackOff && state != ApiServer::kStarting) return {};
-  return fmt::format(
-      "{} kubelet keeps the pod in CrashLoopBackOff for up to 5 minutes. Reset the back-off:\n"
-      "{}systemctl restart kubelet",
-      state == ApiServer::kBackOff ? "kube-apiserver is not running:"
-                                   : "if kube-apiserver exits because etcd is unavailable,",
-      report::kHere);
+  return {
+      {.sentence = fmt::format(
+           "{} kubelet keeps the pod in CrashLoopBackOff for up to 5 minutes. Reset the back-off",
+           state == ApiServer::kBackOff ? "kube-apiserver is not running:"
+                                        : "if kube-apiserver exits because etcd is unavailable,"),
+       .command = "systemctl restart kubelet",
+       .place = StepPlace::Here()}};
 }
 
 }  // namespace rescue::live

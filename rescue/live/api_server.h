@@ -18,8 +18,7 @@ enum class ApiServer {
 
 ApiServer FindApiServer(const datadir::Target& target);
 
-// Returns the step that ends the back-off, in the form of report::NextSteps. It is empty for kNone
-// and kRunning.
-std::string BackOffStep(ApiServer state);
+// Returns the step that ends the back-off. There is none for kNone and kRunning.
+Steps BackOffStep(ApiServer state);
 
 }  // namespace rescue::live

@@ -2,6 +2,7 @@
 
 #include <ctime>
 
+#include "rescue/base/step_list.h"
 #include "rescue/live/local_etcd.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
@@ -23,22 +24,27 @@ node::CertificateFaults FindCertificateFaults(const datadir::Target& target) {
 std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
                                                     const std::vector<std::string>& peer_urls) {
   if (!target.node) return {};
-  return node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls);
+  std::vector<std::string> warnings;
+  for (const node::AddressFault& fault :
+       node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls)) {
+    warnings.push_back(Describe(fault));
+  }
+  return warnings;
 }
 
 Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options) {
   if (IsCopy(target) || options.accepted.contains("certificates-ended")) return {};
   const auto faults = FindCertificateFaults(target);
   if (faults.refused.empty()) return {};
-  std::string renew = node::RenewStep(*target.places.kind, faults);
-  for (std::size_t at = renew.find('\n'); at != std::string::npos; at = renew.find('\n')) {
-    renew.replace(at, 1, "; ");
-  }
-  return Fail(
-      ErrorKind::kRefused, "certificates-ended",
-      fmt::format("plan: {}, so running members cannot reach each other", faults.refused.front()),
-      fmt::format("{}. If the other members really are lost, add --accept certificates-ended",
-                  renew));
+  const Steps renew = node::RenewStep(*target.places.kind, faults);
+  return WithSteps(
+      Overridable(Fail(
+          ErrorKind::kRefused, "certificates-ended",
+          fmt::format("plan: {}, so running members cannot reach each other",
+                      faults.refused.front()),
+          fmt::format("{}. If the other members really are lost, add --accept certificates-ended",
+                      InOneLine(renew)))),
+      renew);
 }
 
 std::vector<std::string> CertificateWarnings(const datadir::Target& target) {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/base/step_list.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/peer_probe.h"
@@ -107,12 +108,14 @@ Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
   // Without data, an override could only start an empty second cluster, so none is offered.
   const bool is_empty = !HasWal(findings) && (findings == nullptr || !findings->backend ||
                                               findings->backend->latest.main <= 1);
-  return Fail(ErrorKind::kRefused, "members-answer", "plan: " + reason,
-              fmt::format("run `etcd-rescue diagnose{}` to find the cause and the fix{}",
-                          target.data ? " " + target.words : "",
-                          is_empty ? ""
-                                   : ". To discard the writes that only those members have, add "
-                                     "--accept members-answer"));
+  auto refusal =
+      Fail(ErrorKind::kRefused, "members-answer", "plan: " + reason,
+           fmt::format("run `etcd-rescue diagnose{}` to find the cause and the fix{}",
+                       target.data ? " " + target.words : "",
+                       is_empty ? ""
+                                : ". To discard the writes that only those members have, add "
+                                  "--accept members-answer"));
+  return is_empty ? refusal : Overridable(std::move(refusal));
 }
 
 std::vector<Member> NotResponding(const std::vector<Peer>& peers) {

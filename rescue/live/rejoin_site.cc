@@ -280,9 +280,10 @@ std::optional<RejoinObstacle> FindForcedNewCluster(const node::Manifest& etcd) {
   const auto where = etcd.where.find("force-new-cluster");
   return RejoinObstacle{
       "etcd is configured with --force-new-cluster, so it would leave the cluster",
-      {{.sentence = fmt::format(
-            "remove {}, and restart etcd",
-            where == etcd.where.end() ? "--force-new-cluster" : Printable(where->second, 200))}}};
+      {{.sentence =
+            fmt::format("remove {}, and restart etcd",
+                        where == etcd.where.end() ? "--force-new-cluster"
+                                                  : Printable(where->second.Text(), 200))}}};
 }
 
 // The limit may also come from a variable or a file, so it is unknown without the flag.

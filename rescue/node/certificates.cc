@@ -4,7 +4,10 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <cctype>
 #include <ctime>
+
+#include "rescue/base/step_list.h"
 
 namespace rescue::node {
 namespace {
@@ -111,19 +114,19 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
   return faults;
 }
 
-std::vector<std::string> CheckCertificateAddresses(const FileView& view, const Layout& layout,
-                                                   const std::vector<std::string>& peer_urls) {
+std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const Layout& layout,
+                                                    const std::vector<std::string>& peer_urls) {
   // K3s, RKE2 and k0s issue certificates for the current address when they start.
   if (!layout.etcd || !layout.kind->home.usual.empty()) return {};
   struct Use {
     const char* flag;
     std::string_view role;
     const std::vector<std::string>& urls;
-    std::string_view rejected_by;
+    bool is_for_peers;
   };
-  const Use uses[] = {{"peer-cert-file", "peer", peer_urls, "joining members"},
-                      {"cert-file", "server", layout.etcd->advertise_client_urls, "clients"}};
-  std::vector<std::string> warnings;
+  const Use uses[] = {{"peer-cert-file", "peer", peer_urls, true},
+                      {"cert-file", "server", layout.etcd->advertise_client_urls, false}};
+  std::vector<AddressFault> faults;
   for (const Use& use : uses) {
     const auto file = layout.tls.find(use.flag);
     if (file == layout.tls.end() || file->second.empty()) continue;
@@ -136,19 +139,28 @@ std::vector<std::string> CheckCertificateAddresses(const FileView& view, const L
       if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
     }
     if (missing.empty()) continue;
-    // `kubeadm certs renew` would copy the old addresses.
-    const std::string fix = layout.kind->renew.contains("kubeadm")
-                                ? fmt::format(
-                                      "Move the certificate and its key away, then run `kubeadm "
-                                      "init phase certs etcd-{}`",
-                                      use.role)
-                                : "Issue a certificate that includes this address";
-    warnings.push_back(
-        fmt::format("the {} certificate {} is not valid for {}, so {} will reject it. {}", use.role,
-                    Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", "),
-                    use.rejected_by, fix));
+    Step cure = {.sentence = "issue a certificate that includes this address"};
+    if (layout.kind->has_kubeadm_certificates) {
+      // `kubeadm certs renew` would copy the old addresses.
+      cure = {.sentence = "move the certificate and its key away, then run",
+              .command = fmt::format("kubeadm init phase certs etcd-{}", use.role)};
+    }
+    faults.push_back(
+        {use.is_for_peers,
+         fmt::format("the {} certificate {} is not valid for {}", use.role,
+                     Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", ")),
+         {std::move(cure)}});
   }
-  return warnings;
+  return faults;
+}
+
+std::string Describe(const AddressFault& fault) {
+  const Step& step = fault.cure.front();
+  std::string cure = step.sentence;
+  cure.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(cure.front())));
+  if (!step.command.empty()) cure += fmt::format(" `{}`", step.command);
+  return fmt::format("{}, so {} will reject it. {}", fault.problem,
+                     fault.is_for_peers ? "joining members" : "clients", cure);
 }
 
 std::string RestartCommand(const NodeKind& kind) {
@@ -158,25 +170,38 @@ std::string RestartCommand(const NodeKind& kind) {
   return is_service ? fmt::format("{}; {}", kind.stop, kind.start) : "";
 }
 
-std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
-  if (faults.is_clock) return "set this machine's clock: date -s 'YYYY-MM-DD HH:MM'";
-  std::string renew = kind.renew.empty()
-                          ? "renew the certificates on every member, with the tool that issued them"
-                          : std::string(kind.renew);
+Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
+  if (faults.is_clock) {
+    return {{.sentence = "set this machine's clock",
+             .command = "date -s 'YYYY-MM-DD HH:MM'",
+             .is_one_line = true}};
+  }
+  Steps renew = kind.renew;
+  if (renew.empty()) {
+    renew = {
+        {.sentence = "renew the certificates on every member, with the tool that issued them"}};
+  }
   if (faults.ca.empty()) return renew;
   // A distribution keeps its CA in its own database, too.
   if (!kind.home.usual.empty()) {
-    return fmt::format("renew the CA first, as the documentation of {} describes", kind.name);
+    return {{.sentence = fmt::format("renew the CA first, as the documentation of {} describes",
+                                     kind.name)}};
   }
-  // With the same key, what it has signed goes on to count.
+  // With the same key, the certificates that it has signed stay valid.
   const std::string path = ShellWord(faults.ca);
   const std::string key = ShellWord(faults.ca.substr(0, faults.ca.rfind('.')) + ".key");
+  Steps steps = {{.command = fmt::format(
+                      "openssl x509 -in {0} -signkey {1} -days 3650 -out {0}.new && mv {0}.new {0}",
+                      path, key)},
+                 Heading(fmt::format("copy {} to every member, then", path))};
+  Append(steps, std::move(renew));
   const std::string restart = RestartCommand(kind);
-  return fmt::format(
-      "openssl x509 -in {0} -signkey {1} -days 3650 -out {0}.new && mv {0}.new {0}\n"
-      "copy {0} to every member\n{2}\n"
-      "then restart etcd on every member, because it reads its CA only at startup{3}{4}",
-      path, key, renew, restart.empty() ? "" : ": ", restart);
+  steps.push_back(
+      {.sentence = "then restart etcd on every member, because it reads its CA only at startup",
+       .command = restart,
+       .action = Action::kRestart,
+       .is_one_line = !restart.empty()});
+  return steps;
 }
 
 }  // namespace rescue::node

@@ -23,13 +23,22 @@ struct CertificateFaults {
 // `view` is what the layout's paths are of; `now` counts seconds since 1970.
 CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, std::int64_t now);
 
-// Returns a warning if the peer certificate is not valid for one of `peer_urls`, or the server
-// certificate for an advertised client URL. A single member works without them; joining fails.
-std::vector<std::string> CheckCertificateAddresses(const FileView& view, const Layout& layout,
-                                                   const std::vector<std::string>& peer_urls);
+// A certificate that is not valid for an address at which etcd presents it.
+struct AddressFault {
+  bool is_for_peers = false;  // otherwise only clients are affected
+  std::string problem;        // "the peer certificate PATH is not valid for 10.0.0.9"
+  Steps cure;
+};
 
-// What to do about them, as this kind of node has it: a line each.
-std::string RenewStep(const NodeKind& kind, const CertificateFaults& faults);
+// Checks the peer certificate against `peer_urls`, and the server certificate against the advertised
+// client URLs. A single member works despite such a fault, but no other member can join it.
+std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const Layout& layout,
+                                                    const std::vector<std::string>& peer_urls);
+// Returns the problem, its consequence and its cure as one warning.
+std::string Describe(const AddressFault& fault);
+
+// Returns the steps that remove these faults on this kind of node.
+Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults);
 
 // Returns how to restart etcd on this kind of node, or an empty string if that is not known.
 std::string RestartCommand(const NodeKind& kind);

@@ -66,9 +66,9 @@ TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
   REQUIRE(faults.client_faults.size() == 1);
   CHECK(faults.client_faults[0] ==
         "the server certificate /etc/kubernetes/pki/etcd/server.crt expired on 2026-06-01");
-  CHECK(RenewStep(KindOf("kubeadm"), faults) ==
+  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults)) ==
         "on each control plane node: kubeadm certs renew all");
-  CHECK(RenewStep(KindOf("k3s"), faults) == "on each server: systemctl restart k3s");
+  CHECK(TextOf(RenewStep(KindOf("k3s"), faults)) == "on each server: systemctl restart k3s");
 }
 
 TEST_CASE("ACertificateMustBeValidForTheAddressThatEtcdWillUse") {
@@ -77,8 +77,12 @@ TEST_CASE("ACertificateMustBeValidForTheAddressThatEtcdWillUse") {
     node.Add("etc/kubernetes/pki/etcd/" + name, MakeCertificate(kMade, kMade + kYear, names));
   };
   const auto warnings = [&](const std::string& url) {
-    return fmt::format("{}",
-                       fmt::join(CheckCertificateAddresses(*node.View(), node.Find(), {url}), "|"));
+    std::string text;
+    for (const AddressFault& fault : CheckCertificateAddresses(*node.View(), node.Find(), {url})) {
+      CHECK(fault.is_for_peers == fault.problem.contains("peer.crt"));
+      text += Describe(fault);
+    }
+    return text;
   };
   issue("peer.crt", "IP:10.9.0.4,IP:fd00::4,DNS:*.etcd.example");
   issue("server.crt", "IP:10.9.0.4");
@@ -100,15 +104,15 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
   REQUIRE(faults.refused.size() == 1);
   CHECK(faults.refused[0].starts_with("the peer CA certificate /etc/"));
   // `kubeadm certs renew all` leaves it as it is.
-  CHECK(RenewStep(KindOf("kubeadm"), faults) ==
+  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults)) ==
         "openssl x509 -in /etc/kubernetes/pki/etcd/ca.crt -signkey /etc/kubernetes/pki/etcd/ca.key "
         "-days 3650 -out /etc/kubernetes/pki/etcd/ca.crt.new && mv "
         "/etc/kubernetes/pki/etcd/ca.crt.new /etc/kubernetes/pki/etcd/ca.crt\n"
-        "copy /etc/kubernetes/pki/etcd/ca.crt to every member\n"
+        "copy /etc/kubernetes/pki/etcd/ca.crt to every member, then:\n"
         "on each control plane node: kubeadm certs renew all\n"
         "then restart etcd on every member, because it reads its CA only at startup: "
         "crictl stop $(crictl ps -q --name '^etcd$')");
-  CHECK(RenewStep(KindOf("k3s"), faults).starts_with("renew the CA first"));
+  CHECK(TextOf(RenewStep(KindOf("k3s"), faults)).starts_with("renew the CA first"));
   // One that was replaced may stay beside its successor.
   node.Add("etc/kubernetes/pki/etcd/ca.crt",
            MakeCertificate(kMade, kMade + 10 * kYear) + MakeCertificate(kMade, kMade + 20 * kYear));
@@ -123,7 +127,8 @@ TEST_CASE("AClockThatWentBackIsSetAndNothingIsRenewed") {
         "the peer certificate /etc/kubernetes/pki/etcd/peer.crt is not valid until 2025-06-01, but "
         "the "
         "date on this machine is 1970-01-01");
-  CHECK(RenewStep(KindOf("kubeadm"), faults).starts_with("set this machine's clock: date -s "));
+  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults))
+            .starts_with("set this machine's clock: date -s "));
 }
 
 TEST_CASE("ACertificateThatCannotBeReadIsNoReasonToRefuse") {

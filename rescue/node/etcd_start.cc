@@ -150,9 +150,8 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   }
   Manifest manifest = ManifestOf(unit->command, unit->environment, unit->path);
   for (auto& [flag, where] : manifest.where) {
-    const std::string name = where.substr(0, where.find(' '));
-    const auto file = unit->places.find(name);
-    if (file != unit->places.end()) where = fmt::format("{} in {}", name, file->second);
+    const auto file = unit->places.find(where.name);
+    if (file != unit->places.end()) where.place = file->second;
   }
   manifest.directory = unit->directory;
   const bool says_nothing = manifest.data_dir.empty() && manifest.config_file.empty();
@@ -160,7 +159,7 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   if (says_nothing && !manifest.shell_command && manifest.mounts.empty() &&
       (!unit->directory.empty() || files.Find("/" + usual))) {
     manifest.data_dir = usual;
-    manifest.where["data-dir"] = fmt::format("WorkingDirectory in {}", unit->path);
+    manifest.where["data-dir"] = {"WorkingDirectory", unit->path};
   } else if (says_nothing) {
     for (const std::string& note : manifest.notes) {
       said.warnings.push_back(fmt::format("{}: {}", unit->path, note));
@@ -463,14 +462,14 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Told
   // What somebody tried before: it starts etcd with that flag, and ends.
   if (const std::string reset = told.PlaceOf("--cluster-reset"); !reset.empty()) {
     manifest.force_new_cluster = true;
-    manifest.where["force-new-cluster"] = "--cluster-reset in " + reset;
+    manifest.where["force-new-cluster"] = {"--cluster-reset", reset};
   }
   std::string address = kind.home.settings.empty() ? "" : told.Find("--node-ip", "-i", "");
   address = address.substr(0, address.find(','));
   if (address.empty()) return;
   manifest.initial_advertise_peer_urls = {UsualPeerUrl(address)};
   manifest.listen_peer_urls = manifest.initial_advertise_peer_urls;
-  manifest.where["initial-advertise-peer-urls"] = "node-ip";
+  manifest.where["initial-advertise-peer-urls"] = {"node-ip"};
 }
 
 }  // namespace
@@ -489,8 +488,8 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   }
   if (!said.manifest && kind.manifest.empty()) {
     // Where the service is called so, its container is, too.
-    auto found = kind.stop.ends_with(" etcd") ? ReadContainers(files, /*all=*/true, "etcd")
-                                              : std::vector<Said>();
+    const bool is_called_etcd = kind.container == "etcd" || kind.unit == "etcd";
+    auto found = is_called_etcd ? ReadContainers(files, /*all=*/true, "etcd") : std::vector<Said>();
     for (Said& one : found) {
       if (one.manifest) said = std::move(one);
     }

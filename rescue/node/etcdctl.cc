@@ -3,8 +3,6 @@
 namespace rescue::node {
 namespace {
 
-constexpr std::string_view kEndpoint = " --endpoints=ENDPOINT";  // of whichever member it is
-
 // What etcdctl tries by itself.
 bool IsUsual(std::string_view url) {
   return url == "http://127.0.0.1:2379" || url == "http://localhost:2379";
@@ -41,39 +39,52 @@ const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const 
     }
     return fmt::format(" --{}={}", name, ShellWord(path));
   };
-  std::string command(kind.etcdctl.empty() ? "etcdctl" : kind.etcdctl);
-  for (const std::string_view usual : {" --endpoints=", " --cacert=", " --insecure-"}) {
-    command.resize(std::min(command.find(usual), command.size()));
-  }
+  Etcdctl etcdctl = kind.etcdctl;
+  if (etcdctl.program.empty()) etcdctl.program = "etcdctl";
   const std::string local = LocalUrl(urls);
-  if (local.empty()) {
-    command += kEndpoint;
-  } else if (!IsUsual(local)) {
-    command += " --endpoints=" + ShellWord(local);
-  }
+  etcdctl.uses_member_url = local.empty();
+  etcdctl.endpoint = IsUsual(local) ? "" : local;
+  etcdctl.tls.clear();
   const auto is_secure = [](const std::string& url) { return url.starts_with("https"); };
   if (urls.empty() || std::ranges::any_of(urls, is_secure)) {
     const std::string ca = option("cacert", "trusted-ca-file");
-    // Who has signed its certificate, nothing says.
-    command += ca.empty() ? " --insecure-skip-tls-verify" : ca;
-    command += option("cert", "cert-file") + option("key", "key-file");
+    // Without this flag, the CA of etcd's certificate is unknown.
+    const std::string options = (ca.empty() ? " --insecure-skip-tls-verify" : ca) +
+                                option("cert", "cert-file") + option("key", "key-file");
+    etcdctl.tls = options.substr(1);
   }
-  return WithEtcdctl(kind, command);
+  return WithEtcdctl(kind, etcdctl);
 }
 
-std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url) {
-  std::string command(kind.etcdctl.empty() ? "etcdctl --endpoints=ENDPOINT" : kind.etcdctl);
-  const std::size_t at = command.find(kEndpoint);
-  if (at == std::string::npos) return command;
-  // Of an etcd that nobody describes: whoever has it on loopback has told etcdctl, too, and that takes
-  // no endpoint besides (ETCDCTL_ENDPOINTS).
-  const bool is_told = kind.etcdctl.empty() && client_url.starts_with("http://127.0.0.1:");
-  const bool is_usual = client_url.empty() || is_told || IsUsual(client_url);
-  command.replace(at, kEndpoint.size(), is_usual ? "" : " --endpoints=" + ShellWord(client_url));
-  if (client_url.starts_with("https") && !command.contains(" --cacert=") &&
-      !command.contains(" --insecure-")) {
-    command += " --cacert=CA_FILE --cert=CERT_FILE --key=KEY_FILE";
+Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url) {
+  Etcdctl etcdctl = kind.etcdctl;
+  const bool is_unknown = etcdctl.program.empty();
+  if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
+  if (is_unknown) {
+    etcdctl.program = "etcdctl";
+    // An operator whose etcd listens on another loopback port has set ETCDCTL_ENDPOINTS.
+    etcdctl.has_endpoint_variable =
+        etcdctl.user.empty() && client_url.starts_with("http://127.0.0.1:") && !IsUsual(client_url);
   }
+  etcdctl.uses_member_url = false;
+  etcdctl.endpoint = etcdctl.has_endpoint_variable || IsUsual(client_url) ? "" : client_url;
+  if (client_url.starts_with("https") && etcdctl.tls.empty()) {
+    etcdctl.tls = "--cacert=CA_FILE --cert=CERT_FILE --key=KEY_FILE";
+  }
+  return etcdctl;
+}
+
+std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url, bool reads_input) {
+  const Etcdctl etcdctl = ResolveEtcdctl(kind, client_url);
+  std::string command = etcdctl.exec;
+  if (!command.empty()) {
+    // etcdctl asks for the user's password, for which it needs a terminal in a container too.
+    command += reads_input ? " -i " : etcdctl.user.empty() ? " " : " -it ";
+  }
+  command += etcdctl.program;
+  if (!etcdctl.endpoint.empty()) command += " --endpoints=" + ShellWord(etcdctl.endpoint);
+  if (!etcdctl.tls.empty()) command += " " + etcdctl.tls;
+  if (!etcdctl.user.empty()) command += " --user " + ShellWord(etcdctl.user);
   return command;
 }
 

@@ -10,8 +10,11 @@ namespace rescue::node {
 const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd,
                               const Variables& files = {});
 
-// The command, up to the verb, as it is typed on a member's node. `client_url` is that member's; empty:
-// not known. An etcd that listens on loopback is called there.
-std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url);
+// Returns how etcdctl is called on a member's node. `client_url` is that member's, or empty if it is
+// unknown. An etcd that listens on loopback is called there.
+Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url);
+// Returns the same as a command, up to the verb. With `reads_input`, etcdctl receives standard input
+// even if it runs in a container.
+std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url, bool reads_input = false);
 
 }  // namespace rescue::node

@@ -49,7 +49,7 @@ TEST_CASE("Certificates are where the etcdctl sees them that is called") {
         "--cacert=/in/ca.crt --cert=/in/s.crt --key=/in/s.key");
   // Twice: what a process says comes after what its file said.
   const NodeKind& once = WithArguments(KindOf("kubeadm"), etcd);
-  CHECK(EtcdctlFor(WithArguments(once, etcd), "") == once.etcdctl);
+  CHECK(EtcdctlFor(WithArguments(once, etcd), "") == EtcdctlFor(once, ""));
   CHECK(Typed("bare", {}, "http://127.0.0.1:28001") == "etcdctl");
   CHECK(Typed("bare", {}, "http://10.9.0.12:2379") == "etcdctl --endpoints=http://10.9.0.12:2379");
   // Of a unit whose etcd nobody has described, its own data say that it wants some.
@@ -62,8 +62,15 @@ TEST_CASE("What a distribution has for it is not told twice") {
   const Manifest etcd = Started({"--listen-client-urls=https://10.9.0.12:2379"});
   for (const std::string_view kind : {"kubespray", "etcdadm", "openshift", "k3s", "talos"}) {
     INFO(kind);
-    CHECK(Typed(kind, etcd) == KindOf(kind).etcdctl);
+    CHECK(Typed(kind, etcd) == EtcdctlFor(KindOf(kind), ""));
   }
+}
+
+TEST_CASE("EtcdctlInAContainerReceivesStandardInput") {
+  CHECK(EtcdctlFor(KindOf("rke"), "", /*reads_input=*/true) == "docker exec -i etcd etcdctl");
+  // ctr always passes it on.
+  CHECK(EtcdctlFor(KindOf("eks-anywhere"), "", true).starts_with("ctr -n k8s.io t exec --exec-id"));
+  CHECK(EtcdctlFor(KindOf("bare"), "", true) == "etcdctl");
 }
 
 TEST_CASE("A node's own files say how its etcdctl is called") {

@@ -27,6 +27,40 @@ enum class ManifestForm {
 // them, or as etcd's container does; or only what the row says.
 enum class Told { kOnHost, kInContainer, kByRow };
 
+// What starts and stops etcd.
+enum class Supervisor {
+  kUnknown,
+  kKubelet,  // as a static pod
+  kSystemd,
+  kOpenRc,
+  kSnap,
+  kContainer,    // Docker or Podman
+  kStatefulSet,  // `stop` and `start` scale it, and so affect every member
+  kPacemaker,
+  kTalos,  // it has no command that stops etcd, so `stop` is a sentence
+};
+
+// The parts of an etcdctl command line before the verb. EtcdctlFor (etcdctl.h) joins them.
+struct Etcdctl {
+  std::string exec = {};      // runs `program` in a container, and accepts -i and -t
+  std::string program = {};   // empty: nothing is known about this etcd
+  std::string endpoint = {};  // empty: the default of `program`
+  std::string tls = {};       // options, quoted for a shell
+  std::string user = {};
+  bool uses_member_url = false;        // the endpoint is the member's own client URL
+  bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+
+  bool operator==(const Etcdctl&) const = default;
+};
+
+// Something that adds and removes members itself, and would work against `etcd-rescue rejoin`.
+struct Manager {
+  std::string_view name = {};  // empty: there is none
+  // How to replace a broken member. "Here" is a healthy member, and "there" is the broken one.
+  Steps replace = {};
+  bool continues_with_others = false;  // NodeKind::others follows `replace`
+};
+
 // A directory of the distribution's that the operator may have moved, with all that lies in it.
 struct Home {
   std::string_view usual;     // "": none
@@ -53,33 +87,39 @@ struct NodeKind {
   std::string_view unit = {};  // the systemd service that starts it; what it says wins
   Home home = {};
   std::string_view program = "etcd";  // the process that etcd runs in
-  std::string_view stop = {};
-  std::string_view is_stopped = {};  // how to see it
-  std::string_view start = {};
-  bool is_restarted = true;  // whenever it ends, and when the node starts
-  // Set if the node does not boot from its disk without the operator: what it waits for, and on
-  // further lines how to provide that.
-  std::string_view unlock = {};
+  Supervisor supervisor = Supervisor::kUnknown;
+  std::string_view container = {};  // the name of etcd's container, if it is always the same
+  std::string_view stop = {};       // a command
+  std::string_view stopped_manifests = {};  // the directory to which `stop` moves a static pod
+  std::string_view is_stopped = {};         // how to see it
+  std::string_view start_note = {};         // a sentence before `start`, or in its place
+  std::string_view start = {};              // a command; in a StatefulSet, N is the pod's ordinal
+  bool is_restarted = true;                 // whenever it ends, and when the node starts
+  // Set if the node does not boot from its disk without the operator: what it waits for, and
+  // how to provide that.
+  Steps unlock = {};
   // Set if the node has no login: how to get a shell for the commands that are typed on it.
   std::string_view shell = {};
   // On a machine that was no node yet, with data that came from a backup.
-  std::string_view first_start = {};
-  // Kubernetes' own programs; lines as in `others`.
-  std::string_view restart = {};
-  // What gives etcd new certificates for those that have ended: where, and the command.
-  std::string_view renew = {};
-  // How another member comes back. A line each: "here: " on the survivor, "there: " on its node;
+  Steps first_start = {};
+  // Restarts Kubernetes' own programs.
+  Steps restart = {};
+  // Renews etcd's expired certificates.
+  Steps renew = {};
+  bool has_kubeadm_certificates = false;
+  // How another member comes back. "Here" is the survivor, and "there" is that member's node;
   // NAME and URL stand for that member's (base/command.h fills them in).
-  std::string_view others = {};
+  Steps others = {};
+  Manager manager = {};
   // What would undo the rescue, in a sentence, and the command that holds it back until all members
   // are there again ("": none is needed).
   std::string_view undone_by = {};
   std::string_view hold_back = {};
+  bool has_cluster_object = false;  // of Cluster API, for which NAMESPACE and CLUSTER stand
   // Why nothing is to be rescued here, and what to do instead.
   std::string_view refused = {};
   // How etcdctl is called (etcdctl.h), with the usual endpoint and certificates, if it needs any.
-  // Empty: as on any host.
-  std::string_view etcdctl = {};
+  Etcdctl etcdctl = {};
   Told told = Told::kOnHost;
   std::string_view no_etcdctl = {};  // how it comes to a node that has none
   bool compacts = true;              // it can compact, too
@@ -109,11 +149,11 @@ const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::stri
 // The same with another service that starts its etcd.
 const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
 // The same with all that etcdctl has to be told.
-const NodeKind& WithEtcdctl(const NodeKind& kind, const std::string& command);
+const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl);
 
 // The same with other commands that stop and start etcd.
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
-                                 const std::string& start);
+                                 const std::string& start_note, const std::string& start);
 
 // Returns whether kubelet starts this kind's etcd from the file `manifest`.
 inline bool IsStaticPod(const NodeKind& kind) {

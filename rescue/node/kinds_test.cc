@@ -44,30 +44,30 @@ TEST_CASE("EveryKindOfNodeNamesWhereItsStepsComeFrom") {
 
 // What differed once, and fails or destroys something when it is left out.
 TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
-  struct Step {
+  struct Expected {
     std::string_view kind;
-    std::string_view NodeKind::* where;
+    Steps NodeKind::* where;
     std::string_view says;
   };
-  constexpr Step kSteps[] = {
+  constexpr Expected kSteps[] = {
       {"kubeadm", &NodeKind::first_start, "kubeadm init --config FILE "},
       // Nothing is deleted while the Cluster is paused.
       {"cluster-api", &NodeKind::others, "delete machine --wait=false"},
       {"minikube", &NodeKind::others, "minikube node add --control-plane"},
-      {"kops", &NodeKind::no_etcdctl, "install it"},
-      {"canonical-kubernetes", &NodeKind::no_etcdctl, "install it"},
-      {"gardener", &NodeKind::no_etcdctl, "kubectl debug -it SURVIVOR"},
-      {"eks-anywhere", &NodeKind::etcdctl, "ctr -n k8s.io t exec"},
       {"canonical-kubernetes", &NodeKind::others, "--classic --channel=TRACKING"},
       {"statefulset", &NodeKind::others, "HyperShift: steps 2 to 9"},
       // etcd's container outlives the service.
       {"rke2", &NodeKind::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
       {"talos", &NodeKind::others, "use ETCD instead of EPHEMERAL"},
       {"k0s", &NodeKind::others, "before k0s 1.35.5 a new member votes at once"}};
-  for (const Step& step : kSteps) {
+  for (const Expected& step : kSteps) {
     INFO(step.kind << ": " << step.says);
-    CHECK((KindOf(step.kind).*step.where).contains(step.says));
+    CHECK(TextOf(KindOf(step.kind).*step.where).contains(step.says));
   }
+  CHECK(KindOf("kops").no_etcdctl.contains("install it"));
+  CHECK(KindOf("canonical-kubernetes").no_etcdctl.contains("install it"));
+  CHECK(KindOf("gardener").no_etcdctl.contains("kubectl debug -it SURVIVOR"));
+  CHECK(KindOf("eks-anywhere").etcdctl.program.contains("ctr -n k8s.io t exec"));
 }
 
 // Somebody will type it on the wrong machine: what happens then has been thought of.
@@ -84,8 +84,10 @@ TEST_CASE("EveryCommandThatStopsOrDeletesSomethingIsListed") {
   constexpr std::string_view kWords[] = {"stop ",  "rm -", "mv ",     "delete ",    "remove",
                                          "reset ", "wipe", "restart", "--replicas", "purge"};
   for (const NodeKind& kind : NodeKinds()) {
-    for (const std::string_view steps : {kind.stop, kind.start, kind.first_start, kind.restart,
-                                         kind.renew, kind.others, kind.hold_back}) {
+    for (const std::string& steps :
+         {fmt::format("{}\n{}\n{}\n{}", kind.stop, kind.start_note, kind.start, kind.hold_back),
+          TextOf(kind.first_start), TextOf(kind.restart), TextOf(kind.renew),
+          TextOf(kind.others)}) {
       for (const auto part : std::views::split(steps, '\n')) {
         const std::string_view line(part);
         const auto is_in = [&](std::string_view word) { return line.contains(word); };

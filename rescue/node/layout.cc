@@ -94,11 +94,11 @@ void AddWarnings(const Manifest& manifest, const NodeFiles& files, Layout& layou
   if (manifest.force_new_cluster) {
     // Whoever does not know it loses the first member that joins.
     const auto said = manifest.where.find("force-new-cluster");
-    const bool names_file = said != manifest.where.end() && said->second.contains(" in /");
+    const bool names_file = said != manifest.where.end() && said->second.place.starts_with('/');
     layout.unread.push_back(
         fmt::format("{} is set: at every start, etcd removes all other members and discards "
                     "uncommitted WAL entries; remove the flag",
-                    names_file ? Printable(said->second) : where + ": --force-new-cluster"));
+                    names_file ? Printable(said->second.Text()) : where + ": --force-new-cluster"));
   }
   if (!manifest.config_file.empty()) {
     warn(
@@ -608,7 +608,8 @@ std::vector<Fact> FactsOf(const Layout& layout) {
   const auto add = [&](std::string_view name, std::string value, const char* flag) {
     const auto where = etcd.where.find(flag);
     if (value.empty()) return;
-    facts.push_back({name, std::move(value), where == etcd.where.end() ? "" : where->second});
+    facts.push_back(
+        {name, std::move(value), where == etcd.where.end() ? "" : where->second.Text()});
   };
   const auto list = [](const auto& texts) { return fmt::format("{}", fmt::join(texts, ",")); };
   add("data directory", etcd.data_dir, "data-dir");

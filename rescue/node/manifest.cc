@@ -215,7 +215,7 @@ std::string VersionOf(std::string_view image) {
 
 struct Setting {
   std::string value;
-  std::string where;
+  Origin where;
 };
 using Settings = std::map<std::string, Setting>;  // by flag
 
@@ -226,13 +226,13 @@ void TakeVariables(const Variables& variables, std::string_view place, Settings&
     if (!name.starts_with(kPrefix) || value.empty()) continue;
     std::string flag = LowerCase(name.substr(kPrefix.size()));
     std::ranges::replace(flag, '_', '-');
-    settings[flag] = {value, fmt::format("{} in {}", name, place)};
+    settings[flag] = {value, {name, std::string(place)}};
   }
 }
 
 void TakeFlags(const Variables& flags, std::string_view place, Settings& settings) {
   for (const auto& [flag, value] : flags) {
-    settings[flag] = {value, fmt::format("--{} in {}", flag, place)};
+    settings[flag] = {value, {"--" + flag, std::string(place)}};
   }
 }
 
@@ -311,7 +311,8 @@ Settings ReadConfigFile(const YAML::Node& config, std::string_view path) {
     for (const char* flag :
          {"cert-file", "key-file", "trusted-ca-file", "client-cert-file", "client-key-file"}) {
       const std::string value = Text(Field(files, flag));
-      if (!value.empty()) settings[fmt::format("{}{}", prefix, flag)] = {value, std::string(path)};
+      if (!value.empty())
+        settings[fmt::format("{}{}", prefix, flag)] = {value, {"", std::string(path)}};
     }
   }
   for (const auto& entry : config) {
@@ -319,7 +320,7 @@ Settings ReadConfigFile(const YAML::Node& config, std::string_view path) {
     const std::string value = entry.second.IsSequence()
                                   ? fmt::format("{}", fmt::join(Texts(entry.second), ","))
                                   : Text(entry.second);
-    settings[flag] = {value, fmt::format("{} in {}", flag, path)};
+    settings[flag] = {value, {flag, std::string(path)}};
   }
   return settings;
 }
@@ -331,7 +332,7 @@ Settings ReadK0s(const YAML::Node& config, std::string_view path) {
   const std::string address = Text(Field(etcd, "peerAddress"));
   if (!address.empty()) {
     settings["initial-advertise-peer-urls"] = {UsualPeerUrl(address),
-                                               fmt::format("peerAddress in {}", path)};
+                                               {"peerAddress", std::string(path)}};
     settings["listen-peer-urls"] = settings["initial-advertise-peer-urls"];
   }
   const YAML::Node extra = Field(etcd, "extraArgs");

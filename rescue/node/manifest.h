@@ -16,6 +16,18 @@ struct Mount {
   bool operator==(const Mount&) const = default;
 };
 
+// Where a setting comes from. Either part may be empty.
+struct Origin {
+  std::string name;        // "--data-dir", "ETCD_DATA_DIR"
+  std::string place = {};  // a file, or a description such as "container etcd"
+
+  // Returns "--data-dir in etcd.yaml".
+  std::string Text() const {
+    return name.empty() || place.empty() ? name + place : name + " in " + place;
+  }
+  bool operator==(const Origin&) const = default;
+};
+
 // Flags win over ETCD_* variables, the last occurrence of a flag over earlier ones, as in etcd
 // (server/etcdmain/config.go parse, pkg/flags SetFlagsFromEnv). Empty means: not given.
 struct Manifest {
@@ -41,7 +53,7 @@ struct Manifest {
   bool shell_command = false;  // started in a way that hides its flags
   std::vector<Mount> mounts;
 
-  Variables where;                 // by flag ("data-dir"): what gives it, "--data-dir in etcd.yaml"
+  std::map<std::string, Origin> where;  // by flag, such as "data-dir"
   std::vector<std::string> notes;  // one line each: what is there and could not be taken as it is
 
   bool operator==(const Manifest&) const = default;

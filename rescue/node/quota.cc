@@ -64,9 +64,9 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
   if (!layout->etcd) return anywhere;
   const Manifest& etcd = *layout->etcd;
   if (const auto where = etcd.where.find(std::string(kQuotaFlag));
-      where != etcd.where.end() && where->second.contains('/')) {
-    const bool is_unit = where->second.contains(".service");
-    return fmt::format("set {} to {}{}", Printable(where->second, 200), bytes,
+      where != etcd.where.end() && where->second.place.contains('/')) {
+    const bool is_unit = where->second.place.contains(".service");
+    return fmt::format("set {} to {}{}", Printable(where->second.Text(), 200), bytes,
                        is_unit ? ", then run systemctl daemon-reload" : "");
   }
   if (!etcd.config_file.empty()) {

@@ -257,7 +257,7 @@ TEST_CASE("Where a distribution was moved, its etcd and its commands are there")
     CHECK(layout.log_directory == "fast/wal");
     CHECK(layout.etcd->initial_advertise_peer_urls ==
           std::vector<std::string>{"https://10.0.0.9:2380"});
-    CHECK(layout.kind->etcdctl.find("/srv/x/") != std::string_view::npos);
+    CHECK(layout.kind->etcdctl.tls.contains("/srv/x/"));
     CHECK(FindDataDirectories(*volume.View()) == std::vector<std::string>{"/srv/x/" + below});
   }
 }

@@ -30,9 +30,8 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
   commands.start =
-      report::WithNumber(live::IsCopy(target) ? report::StartNodeStep(kind)
-                                              : report::StartStep(kind, datadir::StartsPod(target)),
-                         self.name);
+      TextOf(live::IsCopy(target) ? report::StartNodeStep(kind, self.name)
+                                  : report::StartStep(kind, datadir::StartsPod(target), self.name));
   commands.stop = kind.stop;
   commands.restart = node::RestartCommand(kind);
   commands.etcdctl = commands.etcdctl_of_others = EtcdctlAt(kind, self);
@@ -42,14 +41,14 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
     if (other.reach == causes::Reach::kHasLeader)
       commands.etcdctl_of_others = EtcdctlAt(kind, other.member);
   }
-  commands.renew = node::RenewStep(kind, faults);
+  commands.renew = TextOf(node::RenewStep(kind, faults));
   // rejoin keeps no journal, and so does not take --journal.
-  commands.rejoin = report::ReplaceMemberStep(
-      kind, self.name, target.words.substr(0, target.words.rfind(" --journal ")));
+  commands.rejoin = TextOf(report::ReplaceMemberStep(
+      kind, self.name, target.words.substr(0, target.words.rfind(" --journal "))));
   if (observed.access.free_bytes)
-    commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
-  commands.free_quota = report::CompactionStep(
-      kind, self, others, backend.compacted < backend.latest.main ? backend.latest.main : 0);
+    commands.free_disk = TextOf(datadir::FreeDiskStep(target, *node::MachineFiles()));
+  commands.free_quota = TextOf(report::CompactionStep(
+      kind, self, others, backend.compacted < backend.latest.main ? backend.latest.main : 0));
   return commands;
 }
 
@@ -80,7 +79,7 @@ std::optional<std::string> FindApplyOptions(const datadir::Target& target,
   const etcd::Alternative& way = advice->alternatives[*advice->recommended];
   if (way.options.strategy == etcd::Strategy::kRebuild) return way.flags;
   std::vector<std::string> options;
-  if (way.flags != "--strategy force-new-cluster") options.push_back(way.flags);
+  if (!way.is_default()) options.push_back(way.flags);
   if (!alarms.corrupt.empty()) options.emplace_back("--clear-alarms");
   if (alarms.no_space) options.emplace_back("--compact");
   return fmt::format("{}", fmt::join(options, " "));

@@ -150,10 +150,8 @@ Problems CheckTlsFiles(const datadir::Target& target, const FileView& view,
   if (const std::string ca = lacks_leader ? live::CaChangedSinceStart(target) : ""; !ca.empty()) {
     problems.push_back({Kind::kNotReloaded, true, ca + " was replaced after etcd started"});
   }
-  for (std::string& text : node::CheckCertificateAddresses(view, layout, survey.self.peer_urls)) {
-    // The warning ends with a cure of its own.
-    text.resize(std::min(text.find(", so "), text.size()));
-    problems.push_back({Kind::kUntrusted, text.starts_with("the peer"), std::move(text)});
+  for (const auto& fault : node::CheckCertificateAddresses(view, layout, survey.self.peer_urls)) {
+    problems.push_back({Kind::kUntrusted, fault.is_for_peers, fault.problem});
   }
   // The probe may be rejected where etcd is not, for instance because of its source address.
   if (!survey.local || survey.local->has_leader != true) CheckHandshakes(layout, survey, problems);

@@ -145,7 +145,7 @@ nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
   found["data_dir"] = outcome.directory;
   found["changed"] = outcome.has_begun;
   found["verified"] = outcome.is_verified;
-  if (!outcome.own_way.empty()) found["own_way"] = outcome.own_way;
+  if (!outcome.own_way.empty()) found["own_way"] = TextOf(outcome.own_way);
   if (outcome.plan) found["plan"] = PlanToJson(outcome);
   if (outcome.member_id != 0) found["member_id"] = Hex16(outcome.member_id);
   if (outcome.is_verified) found["voters"] = outcome.voters;

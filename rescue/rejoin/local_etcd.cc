@@ -47,7 +47,8 @@ std::string SystemdUnitOf(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
   // The test of sd_booted(3).
   const bool has_systemd = ::access("/run/systemd/system", F_OK) == 0;
-  const bool is_unit = target.manifest() != nullptr && kind.start.starts_with("systemctl start ");
+  const bool is_unit =
+      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kSystemd;
   return has_systemd && is_unit ? std::string(kind.unit) : "";
 }
 
@@ -62,7 +63,7 @@ std::string HowToStart(const datadir::Target& target) {
   if (datadir::StartsPod(target)) {
     return "kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off";
   }
-  if (kind.stop.starts_with("kubectl scale")) {
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
     return "kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off";
   }
   if (kind.start.empty()) return "start etcd with its usual flags, unless a supervisor restarts it";

@@ -13,7 +13,7 @@ namespace rescue::rejoin {
 struct Outcome {
   std::string directory;
   // Set with the error "managed-membership": the distribution's way, as a step with commands.
-  std::string own_way;
+  Steps own_way;
   std::optional<Plan> plan;
   std::string kept_directory;  // where the plan puts the old data
   std::string unit;            // the systemd unit that the plan starts; may be empty

@@ -56,8 +56,7 @@ void SayRefusal(const Outcome& outcome, Lines& lines) {
   if (const auto& compaction = outcome.plan->compaction) {
     lines.push_back({"database", DescribeCompaction(*compaction)});
     // After an apply, this is one of the numbered steps.
-    const std::string step = outcome.applied ? "" : QuotaStep(outcome);
-    if (!step.empty()) SayStep("WARNING", step, lines);
+    if (!outcome.applied) SaySteps("WARNING", QuotaStep(outcome), lines);
   }
   if (!IsFull(outcome)) return;
   lines.push_back(
@@ -81,21 +80,14 @@ void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   lines.push_back({"first", HoldBack(kind, outcome.plan->removed), true});
 }
 
-// Each with its number.
-void SaySteps(const std::vector<std::string>& steps, Lines& lines) {
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    SayStep(i == 0 ? "next" : "", fmt::format("{}. {}", i + 1, steps[i]), lines);
-  }
-}
-
 // Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
 void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   if (!outcome.former) return;
-  const std::vector<std::string> steps = StepsOf(*outcome.former, !outcome.running.empty());
+  const std::vector<Steps> steps = StepsOf(*outcome.former, !outcome.running.empty());
   if (steps.empty()) return;
   lines.push_back({"rescued", FormatTime(outcome.former->written_at)});
   if (!next.report.empty()) lines.push_back({"report", next.report, true});
-  SaySteps(steps, lines);
+  SayNumberedSteps(steps, lines);
 }
 
 // Says what apply does with the etcd that is running.
@@ -173,7 +165,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   }
   SayCause(outcome, lines);
   SayRefusal(outcome, lines);
-  if (!outcome.full_disk.empty()) SayStep("WARNING", outcome.full_disk, lines);
+  SaySteps("WARNING", outcome.full_disk, lines);
   SayBackup(outcome, lines);
   std::ranges::move(PlanSummary(outcome, survivor), std::back_inserter(lines));
   Say(lines, "warning", warnings);
@@ -215,7 +207,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   SayBoot(outcome, lines);
   // What etcd has written since is not taken back.
   if (!next.undo.empty() && outcome.leads != true) lines.push_back({"undo", next.undo, true});
-  SaySteps(NextSteps(outcome), lines);
+  SayNumberedSteps(NextSteps(outcome), lines);
   // Of a disk, the node that gets it back may not have this program.
   if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
   if (outcome.closed && !outcome.closed->used_by.empty()) {
@@ -270,15 +262,6 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
 }
 
 }  // namespace
-
-void SayStep(std::string label, std::string_view step, Lines& lines) {
-  bool is_first = true;
-  for (const auto part : std::views::split(step, '\n')) {
-    const std::string_view line(part);
-    const bool to_type = !std::exchange(is_first, false) && !line.ends_with(':');
-    lines.push_back({std::exchange(label, ""), std::string(line), to_type});
-  }
-}
 
 const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& journals) {
   for (const auto& journal : journals | std::views::reverse) {
@@ -371,9 +354,7 @@ std::string AddedFlags(const Outcome& outcome) {
   if (!advice || !advice->recommended) return {};
   // What apply does by itself need not be said.
   const auto& way = advice->alternatives[*advice->recommended];
-  const bool usual =
-      way.flags == fmt::format("--strategy {}", etcd::Name(etcd::Strategy::kForceNewCluster));
-  return usual ? "" : " " + way.flags;
+  return way.is_default() ? "" : " " + way.flags;
 }
 
 }  // namespace rescue::report

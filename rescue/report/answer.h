@@ -24,9 +24,6 @@ struct NextCommands {
   std::string way;  // "etcd-rescue next /var/lib/etcd"
 };
 
-// A step of NextSteps (next_steps.h): its first line, and its commands below it.
-void SayStep(std::string label, std::string_view step, std::vector<AnswerLine>& lines);
-
 // Of a run that succeeded, or came as far as a plan.
 std::vector<AnswerLine> Answer(Command command, const Outcome& outcome,
                                const NextCommands& next = {});

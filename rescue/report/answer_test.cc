@@ -32,8 +32,8 @@ Outcome Applied() {
   return outcome;
 }
 
-std::string Steps(const Outcome& outcome) {
-  return fmt::format("{}", fmt::join(NextSteps(outcome), "\n"));
+std::string StepsText(const Outcome& outcome) {
+  return fmt::format("{}", fmt::join(NextSteps(outcome) | std::views::transform(TextOf), "\n"));
 }
 
 std::string Said(const Outcome& outcome) {
@@ -42,9 +42,9 @@ std::string Said(const Outcome& outcome) {
 
 TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   Outcome outcome = Applied();
-  CHECK(Steps(outcome).find("defrag") == std::string::npos);
+  CHECK(StepsText(outcome).find("defrag") == std::string::npos);
   outcome.findings->backend->alarms = {{1, etcd::AlarmType::kNoSpace}};
-  const std::string steps = Steps(outcome);
+  const std::string steps = StepsText(outcome);
   const std::size_t compact = steps.find("here:  etcdctl compact --physical 81 ");
   const std::size_t defrag = steps.find("here:  etcdctl defrag ");
   const std::size_t disarm = steps.find("here:  etcdctl alarm disarm\n");
@@ -54,24 +54,24 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   CHECK_THAT(Said(outcome), ContainsSubstring("WARNING   the database is full"));
   // On a node whose etcdctl is in the pod, the same commands work after one more.
   outcome.kind = &node::KindOf("kubeadm");
-  CHECK_THAT(Steps(outcome), ContainsSubstring("here:  etcdctl() { crictl exec ") &&
-                                 ContainsSubstring(" \"$@\"; }\nhere:  etcdctl compact "));
+  CHECK_THAT(StepsText(outcome), ContainsSubstring("here:  etcdctl() { crictl exec ") &&
+                                     ContainsSubstring(" \"$@\"; }\nhere:  etcdctl compact "));
 }
 
 TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
-  CHECK(Steps(outcome).starts_with(
+  CHECK(StepsText(outcome).starts_with(
       "start the node with this disk or copy: etcd starts automatically"));
   outcome.kind = &node::KindOf("container");
-  CHECK(Steps(outcome).starts_with(
+  CHECK(StepsText(outcome).starts_with(
       "start the node with this disk, then start etcd on it: docker start "));
 }
 
 TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {
   Outcome outcome = Applied();
   outcome.plan->removed.back().name.clear();
-  const std::string steps = Steps(outcome);
+  const std::string steps = StepsText(outcome);
   CHECK_THAT(steps, ContainsSubstring("never start m2 again with the old data\n"));
   CHECK_THAT(steps, ContainsSubstring("bring m2 and http://10.0.0.3:2380 back"));
   CHECK_THAT(steps, ContainsSubstring("rejoin DIR --peer-url=http://10.0.0.3:2380"));
@@ -81,7 +81,7 @@ TEST_CASE("ASecondRescueBringsBackWhomTheFirstOneRemoved") {
   Outcome outcome = Applied();
   outcome.missing_before =
       std::exchange(outcome.plan->removed, {MemberAt(9, "", "http://10.0.0.22:2380")});
-  const std::string steps = Steps(outcome);
+  const std::string steps = StepsText(outcome);
   CHECK_THAT(steps, ContainsSubstring("bring m2 and m3 back"));
   CHECK(!steps.contains("10.0.0.22"));
 }
@@ -90,21 +90,21 @@ TEST_CASE("OnlyWhoseBackupItIsNobodyMayKnow") {
   Outcome outcome = Applied();
   outcome.plan->removed.clear();
   outcome.plan->strategy = etcd::Strategy::kRestore;
-  CHECK(Steps(outcome).find("rejoin") == std::string::npos);
+  CHECK(StepsText(outcome).find("rejoin") == std::string::npos);
   outcome.backup.emplace();
-  CHECK_THAT(Steps(outcome), ContainsSubstring("bring the other members back"));
+  CHECK_THAT(StepsText(outcome), ContainsSubstring("bring the other members back"));
 }
 
 TEST_CASE("AnEtcdThatWouldRefuseTheDataIsNotStartedNext") {
   Outcome outcome = Applied();
   outcome.server_version = "3.6.4";
-  CHECK(Steps(outcome).starts_with("start etcd"));
+  CHECK(StepsText(outcome).starts_with("start etcd"));
   outcome.server_version = "3.5.16";
-  CHECK(Steps(outcome).starts_with(
+  CHECK(StepsText(outcome).starts_with(
       "configure the node to run etcd 3.6: the node is set to run 3.5.16"));
   outcome.findings->backend->downgrade = "3.5.0";
-  CHECK(Steps(outcome).starts_with("start etcd"));
-  CHECK_THAT(Steps(outcome),
+  CHECK(StepsText(outcome).starts_with("start etcd"));
+  CHECK_THAT(StepsText(outcome),
              ContainsSubstring("\nwait 10 seconds for etcd to finish the downgrade"));
 }
 
@@ -114,13 +114,13 @@ TEST_CASE("OfABackupTheSameIsSaidAsOfASurvivor") {
   outcome.backup.emplace();
   outcome.restored.emplace().backend.emplace().cluster_version = "3.7.0";
   outcome.server_version = "3.5.16";
-  CHECK(Steps(outcome).starts_with("start etcd"));
+  CHECK(StepsText(outcome).starts_with("start etcd"));
   outcome.server_version = "3.6.4";
-  CHECK(Steps(outcome).starts_with(
+  CHECK(StepsText(outcome).starts_with(
       "configure the node to run etcd 3.7: the node is set to run 3.6.4"));
-  CHECK(Steps(outcome).find("free space") == std::string::npos);
+  CHECK(StepsText(outcome).find("free space") == std::string::npos);
   outcome.restored->backend->alarms.push_back({1, etcd::AlarmType::kNoSpace});
-  CHECK_THAT(Steps(outcome),
+  CHECK_THAT(StepsText(outcome),
              ContainsSubstring("free space in the database, so that etcd accepts writes"));
 }
 
@@ -133,7 +133,7 @@ TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
     outcome.new_machine = true;
     outcome.kind = &node::KindOf(kind);
     if (origin != nullptr) outcome.origin = &node::KindOf(origin);
-    return NextSteps(outcome).front();
+    return TextOf(NextSteps(outcome).front());
   };
   CHECK(first_step("kubeadm", "kubeadm").starts_with("make this machine a node"));
   CHECK(first_step("k3s", "k3s").starts_with("start K3s with the old cluster's token"));
@@ -180,11 +180,11 @@ TEST_CASE("WhoWantsToUndoLaterIsToldHowEtcdIsStopped") {
 TEST_CASE("WhoSitsAtAnotherMachineIsToldTheNodesNames") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
-  CHECK_THAT(Steps(outcome), ContainsSubstring("\non m2: etcd-rescue rejoin "));
+  CHECK_THAT(StepsText(outcome), ContainsSubstring("\non m2: etcd-rescue rejoin "));
   outcome.kind = &node::KindOf("k0s");
-  CHECK_THAT(Steps(outcome), ContainsSubstring("\non m1: k0s token create ") &&
-                                 ContainsSubstring("\non m2: k0s stop"));
-  CHECK(!Steps(outcome).contains("here"));
+  CHECK_THAT(StepsText(outcome), ContainsSubstring("\non m1: k0s token create ") &&
+                                     ContainsSubstring("\non m2: k0s stop"));
+  CHECK(!StepsText(outcome).contains("here"));
 }
 
 TEST_CASE("WhatADiskNeedsNextIsOnTheDiskToo") {

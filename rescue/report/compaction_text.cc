@@ -1,5 +1,6 @@
 #include "rescue/report/compaction_text.h"
 
+#include "rescue/base/step_list.h"
 #include "rescue/node/quota.h"
 #include "rescue/report/steps.h"
 
@@ -16,15 +17,14 @@ std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
                      FormatSize(compaction.quota));
 }
 
-std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
+Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
-  std::string text = fmt::format(
-      "\n"
+  const Step heading = Heading(fmt::format(
       "or, if you do not need the {} keys ({}) under the largest prefix, delete them once etcd is "
-      "running, and compact again:\n",
-      largest.keys, FormatSize(largest.live_bytes));
+      "running, and compact again",
+      largest.keys, FormatSize(largest.live_bytes)));
   // Such a prefix cannot be typed as it is shown.
-  if (prefix != largest.prefix) return text + "the prefix is " + prefix;
+  if (prefix != largest.prefix) return {heading, {.sentence = "the prefix is " + prefix}};
   const node::Manifest* const manifest =
       outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
   const node::NodeKind& kind = *outcome.kind;
@@ -32,11 +32,13 @@ std::string HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest
   const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
   // Where the node's own client has no such commands, it has no `del` either.
   const std::string client =
-      kind.compacts
-          ? WithEtcdctl("here:  etcdctl ", kind, AsItListens(outcome.plan->survivor, manifest))
-          : "here:  etcdctl ";
-  return fmt::format("{}{}{}del --prefix {}{}", text, client, has_users ? "--user root " : "",
-                     prefix.starts_with('-') ? "-- " : "", ShellWord(prefix));
+      kind.compacts ? EtcdctlOn(kind, AsItListens(outcome.plan->survivor, manifest)) : "etcdctl";
+  const bool lacks_user = has_users && kind.etcdctl.user.empty();
+  return {
+      heading,
+      {.command = fmt::format("{} {}del --prefix {}{}", client, lacks_user ? "--user root " : "",
+                              prefix.starts_with('-') ? "-- " : "", ShellWord(prefix)),
+       .place = StepPlace::Here()}};
 }
 
 }  // namespace
@@ -51,7 +53,7 @@ std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
                      FormatSize(compaction.size_after), DescribeQuota(compaction));
 }
 
-std::string QuotaStep(const Outcome& outcome) {
+Steps QuotaStep(const Outcome& outcome) {
   if (!outcome.plan || !outcome.plan->compaction) return {};
   const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
   const std::uint64_t size = compaction.size_after + compaction.wal_bytes;
@@ -68,21 +70,23 @@ std::string QuotaStep(const Outcome& outcome) {
                 "the live data alone ({}) nearly fills {}, so etcd will soon raise the NOSPACE "
                 "alarm again",
                 FormatSize(size), quota);
-  const std::string step =
-      fmt::format("{}. Increase the quota before etcd starts{}:\n{}", problem,
-                  compaction.is_quota_known ? "" : ", unless it is already higher",
-                  node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
-                                      node::SuggestQuota(size)));
-  return compaction.largest ? step + HowToDelete(outcome, *compaction.largest) : step;
+  Steps steps = {
+      Heading(fmt::format("{}. Increase the quota before etcd starts{}", problem,
+                          compaction.is_quota_known ? "" : ", unless it is already higher")),
+      {.sentence = node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
+                                       node::SuggestQuota(size))}};
+  if (compaction.largest) Append(steps, HowToDelete(outcome, *compaction.largest));
+  return steps;
 }
 
-std::string RemoveOldDatabaseStep(const Outcome& outcome) {
+Steps RemoveOldDatabaseStep(const Outcome& outcome) {
   if (!outcome.plan || !outcome.plan->compacts_database()) return {};
   const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
-  return fmt::format(
-      "once etcd is serving requests, free {} by removing the old database: {} in the data "
-      "directory",
-      FormatSize(compaction.size_before), compaction.old_files);
+  return {
+      {.sentence = fmt::format(
+           "once etcd is serving requests, free {} by removing the old database: {} in the data "
+           "directory",
+           FormatSize(compaction.size_before), compaction.old_files)}};
 }
 
 }  // namespace rescue::report

@@ -8,11 +8,11 @@ namespace rescue::report {
 // "2 GiB before, 210 MiB after compaction; the quota is 2 GiB"
 std::string DescribeCompaction(const etcd::CompactionSummary& compaction);
 
-// Each of these returns a step as in next_steps.h, or an empty string if the plan does not need it.
+// Each of these returns steps, or none if the plan does not need them.
 
 // The live data exceed the quota, or nearly do: how to raise it, and which prefix to delete.
-std::string QuotaStep(const Outcome& outcome);
+Steps QuotaStep(const Outcome& outcome);
 // The old database still takes its space on the disk.
-std::string RemoveOldDatabaseStep(const Outcome& outcome);
+Steps RemoveOldDatabaseStep(const Outcome& outcome);
 
 }  // namespace rescue::report

@@ -2,6 +2,8 @@
 
 #include <ranges>
 
+#include "rescue/report/steps.h"
+
 namespace rescue::report {
 namespace {
 
@@ -40,9 +42,9 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
 
 void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
   // A line with a command stays whole, so that it can be pasted.
-  if (!cause.note.empty()) SayStep("note", cause.note, lines);
+  SaySteps("note", FromStoredText(cause.note), lines);
   const std::size_t first = lines.size();
-  SayStep("next", cause.next, lines);
+  SaySteps("next", FromStoredText(cause.next), lines);
   const std::string& text = lines[first].text;
   lines[first].to_type = !text.ends_with(':') && !text.contains("; then ");
 }
@@ -55,7 +57,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
       lines.push_back({"also", cause.summary});
       SayEvidence(cause, lines);
-      SayStep("fix", cause.next, lines);
+      SaySteps("fix", FromStoredText(cause.next), lines);
     }
   }
   if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);

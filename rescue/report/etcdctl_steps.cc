@@ -1,6 +1,7 @@
 #include "rescue/report/etcdctl_steps.h"
 
-#include "rescue/base/command.h"
+#include "rescue/base/step_list.h"
+#include "rescue/node/etcdctl.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::report {
@@ -9,58 +10,83 @@ namespace {
 // etcdctl's default of 5 seconds is too short for a full database.
 constexpr std::string_view kLongTimeout = " --command-timeout=10m";
 
-// `defrag --cluster` connects to the advertised client URLs, which may be loopback on every host.
-bool HaveDistinctClientUrls(const raftlog::Member& self,
-                            const std::vector<raftlog::Member>& others) {
+constexpr std::string_view kDefaultEndpoint = "127.0.0.1:2379";
+
+Step TypedHere(std::string command) {
+  return {.command = std::move(command), .place = StepPlace::Here()};
+}
+
+// `defrag --cluster` would fail on a member that is down, so this names the endpoints. A member that
+// cannot be named is defragmented on its own node.
+Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
+                  const std::vector<raftlog::Member>& others) {
+  const std::string own_url = self.client_urls.empty() ? "" : self.client_urls.front();
+  const node::Etcdctl etcdctl = node::ResolveEtcdctl(kind, own_url);
+  // A wrapper or a container that sets the variable itself accepts no other endpoint.
+  const bool accepts_endpoints = kind.compacts && !kind.etcdctl.has_endpoint_variable;
   std::set<std::string> seen(self.client_urls.begin(), self.client_urls.end());
-  return std::ranges::all_of(others, [&](const raftlog::Member& other) {
-    return other.client_urls.empty() || seen.insert(other.client_urls.front()).second;
-  });
+  std::vector<std::string> urls;
+  Steps elsewhere;
+  for (const raftlog::Member& other : others) {
+    const std::string url = RemoteClientUrl(other);
+    if (accepts_endpoints && !url.empty() && seen.insert(url).second) {
+      urls.push_back(url);
+    } else {
+      elsewhere.push_back(
+          {.sentence = "run the same defrag", .place = StepPlace::On(NameOf(other))});
+    }
+  }
+  std::string command = "etcdctl defrag";
+  if (!urls.empty()) {
+    // A second --endpoints adds to the first one, but a single one replaces the default.
+    if (etcdctl.endpoint.empty()) {
+      urls.insert(urls.begin(),
+                  etcdctl.has_endpoint_variable ? own_url : std::string(kDefaultEndpoint));
+    }
+    const std::string list = ShellWord(fmt::format("{}", fmt::join(urls, ",")));
+    command = etcdctl.has_endpoint_variable ? fmt::format("ETCDCTL_ENDPOINTS={} {}", list, command)
+                                            : fmt::format("{} --endpoints={}", command, list);
+  }
+  if (kind.compacts) command += kLongTimeout;
+  Steps steps = {TypedHere(std::move(command))};
+  Append(steps, std::move(elsewhere));
+  return steps;
 }
 
 }  // namespace
 
 const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& users) {
   // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (!users.are_in_force || !kind.compacts || kind.etcdctl.contains(" --user ")) return kind;
+  if (!users.are_in_force || !kind.compacts || !kind.etcdctl.user.empty()) return kind;
   const bool is_root = users.administrators.empty() || users.administrators.contains("root");
-  const std::string user = is_root ? "root" : ShellWord(Printable(*users.administrators.begin()));
-  std::string command(kind.etcdctl.empty() ? "etcdctl --endpoints=ENDPOINT" : kind.etcdctl);
-  // etcdctl asks for the password, for which it needs a terminal in a container too.
-  for (const std::string_view exec :
-       {"crictl exec ", "docker exec ", "podman exec ", ".yaml exec "}) {
-    if (const std::size_t at = command.find(exec); at != std::string::npos)
-      command.insert(at + exec.size(), "-it ");
-  }
-  return node::WithEtcdctl(kind, fmt::format("{} --user {}", command, user));
+  node::Etcdctl etcdctl = kind.etcdctl;
+  etcdctl.user = is_root ? "root" : Printable(*users.administrators.begin());
+  return node::WithEtcdctl(kind, etcdctl);
 }
 
-std::string CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
-                           const std::vector<raftlog::Member>& others, std::uint64_t revision) {
-  std::string step = "free space in the database, so that etcd accepts writes again:";
-  if (!kind.shell.empty()) step += fmt::format("\n{}", kind.shell);
+Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
+                     const std::vector<raftlog::Member>& others, std::uint64_t revision) {
+  Steps steps = {Heading("free space in the database, so that etcd accepts writes again")};
+  if (!kind.shell.empty()) steps.push_back(Heading(std::string(kind.shell)));
   if (!kind.no_etcdctl.empty()) {
     const std::string name = Printable(self.name, 100);
     const StandIn word[] = {{"SURVIVOR", name}};
-    step += fmt::format("\nhere:  etcdctl is not on this host: {}", FillIn(kind.no_etcdctl, word));
+    steps.push_back({.sentence = "etcdctl is not on this host: " + FillIn(kind.no_etcdctl, word),
+                     .place = StepPlace::Here()});
   }
-  const std::string call = WithEtcdctl("here:  etcdctl ", kind, self);
-  if (call != "here:  etcdctl ") {
-    const std::string_view command = std::string_view(call).substr(kHere.size());
-    step += fmt::format("\nhere:  etcdctl() {{ {}{}\"$@\"; }}",
-                        command.starts_with("etcdctl ") ? "command " : "", command);
+  // A shell function keeps the following commands short.
+  if (const std::string call = EtcdctlOn(kind, self); call != "etcdctl") {
+    const bool calls_itself = kind.etcdctl.program.empty() || kind.etcdctl.program == "etcdctl";
+    steps.push_back(TypedHere(
+        fmt::format("etcdctl() {{ {}{} \"$@\"; }}", calls_itself ? "command " : "", call)));
   }
-  const std::string_view timeout = kind.compacts ? kLongTimeout : "";
   if (kind.compacts && revision != 0) {
-    step += fmt::format("\nhere:  etcdctl compact --physical {}{}", revision, timeout);
+    steps.push_back(
+        TypedHere(fmt::format("etcdctl compact --physical {}{}", revision, kLongTimeout)));
   }
-  const bool reaches_all = !others.empty() && kind.compacts && HaveDistinctClientUrls(self, others);
-  step += fmt::format("\nhere:  etcdctl defrag{}{}", reaches_all ? " --cluster" : "", timeout);
-  if (!others.empty() && !reaches_all)
-    step +=
-        "\n"
-        "then run the same defrag on every other member";
-  return step + "\nhere:  etcdctl alarm disarm";
+  Append(steps, DefragSteps(kind, self, others));
+  steps.push_back(TypedHere("etcdctl alarm disarm"));
+  return steps;
 }
 
 }  // namespace rescue::report

@@ -9,9 +9,9 @@ namespace rescue::report {
 // Returns the kind of node with --user in its etcdctl, if authentication is enabled.
 const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& users);
 
-// The step that ends a NOSPACE alarm in a cluster that has a leader: compact up to `revision`
-// (0: not needed), defragment every member, disarm.
-std::string CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
-                           const std::vector<raftlog::Member>& others, std::uint64_t revision);
+// Returns the steps that end a NOSPACE alarm in a cluster that has a leader: compact up to `revision`
+// (0: not needed), defragment `self` and `others`, disarm. `others` must all respond.
+Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
+                     const std::vector<raftlog::Member>& others, std::uint64_t revision);
 
 }  // namespace rescue::report

@@ -1,5 +1,6 @@
 #include "rescue/report/next_steps.h"
 
+#include "rescue/base/step_list.h"
 #include "rescue/report/compaction_text.h"
 #include "rescue/report/etcdctl_steps.h"
 #include "rescue/report/replace_member.h"
@@ -11,18 +12,24 @@ namespace {
 using raftlog::Member;
 
 // `rejoin` needs learners, which etcd has had since 3.4.
-constexpr std::string_view kWithoutLearners =
-    "here:  etcdctl member add NAME --peer-urls=URL\n"
-    "there: start etcd (same version) with an empty data directory and the settings that member "
-    "add prints";
+Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
+                          const std::vector<Member>& lost) {
+  if (!kind.others.empty()) return BringBack(survivor, lost, kind);
+  const node::NodeKind by_hand = {
+      .others = {{.command = "member add NAME --peer-urls=URL", .place = StepPlace::Here()},
+                 {.sentence = "start etcd (same version) with an empty data directory and the "
+                              "settings that member add prints",
+                  .place = StepPlace::There()}}};
+  Steps steps = BringBack(survivor, lost, by_hand);
+  steps.front().command.insert(0, EtcdctlOn(kind, survivor) + " ");
+  return steps;
+}
 
-// Returns the commands that bring the lost members back.
-std::string JoinCommands(const Outcome& outcome, const Member& survivor,
-                         const std::vector<Member>& lost) {
-  node::NodeKind kind = *outcome.kind;
+Steps BringBackLost(const Outcome& outcome, const Member& survivor,
+                    const std::vector<Member>& lost) {
+  const node::NodeKind& kind = *outcome.kind;
   const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
   const bool has_learners = version == 0 || version >= 3004;
-  if (!has_learners && kind.others.empty()) kind.others = kWithoutLearners;
   Member advertised = outcome.plan->survivor;
   // The data has the client URLs of the machine that the member ran on before.
   if (!outcome.options.peer_urls.empty()) advertised.client_urls.clear();
@@ -30,25 +37,24 @@ std::string JoinCommands(const Outcome& outcome, const Member& survivor,
     const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
     if (!configured.empty()) advertised.client_urls = configured;
   }
-  std::string rejoin = has_learners ? RejoinCommands(kind, advertised, lost) : std::string();
-  if (rejoin.empty()) return BringBack(survivor, lost, kind);
-  if (kind.others.empty()) return rejoin;
-  return fmt::format(
-      "{}\n"
-      "for a new machine, etcd-rescue next shows the commands for {}",
-      rejoin, kind.name);
+  Steps steps = {Heading(fmt::format("bring {} back{}", NamesOf(lost, " and "),
+                                     lost.size() == 1 ? "" : ", one at a time"))};
+  Append(steps, has_learners ? JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
+                             : JoinWithoutLearners(kind, survivor, lost));
+  return steps;
 }
 
 // A new member copies the whole database, so this step comes before any joins. `revision` is the
 // highest one that may be compacted.
-std::string FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
-                          const etcd::Backend& backend, std::uint64_t revision) {
+Steps FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
+                    const etcd::Backend& backend, std::uint64_t revision) {
   constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
-  return fmt::format(
-      "{}\n"
-      "then, if the database is still full, start etcd with --quota-backend-bytes={}",
-      CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0),
-      std::max(kLargestAdvised, 2 * backend.file_size));
+  Steps steps = CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0);
+  steps.push_back(
+      {.sentence = fmt::format(
+           "then, if the database is still full, start etcd with --quota-backend-bytes={}",
+           std::max(kLargestAdvised, 2 * backend.file_size))});
+  return steps;
 }
 
 // etcd refuses the data of a newer version, unless a downgrade to its own was begun.
@@ -67,12 +73,14 @@ std::string ChangeVersion(const Outcome& outcome) {
 }
 
 // On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.
-std::string FirstStart(const Outcome& outcome) {
+Steps FirstStart(const Outcome& outcome) {
   const node::NodeKind& kind = *outcome.kind;
-  if (const std::string other = OtherOrigin(outcome); !other.empty()) return other;
-  if (outcome.origin != nullptr || !kind.home.usual.empty()) return std::string(kind.first_start);
-  return fmt::format("the distribution that created the backup is unknown; for {}: {}", kind.name,
-                     kind.first_start);
+  if (const std::string other = OtherOrigin(outcome); !other.empty()) return {{.sentence = other}};
+  Steps steps = WithAction(Action::kStart, kind.first_start);
+  if (outcome.origin != nullptr || !kind.home.usual.empty()) return steps;
+  return Prefixed(
+      fmt::format("the distribution that created the backup is unknown; for {}: ", kind.name),
+      std::move(steps));
 }
 
 }  // namespace
@@ -99,15 +107,21 @@ std::string OtherOrigin(const Outcome& outcome) {
       origin->name, origin->data_directory);
 }
 
-std::vector<std::string> NextSteps(const Outcome& outcome) {
+std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;
   std::erase_if(before, [&](const Member& member) { return IsSame(member, plan.survivor); });
   const std::vector<Member> lost = ToBringBack(plan.removed, before);
   const node::NodeKind& kind = *outcome.kind;
-  std::vector<std::string> steps;
+  std::vector<Steps> steps;
+  const auto add = [&](Steps item) {
+    if (!item.empty()) steps.push_back(std::move(item));
+  };
+  const auto say = [&](std::string sentence) {
+    if (!sentence.empty()) add({{.sentence = std::move(sentence)}});
+  };
   if (!outcome.other_directories.empty() && outcome.others.empty()) {
-    steps.push_back(fmt::format(
+    say(fmt::format(
         "if the other etcd on this node has also lost quorum, rescue it in the same way: {}",
         fmt::join(outcome.other_directories, ", ")));
   }
@@ -115,13 +129,13 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   const Member survivor = AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
-    steps.push_back(fmt::format(
-        "remove {}: otherwise etcd removes all other members each time it starts",
-        where == manifest->where.end() ? "--force-new-cluster" : Printable(where->second, 200)));
+    say(fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
+                    where == manifest->where.end() ? "--force-new-cluster"
+                                                   : Printable(where->second.Text(), 200)));
   }
-  if (auto change = ChangeVersion(outcome); !change.empty()) steps.push_back(std::move(change));
-  if (!outcome.full_disk.empty()) steps.push_back(outcome.full_disk);
-  if (auto quota = QuotaStep(outcome); !quota.empty()) steps.push_back(std::move(quota));
+  say(ChangeVersion(outcome));
+  add(outcome.full_disk);
+  add(QuotaStep(outcome));
   const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
   std::vector<Member> started = lost;  // the others have no data
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
@@ -131,15 +145,14 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   // Removed members that wait for their keys would get them too, and could form a second cluster.
   const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
   if (has_old_data && unlocks_all) {
-    steps.push_back(keep_off + ": stop those VMs now, or the next step will unlock them too");
+    say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
-    steps.push_back(WithNumber(is_elsewhere ? StartNodeStep(kind)
-                               : outcome.new_machine && plan.former_cluster_id == 0
-                                   ? FirstStart(outcome)
-                                   : StartStep(kind, outcome.starts_itself),
-                               plan.survivor.name));
+    const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
+    add(is_elsewhere     ? StartNodeStep(kind, plan.survivor.name)
+        : is_first_start ? FirstStart(outcome)
+                         : StartStep(kind, outcome.starts_itself, plan.survivor.name));
   }
   if (!outcome.api_server.empty()) {
     // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
@@ -153,7 +166,7 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   if (is_known && !found->DowngradeTarget().empty() && !plan.ends_downgrade) {
     const bool runs_target =
         etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
-    steps.push_back(fmt::format(
+    say(fmt::format(
         "{}wait 10 seconds for etcd to finish the downgrade to {}: a member that is added during "
         "the downgrade cannot join",
         runs_target ? "" : "once this member runs the older etcd version, ",
@@ -161,29 +174,22 @@ std::vector<std::string> NextSteps(const Outcome& outcome) {
   }
   if (IsFull(outcome)) {
     // A raised revision is compacted by etcd itself when it starts.
-    steps.push_back(FreeSpaceStep(kind, survivor, is_known ? *found->backend : etcd::Backend(),
-                                  plan.lists_again ? 0 : plan.revision_after));
+    add(FreeSpaceStep(kind, survivor, is_known ? *found->backend : etcd::Backend(),
+                      plan.lists_again ? 0 : plan.revision_after));
   }
-  if (has_old_data && !unlocks_all) steps.push_back(keep_off);
+  if (has_old_data && !unlocks_all) say(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
-  if (!lost.empty() || outcome.backup) {
-    steps.push_back(fmt::format("bring {} back{}:\n{}", NamesOf(lost, " and "),
-                                lost.size() == 1 ? "" : ", one at a time",
-                                JoinCommands(outcome, survivor, lost)));
-  }
+  if (!lost.empty() || outcome.backup) add(BringBackLost(outcome, survivor, lost));
   if (plan.misleads_clients) {
-    steps.push_back(
-        fmt::format("restart the API servers, controllers and kubelets, because their caches may "
-                    "be out of date{}{}",
-                    kind.restart.empty() ? "" : "\n", kind.restart));
+    say("restart the API servers, controllers and kubelets, because their caches may be out of "
+        "date");
+    Append(steps.back(), kind.restart);
   }
-  if (auto remove = RemoveOldDatabaseStep(outcome); !remove.empty()) {
-    steps.push_back(std::move(remove));
-  }
-  // Who reads this sits at neither of them.
-  for (std::string& step : steps) {
-    if (!is_elsewhere) break;
-    step = WithPlaces(step, On(survivor), lost.empty() ? kThere : On(lost.front()));
+  add(RemoveOldDatabaseStep(outcome));
+  // With a disk or a copy, the operator is on neither of these nodes.
+  if (is_elsewhere) {
+    const StepPlace there = lost.empty() ? StepPlace::There() : StepPlace::On(NameOf(lost.front()));
+    for (Steps& item : steps) item = WithPlaces(item, StepPlace::On(NameOf(survivor)), there);
   }
   return steps;
 }

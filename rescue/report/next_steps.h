@@ -5,9 +5,9 @@
 
 namespace rescue::report {
 
-// What is to be done after an apply, in this order. Lines after a step's first are commands, as
-// this kind of node has them: "here: " on the survivor, "there: " on the node that comes back.
-std::vector<std::string> NextSteps(const Outcome& outcome);
+// Returns what is to be done after an apply, as the items of a numbered list. "Here" is the survivor,
+// and "there" is the node that comes back.
+std::vector<Steps> NextSteps(const Outcome& outcome);
 
 // Of a backup that comes from another kind of node than it is restored to; "" of any other.
 std::string OtherOrigin(const Outcome& outcome);

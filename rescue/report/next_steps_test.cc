@@ -1,8 +1,10 @@
 #include "rescue/report/next_steps.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/report/markdown.h"
+#include "rescue/report/report.h"
 
 namespace rescue::report {
 namespace {
@@ -25,9 +27,9 @@ Outcome RescuedDisk(const node::NodeKind& kind) {
   return outcome;
 }
 
-bool MentionsRecover(const std::vector<std::string>& steps) {
+bool MentionsRecover(const std::vector<Steps>& steps) {
   return std::ranges::any_of(
-      steps, [](const std::string& step) { return step.contains("constellation recover"); });
+      steps, [](const Steps& item) { return TextOf(item).contains("constellation recover"); });
 }
 
 TEST_CASE("OnlyAConstellationDiskNeedsConstellationRecover") {
@@ -40,15 +42,16 @@ TEST_CASE("OnlyAConstellationDiskNeedsConstellationRecover") {
 TEST_CASE("TheRecoverStepNamesItsFilesAndFollowsStoppingTheRemovedMembers") {
   const auto steps = NextSteps(RescuedDisk(node::KindOf("constellation")));
   REQUIRE(steps.size() == 3);
-  CHECK(steps[0].starts_with("never start cp-2 or cp-3 again with the old data: stop those VMs"));
+  CHECK(TextOf(steps[0]).starts_with(
+      "never start cp-2 or cp-3 again with the old data: stop those VMs"));
   for (const std::string_view needed :
        {"Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
         "constellation-conf.yaml", "constellation-state.yaml"}) {
-    CHECK(steps[1].contains(needed));
+    CHECK(TextOf(steps[1]).contains(needed));
   }
-  CHECK(steps[1].ends_with("\nconstellation recover"));
-  CHECK_FALSE(steps[1].contains("starts automatically"));
-  CHECK(steps[2].contains("kubectl delete node cp-2\n"));
+  CHECK(TextOf(steps[1]).ends_with("\nconstellation recover"));
+  CHECK_FALSE(TextOf(steps[1]).contains("starts automatically"));
+  CHECK(TextOf(steps[2]).contains("kubectl delete node cp-2\n"));
 }
 
 TEST_CASE("AMountedStateDiskNeedsRecoverAndARunningNodeDoesNot") {
@@ -58,7 +61,14 @@ TEST_CASE("AMountedStateDiskNeedsRecoverAndARunningNodeDoesNot") {
   outcome.node.emplace().layout.is_mounted = true;
   const auto steps = NextSteps(outcome);
   CHECK(MentionsRecover(steps));
-  const KeptReport kept{{{"next_steps", steps}}, 0, "0001"};
+  outcome.applied.emplace();
+  KeptReport kept{ToJson(Command::kApply, outcome, {}), 0, "0001"};
+  // Earlier releases stored no "steps". With them, the wording does not matter.
+  if (GENERATE(false, true)) {
+    kept.document.erase("steps");
+  } else {
+    kept.document["next_steps"][1] = "Boot it, then run constellation recover";
+  }
   CHECK(MentionsRecover(StepsOf(kept, /*runs=*/false)));
   CHECK_FALSE(MentionsRecover(StepsOf(kept, /*runs=*/true)));
 }
@@ -66,7 +76,7 @@ TEST_CASE("AMountedStateDiskNeedsRecoverAndARunningNodeDoesNot") {
 TEST_CASE("CommandsOnAConstellationNodeComeWithAWayToLogIn") {
   Outcome outcome = RescuedDisk(node::KindOf("constellation"));
   outcome.plan->refuses_writes = true;
-  const std::string step = NextSteps(outcome).at(2);
+  const std::string step = TextOf(NextSteps(outcome).at(2));
   CHECK(step.find("emergency SSH") < step.find("on cp-1: etcdctl"));
 }
 

@@ -10,15 +10,20 @@ namespace rescue::report {
 // Returns whether `etcd-rescue rejoin` works on this kind of node.
 bool Rejoins(const node::NodeKind& kind);
 
-// Returns the step that replaces the member on this machine while the others have a leader. It is
-// "etcd-rescue rejoin WORDS" if that works, otherwise a sentence and the distribution's commands.
-// `words` is the data directory with its options, quoted for the shell.
-std::string ReplaceMemberStep(const node::NodeKind& kind, std::string_view member_name,
-                              std::string_view words);
+// Returns the steps that replace the member on this machine while the others have a leader:
+// "etcd-rescue rejoin WORDS" (Action::kRejoin) if that works, otherwise the distribution's procedure
+// (Action::kReplaceMember). `words` is the data directory with its options, quoted for the shell.
+Steps ReplaceMemberStep(const node::NodeKind& kind, std::string_view member_name,
+                        std::string_view words);
 
-// Returns a line for each of `others`, with the `rejoin` command that joins it to the survivor.
+// Returns a step for each of `others`, with the `rejoin` command that joins it to the survivor.
 // It is empty where the kind's own steps (NodeKind::others) are the way after a rescue.
-std::string RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
-                           const std::vector<raftlog::Member>& others);
+Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
+                     const std::vector<raftlog::Member>& others);
+
+// Returns the steps that join `others` to the survivor after a rescue. Where `rejoin` works, the
+// distribution's steps for a new machine follow it if `is_detailed`, and are only mentioned otherwise.
+Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
+                const std::vector<raftlog::Member>& others, bool is_detailed);
 
 }  // namespace rescue::report

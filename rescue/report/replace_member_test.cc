@@ -16,16 +16,18 @@ raftlog::Member MemberOnHost(unsigned host) {
 TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
   std::set<std::string_view> rejoining;
   for (const node::NodeKind& kind : node::NodeKinds()) {
-    const std::string step = ReplaceMemberStep(kind, "m1", "/data");
+    const std::string step = TextOf(ReplaceMemberStep(kind, "m1", "/data"));
     INFO(step);
     CHECK(Rejoins(kind) == (step == "etcd-rescue rejoin /data"));
+    CHECK(ReplaceMemberStep(kind, "m1", "").front().action ==
+          (Rejoins(kind) ? Action::kRejoin : Action::kReplaceMember));
     if (Rejoins(kind)) {
       rejoining.insert(kind.name);
       continue;
     }
     CHECK(step.find(":\n") + 2 < step.size());
     CHECK(!step.contains("there:"));
-    CHECK(RejoinCommands(kind, MemberOnHost(1), {MemberOnHost(2)}).empty());
+    CHECK(TextOf(RejoinCommands(kind, MemberOnHost(1), {MemberOnHost(2)})).empty());
   }
   CHECK(rejoining == std::set<std::string_view>{
                          "bare", "bitnami", "container", "debian", "etcd-member", "etcdadm",
@@ -34,21 +36,23 @@ TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
 }
 
 TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {
-  const std::string step = ReplaceMemberStep(node::KindOf("k3s"), "node-2-0a1b2c3d", "");
+  const std::string step = TextOf(ReplaceMemberStep(node::KindOf("k3s"), "node-2-0a1b2c3d", ""));
   CHECK(step.contains("\non a healthy member: k3s kubectl delete node node-2\n"));
   CHECK(step.contains("\nhere:  systemctl stop k3s;"));
-  CHECK(ReplaceMemberStep(node::KindOf("gardener"), "$(x)", "").ends_with("delete pod '$(x)'"));
+  CHECK(TextOf(ReplaceMemberStep(node::KindOf("gardener"), "$(x)", ""))
+            .ends_with("delete pod '$(x)'"));
 }
 
 TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {
   const std::vector others = {MemberOnHost(2), MemberOnHost(3)};
-  CHECK(RejoinCommands(node::KindOf("kubeadm"), MemberOnHost(1), others) ==
+  CHECK(TextOf(RejoinCommands(node::KindOf("kubeadm"), MemberOnHost(1), others)) ==
         "on m2: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379\n"
         "on m3: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379");
-  CHECK(RejoinCommands(node::KindOf("bare"), MemberOnHost(1), {others[0]}) ==
+  CHECK(TextOf(RejoinCommands(node::KindOf("bare"), MemberOnHost(1), {others[0]})) ==
         "on m2: etcd-rescue rejoin DIR --peer-url=https://10.0.0.2:2380 "
         "--endpoints=https://10.0.0.1:2379");
-  CHECK(RejoinCommands(node::KindOf("debian"), {}, {}) == "on each of them: etcd-rescue rejoin");
+  CHECK(TextOf(RejoinCommands(node::KindOf("debian"), {}, {})) ==
+        "on each of them: etcd-rescue rejoin");
 }
 
 }  // namespace

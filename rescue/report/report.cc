@@ -233,6 +233,24 @@ void DescribeFindings(const Outcome& outcome, TextLines& lines) {
   }
 }
 
+json TextsOf(const std::vector<Steps>& items) {
+  json texts = json::array();
+  for (const Steps& item : items) texts.push_back(TextOf(item));
+  return texts;
+}
+
+// Returns one array, in which each step has the number of its item in "next_steps".
+json NumberedSteps(const std::vector<Steps>& items) {
+  json all = json::array();
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    for (json& step : rescue::ToJson(items[i])) {
+      step["item"] = i + 1;
+      all.push_back(std::move(step));
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 json FrameJson(std::string_view command, const Status& status) {
@@ -247,7 +265,7 @@ json FrameJson(std::string_view command, const Status& status) {
 
 json PlanJson(const Outcome& outcome) {
   json document = etcd::ToJson(*outcome.plan);
-  document["next_steps"] = NextSteps(outcome);  // their former place
+  document["next_steps"] = TextsOf(NextSteps(outcome));  // their former place
   return document;
 }
 
@@ -282,7 +300,9 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   if (outcome.plan) document["plan"] = PlanJson(outcome);
   if (outcome.verdict) document["verdict"] = etcd::ToJson(*outcome.verdict);
   if (outcome.applied) {
-    document["next_steps"] = NextSteps(outcome);
+    const std::vector<Steps> items = NextSteps(outcome);
+    document["next_steps"] = TextsOf(items);
+    document["steps"] = NumberedSteps(items);
     document["applied"] = {{"journal", outcome.applied->journal_name},
                            {"journal_bytes", outcome.applied->journal_bytes},
                            {"data_bytes", outcome.applied->data_bytes}};

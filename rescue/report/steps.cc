@@ -1,9 +1,10 @@
 #include "rescue/report/steps.h"
 
 #include <cctype>
-#include <ranges>
 
-#include "rescue/base/command.h"
+#include "rescue/base/step_list.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/node/certificates.h"
 #include "rescue/node/etcdctl.h"
 
 namespace rescue::report {
@@ -19,6 +20,41 @@ std::string HostOf(const Member& survivor) {
     host.erase(0, scheme + 3);
   }
   return Printable(host.substr(0, host.rfind(':')), 100);
+}
+
+bool HasPlaceholder(const Steps& steps, std::string_view word) {
+  const StandIn any[] = {{word, "-"}};
+  return FillIn(steps, any) != steps;
+}
+
+// Replaces the word N with the ordinal of the member's pod: that of etcd-1 is 1.
+std::string WithOrdinal(std::string text, std::string_view member) {
+  const std::string_view number = member.substr(member.rfind('-') + 1);
+  if (number.empty() || number.find_first_not_of("0123456789") != std::string_view::npos) {
+    return text;
+  }
+  const auto is_letter = [&](std::size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  };
+  for (std::size_t at = 0; (at = text.find('N', at)) != std::string::npos; ++at) {
+    if (!is_letter(at - 1) && !is_letter(at + 1)) text.replace(at, 1, number);
+  }
+  return text;
+}
+
+// Returns `sentence`, followed by this kind's way to start etcd.
+Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_view member_name) {
+  if (!kind.start_note.empty()) sentence += fmt::format(": {}", kind.start_note);
+  Step step = {
+      .sentence = std::move(sentence),
+      .command = std::string(kind.start),
+      .action = kind.supervisor == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
+      .is_one_line = kind.start_note.empty() && !kind.start.empty()};
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+    step.sentence = WithOrdinal(step.sentence, member_name);
+    step.command = WithOrdinal(step.command, member_name);
+  }
+  return step;
 }
 
 }  // namespace
@@ -49,64 +85,50 @@ std::string UrlsOf(const Member& member) {
   return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
 }
 
-std::string WithPlaces(std::string_view lines, std::string_view here, std::string_view there) {
-  std::string turned;
-  for (const auto part : std::views::split(lines, '\n')) {
-    std::string_view line(part);
-    if (!turned.empty()) turned += '\n';
-    for (const auto& [place, by] : {std::pair(kHere, here), {kThere, there}}) {
-      if (!line.starts_with(place)) continue;
-      turned += by;
-      line.remove_prefix(place.size());
-      break;
+std::string RemoteClientUrl(const Member& member) {
+  const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
+  for (const std::string& url : member.client_urls) {
+    const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
+    if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
+      return Printable(url, 200);
     }
-    turned += line;
   }
-  return turned;
+  return {};
 }
 
-std::string On(const Member& member) { return fmt::format("on {}: ", ShellWord(NameOf(member))); }
-
-std::string WithEtcdctl(std::string_view lines, const node::NodeKind& kind,
-                        const Member& survivor) {
-  const std::string plain = fmt::format("{}etcdctl ", kHere);
-  const std::string url = survivor.client_urls.empty() ? "" : survivor.client_urls.front();
-  const std::string full = fmt::format("{}{} ", kHere, node::EtcdctlFor(kind, url));
-  std::string whole = fmt::format("\n{}", lines);
-  for (std::size_t at = 0; (at = whole.find("\n" + plain, at)) != std::string::npos;) {
-    whole.replace(at + 1, plain.size(), full);
-    at += full.size();
-  }
-  return whole.substr(1);
+std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
+  return node::EtcdctlFor(kind, member.client_urls.empty() ? "" : member.client_urls.front());
 }
 
-std::string BringBack(const Member& survivor, const std::vector<Member>& others,
-                      const node::NodeKind& kind) {
-  const StandIn one[] = {{"NAME", "-"}, {"NODE", "-"}};
-  const bool names_one = FillIn(kind.others, one) != kind.others;
+Steps BringBack(const Member& survivor, const std::vector<Member>& others,
+                const node::NodeKind& kind) {
+  const bool names_one = HasPlaceholder(kind.others, "NAME") || HasPlaceholder(kind.others, "NODE");
   const std::string host = HostOf(survivor);
   const std::string own_name = Printable(survivor.name, 100);
   std::vector<StandIn> words = {{"HERE", host}, {"SURVIVOR", own_name}};
   std::string name;
   std::string node_name;
   std::string urls;
-  std::string rest;
+  Steps rest;
+  std::vector<std::string> members;
   for (const auto& member : others) {
-    if (member.peer_urls.empty() || !names_one) continue;
+    if (member.peer_urls.empty()) continue;
+    members.push_back(NameOf(member));
+    if (!names_one) continue;
     if (name.empty()) {
       name = NewNameOf(member);
       node_name = NodeOf(name);
       urls = UrlsOf(member);
       words.insert(words.end(), {{"NAME", name}, {"NODE", node_name}, {"URL", urls}});
     } else {
-      rest += fmt::format(
-          "\n"
-          "then do the same with {}",
-          ShellWord(NewNameOf(member)));
-      if (kind.others.contains("URL")) rest += " and " + ShellWord(UrlsOf(member));
+      std::string same = "then do the same with " + ShellWord(NewNameOf(member));
+      if (HasPlaceholder(kind.others, "URL")) same += " and " + ShellWord(UrlsOf(member));
+      rest.push_back({.sentence = std::move(same)});
     }
   }
-  return WithEtcdctl(FillIn(kind.others, words), kind, survivor) + rest;
+  Steps steps = FillIn(kind.others, words);
+  Append(steps, std::move(rest));
+  return WithAction(Action::kReplaceMember, std::move(steps), members);
 }
 
 std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& removed) {
@@ -115,33 +137,72 @@ std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& remo
   return FillIn(kind.hold_back, word);
 }
 
-std::string StartStep(const node::NodeKind& kind, bool starts_itself) {
+Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name) {
   if (starts_itself) {
-    return "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)";
+    return {
+        {.sentence = "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)",
+         .action = Action::kWait}};
   }
-  return kind.start.empty() ? "start etcd with its usual flags; do not use --force-new-cluster"
-                            : "start etcd: " + std::string(kind.start);
+  if (kind.start.empty() && kind.start_note.empty()) {
+    return {{.sentence = "start etcd with its usual flags; do not use --force-new-cluster",
+             .action = Action::kStart}};
+  }
+  return {StartCommand("start etcd", kind, member_name)};
 }
 
-std::string WithNumber(std::string step, std::string_view member) {
-  const std::string_view number = member.substr(member.rfind('-') + 1);
-  if (number.empty() || number.find_first_not_of("0123456789") != std::string_view::npos) {
-    return step;
+Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name) {
+  if (!kind.unlock.empty()) {
+    return WithAction(Action::kStart, Prefixed("start the node with this disk: ", kind.unlock));
   }
-  const auto is_letter = [&](std::size_t at) {
-    return at < step.size() && std::isalnum(static_cast<unsigned char>(step[at])) != 0;
+  if (kind.is_restarted) {
+    return {{.sentence = "start the node with this disk or copy: etcd starts automatically",
+             .action = Action::kStart}};
+  }
+  return {StartCommand("start the node with this disk, then start etcd on it", kind, member_name)};
+}
+
+Steps StopStep(const node::NodeKind& kind) {
+  Step step = {.sentence = "stop etcd", .action = Action::kStop};
+  if (kind.supervisor == node::Supervisor::kTalos) {
+    step.sentence += fmt::format(": {}", kind.stop);
+  } else if (!kind.stop.empty()) {
+    if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
+    step.command = kind.stop;
+    step.is_one_line = true;
+  }
+  return {std::move(step)};
+}
+
+Steps RestartStep(const node::NodeKind& kind) {
+  return {{.sentence = "restart etcd on this node",
+           .command = node::RestartCommand(kind),
+           .action = Action::kRestart}};
+}
+
+void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines) {
+  const std::vector<StepLine> rendered = Render(steps);
+  auto line = rendered.begin();
+  const auto say = [&](bool stays_whole) {
+    lines.push_back({std::exchange(label, ""), (line++)->text, stays_whole});
   };
-  for (std::size_t at = 0; (at = step.find('N', at)) != std::string::npos; ++at) {
-    if (!is_letter(at - 1) && !is_letter(at + 1)) step.replace(at, 1, number);
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].command.empty()) {
+      say(i > 0 && !IsHeading(steps, i));
+      continue;
+    }
+    if (!line->has_command) say(false);  // the command's own sentence
+    say(true);
   }
-  return step;
 }
 
-std::string StartNodeStep(const node::NodeKind& kind) {
-  if (!kind.unlock.empty()) return fmt::format("start the node with this disk: {}", kind.unlock);
-  return kind.is_restarted
-             ? "start the node with this disk or copy: etcd starts automatically"
-             : fmt::format("start the node with this disk, then start etcd on it: {}", kind.start);
+void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& lines) {
+  std::size_t number = 0;
+  for (const Steps& item : items) {
+    if (item.empty()) continue;
+    const std::size_t first = lines.size();
+    SaySteps(++number == 1 ? "next" : "", item, lines);
+    lines[first].text.insert(0, fmt::format("{}. ", number));
+  }
 }
 
 Member AsItListens(Member member, const node::Manifest* etcd) {

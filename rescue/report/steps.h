@@ -1,16 +1,12 @@
-// Single steps on the way back to three members, with the words of the kind of node and the names of
-// these members. Lines after a step's first are commands: "here: " on the survivor, "there: " on the
-// node that comes back.
+// Single steps on the way back to a full cluster, with the commands of the kind of node and the
+// names of its members. "Here" is the survivor, and "there" is the node that comes back.
 #pragma once
 
 #include "rescue/causes/names.h"
 #include "rescue/node/kinds.h"
-#include "rescue/report/outcome.h"
+#include "rescue/report/answer.h"
 
 namespace rescue::report {
-
-inline constexpr std::string_view kHere = "here:  ";
-inline constexpr std::string_view kThere = "there: ";
 
 // How a member is called, and what it may be called when it is added again: nothing that a program
 // takes for an option.
@@ -31,22 +27,31 @@ bool IsSame(const raftlog::Member& former, const raftlog::Member& now);
 std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
                                          const std::vector<raftlog::Member>& before);
 
-// The commands for the first of the others; for the rest, what is different.
-std::string BringBack(const raftlog::Member& survivor, const std::vector<raftlog::Member>& others,
-                      const node::NodeKind& kind);
-// Lines of the table call etcdctl as anybody does, and begin with "here: " and "there: ".
-std::string WithEtcdctl(std::string_view lines, const node::NodeKind& kind,
-                        const raftlog::Member& survivor);
-std::string WithPlaces(std::string_view lines, std::string_view here, std::string_view there);
-std::string On(const raftlog::Member& member);
+// Returns a client URL at which other members' machines reach this member, or an empty string.
+std::string RemoteClientUrl(const raftlog::Member& member);
+// Returns the etcdctl command, up to the verb, that is typed on this member's node.
+std::string EtcdctlOn(const node::NodeKind& kind, const raftlog::Member& member);
 
-// What holds back whoever would undo the rescue; empty: nothing has to.
+// Returns the distribution's steps for the first of the others, and what differs for the rest.
+Steps BringBack(const raftlog::Member& survivor, const std::vector<raftlog::Member>& others,
+                const node::NodeKind& kind);
+// Returns the command that keeps a controller from undoing the rescue, or an empty string.
 std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Member>& removed);
-// `starts_itself`: what starts etcd here tries again and again.
-std::string StartStep(const node::NodeKind& kind, bool starts_itself);
-// Starting one member of a StatefulSet asks for its number, N: that of etcd-1 is 1.
-std::string WithNumber(std::string step, std::string_view member);
-// Of a disk that goes back to its node.
-std::string StartNodeStep(const node::NodeKind& kind);
+
+// The following steps are about the etcd of this node. In a StatefulSet, starting and stopping scale
+// the whole set, and the member's name gives the ordinal of its pod.
+
+// `starts_itself`: a supervisor keeps trying to start etcd, so the step is to wait.
+Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name);
+// For a disk that goes back to its node.
+Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name);
+Steps StopStep(const node::NodeKind& kind);
+Steps RestartStep(const node::NodeKind& kind);
+
+// Adds the steps to an answer, under one label. Commands, and the instructions among them, are not
+// wrapped.
+void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines);
+// Adds a numbered list under the label "next".
+void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& lines);
 
 }  // namespace rescue::report

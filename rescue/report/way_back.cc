@@ -1,5 +1,6 @@
 #include "rescue/report/way_back.h"
 
+#include "rescue/base/step_list.h"
 #include "rescue/etcd/plan/json.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/replace_member.h"
@@ -24,35 +25,34 @@ bool IsSilent(const MemberNow& each) {
 bool Hangs(const MemberNow& each) { return !each.here && each.presence == Presence::kAccepts; }
 bool Serves(const MemberNow& each) { return each.presence == Presence::kServes; }
 
-// Returns the commands that join a member to the survivor.
-std::string JoinCommands(const WayBack& way, const Member& survivor, const Member& member) {
-  const node::NodeKind& kind = *way.kind;
-  std::string rejoin = RejoinCommands(kind, survivor, {member});
-  if (kind.others.empty()) return rejoin;
-  const std::string own = BringBack(survivor, {member}, kind);
-  return rejoin.empty() ? own
-                        : fmt::format("{}\nfor a new or reinstalled machine:\n{}", rejoin, own);
+Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
+              const Member& member) {
+  Steps steps = {Heading(std::move(heading))};
+  Append(steps, JoinSteps(*way.kind, survivor, {member}, /*is_detailed=*/true));
+  return steps;
 }
 
 // A member was added and has not started, perhaps because of a typo in its address.
-std::string FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& added) {
+Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& added) {
   const std::string name = NameOf(added.member);
   // Without quorum, etcd can neither remove that member nor let it join again.
   if (!way.diagnosis.serves) {
-    return fmt::format(
-        "start the newly added voting member {}; if that member cannot be started:\n{}", name,
-        way.plan);
+    return {{.sentence = fmt::format(
+                 "start the newly added voting member {}; if that member cannot be started", name),
+             .command = way.plan,
+             .action = Action::kPlan}};
   }
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
-  std::string step = fmt::format("{} was added and has not started:\n{}", name,
-                                 JoinCommands(way, survivor, member));
-  if (!added.member.name.empty() || !way.kind->compacts) return step;
-  return fmt::format(
-      "{}\n"
-      "if the member cannot be started at that address:\n"
-      "{}{} member remove {}",
-      step, kHere, way.etcdctl, raftlog::FormatMemberId(added.member.id));
+  Steps steps = JoinOne(name + " was added and has not started", way, survivor, member);
+  if (!added.member.name.empty() || !way.kind->compacts) return steps;
+  steps.push_back({.sentence = "if the member cannot be started at that address",
+                   .command = fmt::format("{} member remove {}", way.etcdctl,
+                                          raftlog::FormatMemberId(added.member.id)),
+                   .place = StepPlace::Here(),
+                   .action = Action::kRemoveMember,
+                   .members = {name}});
+  return steps;
 }
 
 // Whether the diagnosis has to be acted on before members can come back.
@@ -73,31 +73,34 @@ bool FollowsDiagnosis(const WayBack& way) {
 
 }  // namespace
 
-std::string NextStep(const WayBack& way) {
+Steps NextStep(const WayBack& way) {
   const auto here = Where(way, [](const auto& each) { return each.here; });
   const Member survivor = here.empty() ? Member() : here.front();
-  if (FollowsDiagnosis(way)) return way.diagnosis.first().next;
+  if (FollowsDiagnosis(way)) return FromStoredText(way.diagnosis.first().next);
   if (way.diagnosis.serves && !way.api_server.empty()) return way.api_server;
   if (const MemberNow* const joining = FindJoining(way)) return FinishJoin(way, survivor, *joining);
   const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
   if (!learners.empty()) {
     const std::string name = NameOf(learners.front());
-    if (!Rejoins(*way.kind))
-      return fmt::format(
-          "wait until {} has caught up; it is then promoted to a voting member automatically",
-          name);
-    return fmt::format(
-        "promote {} to a voting member:\n"
-        "{}{} member promote {}",
-        name, kHere, way.etcdctl, raftlog::FormatMemberId(learners.front().id));
+    if (!Rejoins(*way.kind)) {
+      return {
+          {.sentence = fmt::format(
+               "wait until {} has caught up; it is then promoted to a voting member automatically",
+               name),
+           .action = Action::kWait}};
+    }
+    return {{.sentence = fmt::format("promote {} to a voting member", name),
+             .command = fmt::format("{} member promote {}", way.etcdctl,
+                                    raftlog::FormatMemberId(learners.front().id)),
+             .place = StepPlace::Here()}};
   }
   if (way.missing.empty()) return {};
   const Member& first = way.missing.front();
   // Whose a backup was, nobody may know.
   const bool perhaps = first.peer_urls.empty() && way.members.size() == 1;
-  return fmt::format("bring {} back{}:\n{}", NameOf(first),
-                     perhaps ? ", if the cluster had other members" : "",
-                     JoinCommands(way, survivor, first));
+  return JoinOne(fmt::format("bring {} back{}", NameOf(first),
+                             perhaps ? ", if the cluster had other members" : ""),
+                 way, survivor, first);
 }
 
 std::vector<AnswerLine> Answer(const WayBack& way) {
@@ -113,7 +116,7 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   }
   const std::size_t voters = names[false].size();
   const std::size_t all = way.members.size() + way.missing.size();
-  const std::string step = NextStep(way);
+  const Steps step = NextStep(way);
   const causes::Cause& cause = way.diagnosis.first();
   const bool follows_diagnosis = FollowsDiagnosis(way);
   std::vector<AnswerLine> lines;
@@ -142,7 +145,7 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   if (follows_diagnosis) {
     SayCure(cause, lines);
   } else if (!step.empty()) {
-    SayStep("next", step, lines);
+    SaySteps("next", step, lines);
   }
   return lines;
 }
@@ -157,10 +160,11 @@ nlohmann::json ToJson(const WayBack& way) {
   }
   nlohmann::json missing = nlohmann::json::array();
   for (const Member& member : way.missing) missing.push_back(etcd::ToJson(member));
-  const std::string step = NextStep(way);
+  const Steps step = NextStep(way);
   return {{"certificates", way.expired},   {"members", std::move(members)},
           {"missing", std::move(missing)}, {"runs", way.runs},
-          {"done", step.empty()},          {"step", step}};
+          {"done", step.empty()},          {"step", TextOf(step)},
+          {"steps", rescue::ToJson(step)}};
 }
 
 }  // namespace rescue::report

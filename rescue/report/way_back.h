@@ -39,13 +39,13 @@ struct WayBack {
   bool runs = false;                 // an etcd, on this data
   causes::Diagnosis diagnosis;       // if it names an outage, its cure comes before the way back
   std::vector<std::string> expired;  // certificates, a sentence each
-  std::string api_server;            // the step that ends its back-off, if it is in one
+  Steps api_server;                  // the step that ends its back-off, if it is in one
   std::string etcdctl;               // for the local etcd, up to the verb
   std::string plan;                  // "etcd-rescue plan /var/lib/etcd"
 };
 
-// The next step, in the form of NextSteps; empty when nothing is left to do.
-std::string NextStep(const WayBack& way);
+// Returns the next item of work; it is empty when nothing is left to do.
+Steps NextStep(const WayBack& way);
 std::vector<AnswerLine> Answer(const WayBack& way);
 nlohmann::json ToJson(const WayBack& way);
 

@@ -39,10 +39,26 @@ std::string Said(const WayBack& way) {
 }
 
 TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
-  const std::string start = StartStep(node::KindOf("gardener"), false);
-  CHECK(WithNumber(start, "etcd-main-12").ends_with(R"("ordinals":{"start":12}}}')"));
-  CHECK(WithNumber(start, "cp") == start);
-  CHECK(WithNumber("wait for NAME", "etcd-1") == "wait for NAME");
+  const auto start = [](std::string_view kind, std::string_view member) {
+    return TextOf(StartStep(node::KindOf(kind), false, member));
+  };
+  CHECK(start("gardener", "etcd-main-12").ends_with(R"("ordinals":{"start":12}}}')"));
+  CHECK(start("gardener", "cp").ends_with(R"("ordinals":{"start":N}}}')"));
+  // The volumes to delete are those of the lost members, never the survivor's.
+  CHECK_FALSE(start("kubermatic", "etcd-1").contains("data-etcd-1"));
+}
+
+TEST_CASE("StartingAndStoppingAreKnownByTheirAction") {
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    INFO(kind.name);
+    CHECK(StartStep(kind, false, "m1").front().action ==
+          (kind.name == "talos" ? Action::kWait : Action::kStart));
+    CHECK(StartStep(kind, true, "m1").front().action == Action::kWait);
+    CHECK(StopStep(kind).front().action == Action::kStop);
+    CHECK(RestartStep(kind).front().action == Action::kRestart);
+  }
+  CHECK(TextOf(StopStep(node::KindOf("debian"))) == "stop etcd: systemctl stop etcd");
+  CHECK(StopStep(node::KindOf("talos")).front().command.empty());
 }
 
 TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
@@ -56,10 +72,12 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
   way.missing.erase(way.missing.begin());
   MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, Presence::kNobody);
   m2.member.is_learner = true;
-  CHECK(NextStep(way).starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
+  CHECK(TextOf(NextStep(way))
+            .starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
   m2.started = true;
   m2.presence = Presence::kServes;
-  CHECK(NextStep(way) == "promote m2 to a voting member:\nhere:  etcdctl member promote a2");
+  CHECK(TextOf(NextStep(way)) ==
+        "promote m2 to a voting member:\nhere:  etcdctl member promote a2");
   m2.member.is_learner = false;
   CHECK_THAT(Said(way), ContainsSubstring("2 of 3 voting members.\n") &&
                             ContainsSubstring("on m3: etcd-rescue rejoin "));
@@ -70,7 +88,7 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
 }
 
 TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
-  const std::string step = NextStep(Rescued("kubeadm"));
+  const std::string step = TextOf(NextStep(Rescued("kubeadm")));
   CHECK(step.starts_with(
       "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
       "there: kubeadm reset -f\nhere:  kubectl "
@@ -86,13 +104,14 @@ TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
   WayBack way = Rescued();
   way.members.push_back({{0xa9, "", {"http://10.0.0.22:2380"}, {}, true}, false, false, {}, "m2"});
   way.missing.erase(way.missing.begin());
-  CHECK(NextStep(way).starts_with("http://10.0.0.22:2380 was added and has not started:\non m2: "));
-  CHECK(NextStep(way).ends_with("at that address:\nhere:  etcdctl member remove a9"));
+  CHECK(TextOf(NextStep(way))
+            .starts_with("http://10.0.0.22:2380 was added and has not started:\non m2: "));
+  CHECK(TextOf(NextStep(way)).ends_with("at that address:\nhere:  etcdctl member remove a9"));
   // A voter: nothing can be written any more, its removal neither.
   way.members.back().member.is_learner = false;
   way.diagnosis.causes = {{.code = "member-never-started"}};
   way.diagnosis.serves = false;
-  CHECK(NextStep(way).ends_with(":\netcd-rescue plan /var/lib/etcd"));
+  CHECK(TextOf(NextStep(way)).ends_with(":\netcd-rescue plan /var/lib/etcd"));
 }
 
 TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
@@ -130,8 +149,8 @@ TEST_CASE("AWarningDoesNotHoldUpTheWayBack") {
 
 TEST_CASE("TheBackOffOfTheApiServerIsEndedBeforeMembersComeBack") {
   WayBack way = Rescued("kubeadm");
-  way.api_server = "restart kubelet";
-  CHECK(NextStep(way) == "restart kubelet");
+  way.api_server = {{.sentence = "restart kubelet"}};
+  CHECK(TextOf(NextStep(way)) == "restart kubelet");
 }
 
 TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
@@ -142,14 +161,31 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
   const node::NodeKind& kind =
       WithUser(node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
   CHECK(
-      CompactionStep(kind, self, {other}, 81) ==
+      TextOf(CompactionStep(kind, self, {other}, 81)) ==
       "free space in the database, so that etcd accepts writes again:\n"
       "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
       "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
-      "here:  etcdctl defrag --cluster --command-timeout=10m\n"
+      "here:  etcdctl defrag --endpoints=http://10.0.0.2:2379 --command-timeout=10m\n"
       "here:  etcdctl alarm disarm");
   other.client_urls = self.client_urls;
-  CHECK(CompactionStep(kind, self, {other}, 81).contains("the same defrag on every other member"));
+  CHECK(TextOf(CompactionStep(kind, self, {other}, 81)).contains("\non m2: run the same defrag\n"));
+}
+
+TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
+  const auto defrag = [](std::string_view kind, const char* own_url) {
+    raftlog::Member self = Numbered(1);
+    raftlog::Member other = Numbered(2);
+    self.client_urls = {own_url};
+    other.client_urls = {"http://127.0.0.1:2379", "http://10.0.0.2:2379"};
+    return TextOf(CompactionStep(node::KindOf(kind), self, {other}, 0));
+  };
+  CHECK_THAT(defrag("k3s", "http://10.0.0.1:2379"),
+             ContainsSubstring("defrag --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
+  CHECK_THAT(
+      defrag("bare", "http://127.0.0.1:4001"),
+      ContainsSubstring("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001,http://10.0.0.2:2379 etcdctl"));
+  CHECK_THAT(defrag("rke", "http://10.0.0.1:2379"),
+             ContainsSubstring("on m2: run the same defrag"));
 }
 
 // What a shell does more with than to pass it on.
@@ -191,14 +227,14 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
       CHECK_FALSE(DoneByShell(step).contains("pwned"));
       CHECK_FALSE(step.contains(" --$"));
     };
-    check(NextStep(way));
+    check(TextOf(NextStep(way)));
     check("\n" + HoldBack(*way.kind, way.missing));
-    check("\n" + StartStep(*way.kind, false));
-    check("\n" + CompactionStep(*way.kind, way.members.front().member, way.missing, 81));
+    check("\n" + TextOf(StartStep(*way.kind, false, "")));
+    check("\n" + TextOf(CompactionStep(*way.kind, way.members.front().member, way.missing, 81)));
     way.members.push_back({way.missing.front(), false, false, Presence::kNobody});
-    check(NextStep(way));
+    check(TextOf(NextStep(way)));
     way.members.back().started = true;
-    check(NextStep(way));
+    check(TextOf(NextStep(way)));
   }
 }
 

@@ -66,10 +66,10 @@ Result<std::string> FollowAddress(const datadir::Target& target, const etcd::Fin
   const node::Address address = node::CompareAddress(*etcd, name, urls);
   if (address == node::Address::kSame) return std::string();
   const auto where = etcd->where.find("initial-advertise-peer-urls");
-  std::string differ =
-      fmt::format("the member's peer URL is now {} ({}), but was {}", fmt::join(now, ","),
-                  where == etcd->where.end() ? "from the node's configuration" : where->second,
-                  fmt::join(urls, ","));
+  std::string differ = fmt::format(
+      "the member's peer URL is now {} ({}), but was {}", fmt::join(now, ","),
+      where == etcd->where.end() ? "from the node's configuration" : where->second.Text(),
+      fmt::join(urls, ","));
   if (address == node::Address::kUnclear) {
     return Fail(ErrorKind::kRefused, "address-unclear",
                 fmt::format("cannot tell which peer URL other members should use: {}", differ),
@@ -111,6 +111,7 @@ Error WithAdvice(const Context& context, Error error) {
   if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
   const auto& way = advice->alternatives[*advice->recommended];
   error.hint = fmt::format("use {} instead (loses {})", way.flags, etcd::Describe(way.loss));
+  error.retry = way.retry;
   return error;
 }
 

@@ -191,17 +191,16 @@ constexpr Option kOptions[] = {
      "with --from, restore only up to this revision",
      [](Request& request) -> Slot { return &request.change.backup.content.to_revision; }},
     {"accept-hash-mismatch", "backup.accept-hash-mismatch", "", kAnyBackup | kForExperts,
-     "with --from, accept a snapshot whose checksum is zero or wrong, if its structure is intact; "
-     "at worst, its values were corrupted by a failing disk or tampered with",
-     [](Request& request) -> Slot { return &request.change.backup.content.accept_hash_mismatch; }},
+     "with --from, accept a snapshot whose checksum is zero or wrong, if its structure is intact",
+     [](Request& request) -> Slot { return &request.change.backup.content.accept_hash_mismatch; },
+     "", "its values were corrupted by a failing disk or tampered with"},
     {"accept-cut-tail", "accept-cut-tail", "", kExpertsPlan,
-     "truncate a corrupt last WAL record that would stop etcd from starting; at worst, an "
-     "acknowledged write is removed and remains only in the undo journal",
-     [](Request& request) -> Slot { return &request.change.options.accept_cut_tail; }},
-    {"accept-loss", "accept-loss", "", kOfPlan,
-     "accept the data loss that the plan reports; at worst, all keys on corrupt pages and all "
-     "writes that exist only in the WAL are lost",
-     [](Request& request) -> Slot { return &request.change.options.accept_loss; }},
+     "truncate a corrupt last WAL record that would stop etcd from starting",
+     [](Request& request) -> Slot { return &request.change.options.accept_cut_tail; }, "",
+     "an acknowledged write is removed and remains only in the undo journal"},
+    {"accept-loss", "accept-loss", "", kOfPlan, "accept the data loss that the plan reports",
+     [](Request& request) -> Slot { return &request.change.options.accept_loss; }, "",
+     "all keys on corrupt pages and all writes that exist only in the WAL are lost"},
     {"no-take-over", "", "", kExpertsPlan,
      "fail if etcd is running; by default, an etcd with no connected peer is killed with SIGKILL "
      "before the data is changed",
@@ -216,10 +215,9 @@ constexpr Option kOptions[] = {
 
 }  // namespace
 
-std::string_view Option::WorstCase() const {
-  constexpr std::string_view kAtWorst = "; at worst, ";
-  const auto at = help.find(kAtWorst);
-  return at == std::string_view::npos ? "" : help.substr(at + kAtWorst.size());
+std::string Option::Help() const {
+  if (worst_case.empty()) return std::string(description);
+  return fmt::format("{}; at worst, {}", description, worst_case);
 }
 
 std::span<const Option> AllOptions() { return kOptions; }

@@ -69,13 +69,13 @@ struct Option {
   std::string_view field;  // of a job; "backup.from" is in its object "backup"; empty: jobs lack it
   std::string_view value;  // what the help calls it; "" for flags and words
   unsigned kinds;
-  // One line; of what overrides a refusal, it ends with "at worst, ...".
-  std::string_view help;
+  std::string_view description;  // one line
   Slot (*slot)(Request& request);
   std::string_view field_help = {};  // of the field, when a job says it in another way
+  std::string_view worst_case = {};  // of an option that overrides a refusal
 
   bool Is(unsigned any_of) const { return (kinds & any_of) != 0; }
-  std::string_view WorstCase() const;  // "" of all others
+  std::string Help() const;  // the description, with the worst case
 };
 std::span<const Option> AllOptions();
 

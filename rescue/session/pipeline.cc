@@ -207,11 +207,7 @@ void AddWarnings(const Context& context, const datadir::Target& target,
   outcome.lasting_warnings =
       live::CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
   std::ranges::copy(outcome.lasting_warnings, std::back_inserter(warnings));
-  // An alarm that the rescue leaves set keeps etcd from serving afterwards.
-  std::ranges::copy_if(
-      warnings, std::back_inserter(outcome.lasting_warnings), [](const std::string& warning) {
-        return warning.contains("etcdctl alarm disarm") && !warning.contains("NOSPACE");
-      });
+  std::ranges::copy(outcome.plan->lasting_warnings, std::back_inserter(outcome.lasting_warnings));
   outcome.members_warning.clear();
   if (alive) outcome.not_responding = alive->not_responding;
   if (alive && !alive->refusal) {

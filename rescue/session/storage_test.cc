@@ -283,7 +283,7 @@ TEST_CASE("ClusterApiIsToldWhichClusterToLeaveAlone") {
   REQUIRE(writer.Finish());
   const std::string_view command = "kubectl -n prod patch clusters.cluster.x-k8s.io shop --type";
   CHECK(node.Open()->places.kind->hold_back.starts_with(command));
-  CHECK(node.Open()->places.kind->others.contains(command));
+  CHECK(TextOf(node.Open()->places.kind->others).contains(command));
 }
 
 TEST_CASE("TheLogIsFoundAnywhereOnTheVolume") {

@@ -136,8 +136,8 @@ class OtherNode {
 std::string WhatToGive(const FoundDisk& found) {
   return secret::IsTalosVolume(found.partition)
              ? "provide the machine's UUID (see the hypervisor or `dmidecode -s system-uuid`), or "
-               "the passphrase from its configuration: --passphrase-file FILE ('-' prompts for it)"
-             : "provide the disk's passphrase: --passphrase-file FILE ('-' prompts for it)";
+               "the passphrase from its configuration"
+             : "provide the disk's passphrase";
 }
 
 Result<Unlocked> OfOtherNode(const DiskRequest& request, const FoundDisk& found,
@@ -149,7 +149,10 @@ Result<Unlocked> OfOtherNode(const DiskRequest& request, const FoundDisk& found,
     if (unlocked) return unlocked;
     const bool wrong = unlocked.error().code == "wrong-secret";
     if (wrong) RETURN_IF_ERROR(disk::CheckKeysAreKnown(found, header));
-    if (wrong || unlocked.error().code == "no-secret") unlocked.error().hint = WhatToGive(found);
+    if (Error& error = unlocked.error(); wrong || error.code == "no-secret") {
+      error.steps = {{.sentence = WhatToGive(found)}};
+      error.hint = WhatToGive(found) + ": --passphrase-file FILE ('-' prompts for it)";
+    }
     return unlocked;
   };
   Result<Unlocked> unlocked = Fail(ErrorKind::kCannotUnlock, "no-secret", "");

@@ -76,8 +76,9 @@ template <typename Act>
 Status ForEachField(Job& job, const Act& act) {
   for (const session::Option& option : session::AllOptions()) {
     if (option.field.empty()) continue;
-    const std::string_view help = option.field_help.empty() ? option.help : option.field_help;
-    RETURN_IF_ERROR(act(option.field, std::string(help), option.slot(job.request)));
+    const std::string help =
+        option.field_help.empty() ? option.Help() : std::string(option.field_help);
+    RETURN_IF_ERROR(act(option.field, help, option.slot(job.request)));
   }
   for (const JobField& field : kJobFields) {
     if (field.field.starts_with("seal.") && !job.seal) continue;

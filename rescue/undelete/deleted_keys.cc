@@ -80,15 +80,6 @@ Result<std::string> ValueFiles::Write(ByteView value) {
   }
 }
 
-std::string WithStandardInput(std::string etcdctl) {
-  constexpr std::string_view kExec = " exec ";
-  const std::size_t at = etcdctl.find(kExec);
-  // ctr always passes it on; crictl and docker need -i.
-  if (at != std::string::npos && !etcdctl.starts_with("ctr "))
-    etcdctl.insert(at + kExec.size(), "-i ");
-  return etcdctl;
-}
-
 bool IsStoredSecret(std::string_view key, ByteView value) {
   const bool is_object = AsText(value).starts_with("k8s");
   if (key.contains("/secrets/") && (is_object || kubernetes::IsObjectKey(key))) return true;

@@ -22,9 +22,6 @@ class ValueFiles {
   std::size_t number_ = 0;
 };
 
-// Returns an etcdctl command that receives standard input, also if it runs in a container.
-std::string WithStandardInput(std::string etcdctl);
-
 // Returns whether a stored value is a Kubernetes Secret.
 bool IsStoredSecret(std::string_view key, ByteView value);
 

@@ -51,12 +51,6 @@ TEST_CASE("ValueFilesReuseEqualFilesAndOverwriteNone") {
   CHECK(AsText(ReadWhole(directory, "0001", 10).value()) == "one");
 }
 
-TEST_CASE("EtcdctlInAContainerReceivesTheValue") {
-  CHECK(WithStandardInput("docker exec etcd etcdctl") == "docker exec -i etcd etcdctl");
-  CHECK(WithStandardInput("ctr t exec c etcdctl") == "ctr t exec c etcdctl");
-  CHECK(WithStandardInput("etcdctl") == "etcdctl");
-}
-
 TEST_CASE("ASecretIsRecognizedBelowAnyPrefix") {
   CHECK(IsStoredSecret("/tenant/secrets/a/b", AsBytes("k8s:enc:aescbc:v1:a:")));
   CHECK(IsStoredSecret("/x", AsBytes(Protobuf("v1", "Secret", FieldOf(1, FieldOf(1, "a"))))));

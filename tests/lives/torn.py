@@ -195,10 +195,10 @@ def torn_copy(bench, workload, tear, name):
 def follow_plan(bench, data_dir):
     """Runs the command that `plan` prints. Returns its arguments and what the plan printed."""
     plan = bench.rescue.run("plan", data_dir)
-    if refusal := re.search(r"^next +etcd-rescue (plan .*)$", plan.stdout + plan.stderr, re.M):
+    if refusal := re.search(r"^(?:next|override) +etcd-rescue (plan .*)$", plan.stdout + plan.stderr, re.M):
         plan = bench.rescue.run(*shlex.split(refusal[1]))
     check(plan.status == 0, plan.describe())
-    command = re.search(r"^next +etcd-rescue (apply .*)$", plan.stdout, re.M)
+    command = re.search(r"^(?:next|override) +etcd-rescue (apply .*)$", plan.stdout, re.M)
     if not command:
         check("nothing to do" in plan.stdout and not re.search("^lost ", plan.stdout, re.M), plan.stdout)
         return [], plan.stdout

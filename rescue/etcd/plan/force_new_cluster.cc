@@ -270,7 +270,7 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const AlarmAt* const next = findings.NextAlarm();
   if (next != nullptr && !options.clear_alarms &&
       !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
-    plan.warnings.push_back(
+    plan.AddLastingWarning(
         fmt::format("WAL entry {} raises an alarm when etcd starts: check it with `etcdctl alarm "
                     "list` and clear it with `etcdctl alarm disarm`",
                     next->index));

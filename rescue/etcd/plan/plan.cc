@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "rescue/base/step_list.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/plan/loss.h"
@@ -253,15 +254,16 @@ PlanOptions OptionsFor(const Candidate& candidate, const PlanOptions& base) {
   return options;
 }
 
-std::string FlagsFor(const PlanOptions& options, const PlanOptions& base) {
-  std::string flags = fmt::format("--strategy {}", Name(options.strategy));
-  if (options.keep_ids) flags += " --keep-ids";
-  if (options.accept_cut_tail && !base.accept_cut_tail) flags += " --accept-cut-tail";
-  if (options.accept_loss && !base.accept_loss) flags += " --accept-loss";
+// Returns the command-line options that turn `base` into `options`.
+std::vector<RetryOption> RetryFor(const PlanOptions& options, const PlanOptions& base) {
+  std::vector<RetryOption> retry = {{"--strategy", std::string(Name(options.strategy))}};
+  if (options.keep_ids) retry.push_back({"--keep-ids"});
+  if (options.accept_cut_tail && !base.accept_cut_tail) retry.push_back({"--accept-cut-tail"});
+  if (options.accept_loss && !base.accept_loss) retry.push_back({"--accept-loss"});
   for (const std::string& code : options.accepted) {
-    if (!base.accepted.contains(code)) flags += " --accept " + code;
+    if (!base.accepted.contains(code)) retry.push_back({"--accept", code});
   }
-  return flags;
+  return retry;
 }
 
 // Plans; where only the operator's word is missing, plans again as if it were given.
@@ -289,7 +291,8 @@ Alternative Try(const FileView& data, const Findings& findings, const PlanOption
   }
   // Of a strategy that is impossible here nothing can be accepted.
   if (!plan) options.accepted = base.accepted;
-  alternative.flags = FlagsFor(options, base);
+  alternative.retry = RetryFor(options, base);
+  alternative.flags = FormatOptions(alternative.retry);
   if (plan) {
     alternative.loss = plan->loss;
     alternative.lost = plan->lost;
@@ -483,6 +486,7 @@ Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Pla
   if (advice.recommended) {
     const Alternative& way = advice.alternatives[*advice.recommended];
     error.hint = fmt::format("use {} instead (loses {})", way.flags, Describe(way.loss));
+    error.retry = way.retry;
   }
   return Fail(std::move(error));
 }

@@ -186,8 +186,13 @@ struct Plan {
   std::vector<std::string> lost;
   std::vector<std::string> lost_details;  // if `lost` is a summary
   std::vector<std::string> warnings;
+  std::vector<std::string> lasting_warnings;  // those of them that still apply after the change
   std::string at_risk;  // What may be lost although `loss` is none, for the main screen.
 
+  void AddLastingWarning(const std::string& text) {
+    warnings.push_back(text);
+    lasting_warnings.push_back(text);
+  }
   bool nothing_to_do() const { return edits.empty(); }
   // The member's own database is replaced by a compacted one.
   bool compacts_database() const { return compaction && !compaction->old_files.empty(); }
@@ -243,8 +248,13 @@ struct Alternative {
   Loss loss;
   std::vector<std::string> lost;  // one line each
   bool needs_acceptance = false;  // the flags hold an --accept-... that the operator did not give
+  std::vector<RetryOption> retry = {};  // `flags` as values
 
   bool possible() const { return !error; }
+  // Whether apply takes this way without any further option.
+  bool is_default() const {
+    return options.strategy == Strategy::kForceNewCluster && !needs_acceptance;
+  }
 };
 
 struct Advice {

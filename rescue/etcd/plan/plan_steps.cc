@@ -562,7 +562,7 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
         "space and run `etcdctl alarm disarm`");
   }
   if (!options.clear_alarms && !std::ranges::all_of(backend.alarms, no_space)) {
-    plan.warnings.emplace_back(
+    plan.AddLastingWarning(
         "the CORRUPT alarm stays set and blocks all requests: add --clear-alarms, or run `etcdctl "
         "alarm disarm` after etcd starts");
   }
