@@ -43,7 +43,15 @@ Status CheckWitnesses(const FileView& data, const JournalPlan& plan, std::size_t
   const auto names = NameEdits(plan.edits);
   for (const After& witness : plan.witnesses) {
     const auto path = LaterPath(names, 0, step, witness.path);
-    if (path) RETURN_IF_ERROR(CheckWitness(data, witness, *path));
+    if (!path) continue;
+    RETURN_IF_ERROR(CheckWitness(data, witness, *path));
+    // An empty database has no content to compare, and etcd starts on it until a rebuild moves it.
+    if (step > 0 || witness.size > 0 || std::ranges::contains(plan.former, *path, &Former::path)) {
+      continue;
+    }
+    const auto status = data.Stat(*path);
+    if (!status && !IsNotFound(status.error())) return Fail(status.error());
+    if (status && status->size > 0) return Changed(*path, "was empty before the change");
   }
   return {};
 }

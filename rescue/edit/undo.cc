@@ -40,10 +40,36 @@ struct Reverse {
   }
 };
 
+// Restores the headers that were overwritten after name edit number `step`, and before the next one.
+// A header such as a meta page decides which state of its file counts, and that state must fit the
+// names at every moment: etcd may be started after the undo has been killed.
+Status ReverseHeaders(FileSystem& data, const Journal& journal, std::size_t step) {
+  const JournalPlan& plan = journal.plan;
+  const auto names = NameEdits(plan.edits);
+  std::size_t done = names.size();
+  for (const Edit& edit : plan.edits | std::views::reverse) {
+    if (ChangesNames(edit)) --done;
+    const auto* write = std::get_if<WriteRange>(&edit);
+    if (done != step || write == nullptr || write->bytes.size() > kShortPieceBytes) continue;
+    const auto former = FormerPath(names, step, write->path);
+    for (const SavedPiece& piece : journal.saved) {
+      const Former& file = plan.former[piece.former];
+      const bool is_its_piece = former == file.path && piece.offset == write->offset &&
+                                piece.length == write->bytes.size();
+      if (!is_its_piece || piece.offset + piece.length > file.min_size) continue;
+      const Bytes original = piece.zero ? Bytes(write->bytes.size()) : piece.short_content;
+      RETURN_IF_ERROR(data.WriteAt(write->path, piece.offset, original));
+      RETURN_IF_ERROR(data.SyncFile(write->path));
+    }
+  }
+  return {};
+}
+
 Status ReverseNames(FileSystem& data, JournalFile& file, std::size_t step) {
   const JournalPlan& plan = file.journal.plan;
   const auto names = NameEdits(plan.edits);
   while (step > 0) {
+    RETURN_IF_ERROR(ReverseHeaders(data, file.journal, step));
     const Edit& edit = *names[step - 1];
     bool directory = false;
     if (const auto* remove = std::get_if<Remove>(&edit)) {
@@ -233,11 +259,14 @@ Result<std::size_t> FindStep(const FileView& data, const Journal& journal) {
 
 Result<NamesLeft> FindNamesLeft(const FileView& data, const Journal& journal) {
   const JournalPlan& plan = journal.plan;
-  if (journal.undoing) return NamesLeft();
   ASSIGN_OR_RETURN(const std::string now, NamesNow(data, plan.paths));
   std::size_t step = journal.step;
-  const std::size_t last = LastDistinguishableStep(journal);
-  while (step < last && plan.steps[step] != now) ++step;
+  if (journal.undoing) {
+    if (step > 0 && plan.steps[step] != now) --step;
+  } else {
+    const std::size_t last = LastDistinguishableStep(journal);
+    while (step < last && plan.steps[step] != now) ++step;
+  }
   if (plan.steps[step] != now) return NamesLeft();
   NamesLeft left;
   for (const Edit& edit : plan.edits) {

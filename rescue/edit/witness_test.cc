@@ -167,10 +167,12 @@ TEST_CASE("WhatWasBuiltBesideAUsedMemberIsTakenAway") {
 }
 
 TEST_CASE("UndoNeverChangesWhatEtcdWroteAfterAKill") {
-  const std::string kind = GENERATE("from", "both meta pages", "long WAL", "rebuild");
+  const std::string kind =
+      GENERATE("from", "both meta pages", "long WAL", "rebuild", "empty database");
   const bool kills_undo = GENERATE(false, true);
   CAPTURE(kind, kills_undo);
   MemoryFileSystem member = Member(1);
+  if (kind == "empty database") REQUIRE(member.Truncate("member/snap/db", 0));
   MemoryFileSystem first_journals;
   const auto apply = [&](FileSystem& data, FileSystem& journals) {
     testing::PatternBuilder builder;
@@ -195,6 +197,24 @@ TEST_CASE("UndoNeverChangesWhatEtcdWroteAfterAKill") {
     }
   });
   CHECK(starts > 5);
+}
+
+TEST_CASE("UndoRestoresAMetaPageBeforeItLiftsTheGuard") {
+  MemoryFileSystem member = Member(1);
+  MemoryFileSystem first_journals;
+  const auto original = TreeOf(member).at("member/snap/db").content;
+  testing::PatternBuilder builder;
+  REQUIRE(Apply(member, first_journals, kJournals, PlanOfKind("long WAL"), "", &builder));
+  const auto undo = [](FileSystem& data, FileSystem& journals) {
+    (void)Undo(data, journals, kJournals);
+  };
+  bool was_guarded = false;
+  KillEverywhere(member, first_journals, undo, [&](auto& data, auto& /*journals*/) {
+    const bool is_guarded = data.Stat(kGuardedSegment).has_value();
+    if (was_guarded && !is_guarded) CHECK((TreeOf(data).at("member/snap/db").content == original));
+    was_guarded = was_guarded || is_guarded;
+  });
+  CHECK(was_guarded);
 }
 
 TEST_CASE("AnUnfinishedSecondBuildIsTakenAway") {

@@ -59,7 +59,7 @@ def v2_in_new_snap_case(bench, version):
         cluster.fill("later")
     survivor.client.snapshot()  # commits the database
     cluster.lose(survivor)
-    plan = rescue_as_planned(cluster, survivor)
+    plan = rescue_as_planned(cluster, survivor, is_refused=True)
     check("v2 API" in plan and "--accept-loss" in plan, "the loss is not stated: " + plan)
     check_serves(cluster, survivor)
     return "the loss is stated"

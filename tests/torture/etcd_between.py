@@ -13,12 +13,14 @@ WRITES = ("mkdirat", "pwrite64", "renameat2", "ftruncate", "unlinkat", "fsync")
 MOST_POINTS = 60  # a long WAL is written in many pieces
 SECONDS = 60
 RESTORE = ["--strategy", "restore", *TOKEN]
+# This makes a plan for a single member append to the WAL, as one after quorum loss does.
+NEW_URL = ["--peer-url", "http://127.0.0.1:12380"]
 CHANGES = {
-    "force-new-cluster": ["--bump-revision", "1000"],
+    "force-new-cluster": ["--bump-revision", "1000", *NEW_URL],
     "restore": RESTORE,
     "restore-long-wal": RESTORE,
-    "rebuild": ["--strategy", "rebuild"],
-    "compact": ["--compact"],
+    "rebuild": ["--strategy", "rebuild", *NEW_URL],
+    "compact": ["--compact", *NEW_URL],
     "compact-restore": ["--compact", *RESTORE],
     "from": ["--from", "BACKUP", "--accept-loss", *TOKEN],
 }
