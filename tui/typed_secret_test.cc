@@ -37,8 +37,10 @@ TEST_CASE("AWrongPassphraseIsNoMatterForTheCommandLine") {
   story.model.setup.appliance = true;
   ToSecret(story);
   story.Unlock(kSecret);
-  story.FailNext({ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no",
-                  "provide the disk's passphrase: --passphrase-file FILE"});
+  Error wrong(ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no",
+              "provide the disk's passphrase: --passphrase-file FILE");
+  wrong.steps = {{.sentence = "provide the disk's passphrase"}};
+  story.FailNext(wrong);
   story.Work();
   CHECK(Says(story.model, "what next: provide the disk's passphrase"));
   CHECK_FALSE(Says(story.model, "--passphrase-file"));

@@ -57,11 +57,18 @@ TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {
 TEST_CASE("ACommandThatAcceptsAnythingIsNeverTheNextStep") {
   const Unpacked unpacked("3614-snap");
   std::vector<std::string> typed = {"apply", unpacked.data(), "--yes"};
-  SECTION("the option is added") { fs::remove_all(unpacked.data() + "/member/wal"); }
-  SECTION("the option was typed") { typed.insert(typed.end(), {"--accept-loss", "--keep-ids"}); }
+  SECTION("the option is added") {
+    const std::string path = unpacked.data() + "/member/wal/0000000000000000-0000000000000000.wal";
+    Bytes wal = rescue::testing::ReadFileBytes(path);
+    wal[AsText(wal).find_last_not_of('\0') - 2] ^= std::byte{0xff};  // in the last record
+    rescue::testing::WriteFileBytes(path, wal);
+  }
+  SECTION("the option was typed") {
+    typed.insert(typed.end(), {"--accept-cut-tail", "--keep-ids"});
+  }
   const auto refused = RunProgram(typed);
   INFO(refused.errors);
-  CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-loss"));
+  CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-cut-tail"));
   CHECK(refused.errors.contains("\noverride "));
   CHECK_FALSE(refused.errors.contains("\nnext "));
 }

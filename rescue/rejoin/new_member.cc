@@ -221,8 +221,8 @@ Result<std::size_t> NewMember::Verify() {
     return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
                 fmt::format("rejoin: the new member's hash differs from that of {}",
                             report::NameOf(reference.member)),
-                "one of the two members is corrupt: `etcdctl endpoint hashkv --cluster` shows "
-                "which members agree. Run rejoin on the member whose hash differs");
+                "one of the two members is corrupt: `etcdctl endpoint hashkv` on each running "
+                "member shows which members agree. Run rejoin on the member whose hash differs");
   }));
   return voters;
 }
