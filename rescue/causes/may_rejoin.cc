@@ -6,6 +6,7 @@ namespace rescue::causes {
 namespace {
 
 constexpr unsigned kFirstVersionWithLearners = 3004;
+constexpr unsigned kFirstVersionWithSeveralLearners = 3006;
 
 // An empty hint is taken from the first step.
 std::unexpected<Error> RefuseRejoin(std::string_view code, std::string_view reason,
@@ -282,8 +283,11 @@ Status CheckRoomForLearner(const RejoinFacts& facts) {
     return learner->member.name.empty() || learner->follows_leader.is_no();
   };
   const auto idle = std::ranges::find_if(learners, is_idle);
-  const std::optional<std::size_t> limit =
-      facts.cluster_version == kFirstVersionWithLearners ? 1 : facts.site.max_learners;
+  std::optional<std::size_t> limit = facts.site.max_learners;
+  if (!limit && facts.cluster_version != 0 &&
+      facts.cluster_version < kFirstVersionWithSeveralLearners) {
+    limit = 1;
+  }
   // A learner that is working may be a permanent one, for which the limit has been raised.
   const bool is_full = limit ? learners.size() >= *limit : idle != learners.end();
   const ClusterPeer* in_the_way = unstarted_voter;

@@ -49,6 +49,7 @@ std::string CountOfKeys(std::uint64_t count) {
 // Says how far the comparison with the cluster went.
 std::string DescribeComparison(const LostWrites& lost) {
   if (lost.cluster_has_everything()) return "the cluster has all of this member's writes";
+  if (lost.compared == 0) return "nothing: " + lost.gap;
   std::string text = lost.gap.empty() ? "all " + CountOfKeys(lost.compared)
                                       : fmt::format("{}; {}", CountOfKeys(lost.compared), lost.gap);
   if (lost.unproven == 0) return text;

@@ -12,20 +12,12 @@ constexpr std::chrono::seconds kToBecomeHealthy{45};
 // is a permanent one.
 constexpr std::chrono::seconds kToBePromoted{15};
 constexpr std::string_view kUnhealthy = "cluster-unhealthy";
-constexpr unsigned kFirstWithSeveralLearners = 3005;
 
 Result<bool> AskAgain(const Status& sent) {
   if (sent) return false;
   if (!EtcdSaid(sent.error(), "unhealthy cluster")) return Fail(sent.error());
   return Fail(ErrorKind::kOther, kUnhealthy,
               "etcd accepts no change until it has been connected to the other voters for 5 s");
-}
-
-// Nothing can listen on port 0.
-std::string UnreachableUrlLike(const std::string& peer_url) {
-  http::Server server = http::Server::Of(peer_url);
-  server.port = "0";
-  return (server.tls ? "https://" : "http://") + server.Authority();
 }
 
 }  // namespace
@@ -65,27 +57,8 @@ Status Membership::Repeat(const Attempt& attempt, bool with_survey) {
   }
 }
 
-// etcd does not tell its --max-learners. This adds a learner that nobody can reach, and removes it.
-Result<Fact> Membership::TryAnotherLearner(const Cluster& cluster) {
-  const std::vector urls = {UnreachableUrlLike(plan_.peer_urls.front())};
-  const auto is_trial = [&](const raftlog::Member& member) { return member.peer_urls == urls; };
-  const std::string& leader = cluster.leader().endpoint;
-  if (std::ranges::none_of(cluster.members, is_trial, &ClusterMember::member)) {
-    const Status added = client_.AddMember(leader, urls, /*is_learner=*/true);
-    if (!added && EtcdSaid(added.error(), "too many learner")) return Fact::No();
-    if (!added && EtcdSaid(added.error(), "unhealthy cluster")) return Fact::Unknown();
-    RETURN_IF_ERROR(added);
-  }
-  ASSIGN_OR_RETURN(const auto members, client_.ListMembers(leader));
-  for (const raftlog::Member& member : members) {
-    if (is_trial(member)) RETURN_IF_ERROR(client_.RemoveMember(leader, member.id));
-  }
-  return Fact::Yes();
-}
-
 Status Membership::WaitForTurn() {
   using Clock = std::chrono::steady_clock;
-  std::optional<std::size_t> learners_when_full;
   Clock::time_point last_joining = Clock::now();
   const auto attempt = [&](const Cluster& cluster) -> Result<bool> {
     // The operator may have taken a long time to answer.
@@ -103,25 +76,13 @@ Status Membership::WaitForTurn() {
     causes::RejoinFacts facts = GatherFacts(local_, cluster, cluster.Find(old_id()));
     facts.rejoin.clear();
     Status allowed = causes::MayRejoin(facts);
-    if (!allowed && allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
-    std::size_t learners = 0;
-    for (const causes::ClusterPeer& other : facts.others) {
-      if (other.member.is_learner) ++learners;
-      const bool is_joining =
-          other.member.name.empty() || (other.member.is_learner && !other.follows_leader.is_yes());
-      if (is_joining) last_joining = Clock::now();
-    }
-    if (learners > 0 && !facts.site.max_learners &&
-        facts.cluster_version >= kFirstWithSeveralLearners) {
-      Fact has_room = Fact::No();
-      if (learners != learners_when_full) {
-        ASSIGN_OR_RETURN(has_room, TryAnotherLearner(cluster));
-      }
-      if (has_room.is_no()) learners_when_full = learners;
-      facts.site.max_learners = has_room.is_yes() ? learners + 1 : learners;
-      allowed = causes::MayRejoin(facts);
-    }
     if (allowed) return true;
+    if (allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
+    const auto is_joining = [](const causes::ClusterPeer& other) {
+      return other.member.name.empty() ||
+             (other.member.is_learner && !other.follows_leader.is_yes());
+    };
+    if (std::ranges::any_of(facts.others, is_joining)) last_joining = Clock::now();
     Error& refusal = allowed.error();
     if (Clock::now() - last_joining < kToBePromoted) {
       return NotYet("waiting for another member to join; " + refusal.hint, refusal.steps);

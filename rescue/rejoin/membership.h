@@ -42,7 +42,6 @@ class Membership {
 
  private:
   Status DisarmFormerMembers(const Cluster& cluster);
-  Result<Fact> TryAnotherLearner(const Cluster& cluster);
   Error ExplainRefusedAddition(const Cluster& cluster, const Error& error) const;
   std::uint64_t old_id() const { return plan_.listed ? plan_.listed->id : 0; }
 

@@ -8,6 +8,8 @@ namespace {
 
 // Reading the WAL takes time, and the client port usually answers sooner.
 constexpr std::chrono::seconds kBetweenWalReads{2};
+// Without the bump, `apply` finds nothing to do on a single member.
+constexpr std::string_view kRestoreInPlace = "--strategy restore --keep-ids --bump-revision 1";
 constexpr int kTimesBehindToBelieve = 8;
 // An empty database is smaller, so a larger file is data from the leader.
 constexpr std::uint64_t kEmptyDatabaseBytes = 128 * kKiB;
@@ -39,9 +41,9 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
               fmt::format("rejoin: the Raft log of {} leads to revision {}, but its database is at "
                           "{}, as happens after --force-new-cluster",
                           leader, revision, leader_revision),
-              fmt::format("recover {} with `etcd-rescue apply --strategy restore`, which keeps its "
+              fmt::format("recover {} with `etcd-rescue apply {}`, which keeps its "
                           "database, then rejoin the other members",
-                          leader));
+                          leader, kRestoreInPlace));
   const StepPlace there = StepPlace::On(leader);
   const node::NodeKind& kind = *target.places.kind;
   const auto is_voter = [](const ClusterMember& each) { return !each.member.is_learner; };
@@ -62,7 +64,7 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
   const node::NodeKind& usual = node::KindOf(kind.name);
   error.steps = {
       step(usual.stop, "stop etcd", Action::kStop),
-      {.command = fmt::format("etcd-rescue apply {} --strategy restore", ShellWord(target.name)),
+      {.command = fmt::format("etcd-rescue apply {} {}", ShellWord(target.name), kRestoreInPlace),
        .place = there,
        .action = Action::kApply},
       step(usual.start, "start etcd", Action::kStart)};

@@ -14,11 +14,7 @@ class NewMember {
   // All references must outlive this object.
   NewMember(std::uint64_t id, const datadir::Target& target, EtcdClient& client,
             ClusterWatcher& watcher, Membership& membership)
-      : id_(id),
-        target_(target),
-        client_(client),
-        watcher_(watcher),
-        membership_(membership) {}
+      : id_(id), target_(target), client_(client), watcher_(watcher), membership_(membership) {}
 
   // Waits for it to catch up, and promotes it. Errors: "rejoin-timeout"; kVerificationFailed
   // kFalseVoter, "log-diverges", "quota-too-small".

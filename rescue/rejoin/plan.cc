@@ -64,6 +64,12 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id) continue;
     const std::string name = report::NameOf(each.member);
+    if (each.member.is_learner && cluster.FollowsLeader(each) && !local.site.max_learners) {
+      warnings.push_back(fmt::format(
+          "{} is a learner. Unless etcd's --max-learners allows another one, this member has to "
+          "wait until {} is promoted or removed",
+          name, name));
+    }
     if (each.member.is_learner || each.member.name.empty()) continue;
     if (IsFalseVoter(local, cluster, each.member)) {
       warnings.push_back(fmt::format(
@@ -188,8 +194,8 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.warnings = FindWarnings(local, cluster, own_id);
   if (const Status allowed = plan.continues ? Status() : causes::MayRejoin(facts); !allowed) {
     if (allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
-    plan.warnings.push_back(fmt::format(
-        "another member is joining, so this one may have to wait; {}", allowed.error().hint));
+    plan.warnings.push_back(
+        fmt::format("this member has to wait for another one to join; {}", allowed.error().hint));
   }
   if (plan.peer_urls.empty()) {
     return Fail(ErrorKind::kUsage, "no-peer-url",

@@ -48,7 +48,7 @@ Result<LostWrites> Rejoin::CompareWithCluster(const Cluster& cluster) {
   const bool was_learner = local.is_new && !local.roles.voters.contains(local.id);
   if (!local.has_data) return LostWrites();
   if (!machine_.findings || was_learner) {
-    return LostWrites{.keys = {}, .gap = "an earlier run has compared the old data"};
+    return LostWrites{.keys = {}, .gap = "an earlier run has replaced the old data"};
   }
   const std::string& leader = cluster.leader().endpoint;
   const ClusterKeys keys = {

@@ -321,6 +321,7 @@ def groups():
         {**of_each_version("wrong-data", rejoin_checks.wrong_data),
          **of_each_version("obstacles", rejoin_checks.obstacles),
          **of_each_version("only-copy", rejoin_checks.only_copy),
+         **of_each_version("first-node", rejoin_checks.first_node_emptied),
          **of_each_version("others-lost", rejoin_checks.others_lost)},
         {**of_each_version("member-update", rejoin_checks.member_update),
          **of_each_version("closed-client-port", rejoin_checks.closed_client_port),

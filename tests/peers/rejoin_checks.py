@@ -10,7 +10,7 @@ import subprocess
 
 from bench import check, folder, versions
 from etcdlab.client import EtcdError
-from rejoin_lab import IN_A_POD, Cluster, Member, corrupt, empty, wait_until
+from rejoin_lab import IN_A_POD, Cluster, corrupt, empty, wait_until
 
 
 def hide_configuration(member):
@@ -58,7 +58,7 @@ def obstacles(bench, version):
 
         refused_with("quota-too-small", "--quota-backend-bytes=8192")
         refused_with("peer-url-unused", "--listen-peer-urls=http://127.0.0.1:1")
-        refused_with("etcd-cannot-start", "--cert-file=" + member.root + "/missing.crt")
+        refused_with("etcd-cannot-start", "--listen-client-urls=http://192.0.2.1:2379")
         refused_with("cannot-move-data", setup="mount --bind {0} {0} &&".format(member.data + "/member/snap"))
         refused_with("cannot-move-data", setup="mount --bind -o ro {0} {0} &&".format(member.data))
         with open(member.root + "/etc/systemd/system/etcd.service", "a") as unit:
@@ -126,6 +126,33 @@ def others_lost(bench, version):
     return "the old data is named, and has every write"
 
 
+def first_node_emptied(bench, version):
+    """The founding member is emptied, and bootstraps again with the same member ID and cluster ID."""
+    with Cluster(bench, version, size=1) as cluster:
+        member = cluster.members[0]
+        for number in (1, 2):
+            joined = cluster.start_learner(number)
+            cluster.members.append(joined)
+            wait_until("the promotion", lambda: member.client().member_promote(listed_at(member, joined)["ID"]) or True)
+        other = cluster.members[1]
+        ids = member.client().status()["header"]
+        for each in cluster.members:
+            each.power_off()
+        shutil.rmtree(member.data)
+        member.start()
+        wait_until("a write", lambda: member.client().put(b"/only-here", b""))
+        again = member.client().status()["header"]
+        check(all(ids[name] == again[name] for name in ("cluster_id", "member_id")), "the IDs are new")
+        member.client().snapshot()   # commits the database
+        for each in cluster.members[1:]:
+            each.start()
+        other.wait_ready()
+        done = member.run("rejoin", member.data, "--yes", "--json", "--endpoints", other.url, status=7)
+        check(json.loads(done.stdout)["rejoin"]["plan"]["lost_keys"] == ["/only-here"], done.said)
+        member.rejoin("--yes", "--accept-loss", "--endpoints", other.url)
+        return cluster.check_whole(member)
+
+
 def member_update(bench, version):
     """The start script runs `member update`, which clears the learner flag in the member list only."""
     with Cluster(bench, version) as cluster:
@@ -171,11 +198,7 @@ def learners(bench, version):
     with Cluster(bench, version, flags=["--max-learners=2"] if allows_two else []) as cluster:
         first, _, member = cluster.members
         cluster.lead(first)
-        standby = Member(cluster, 3, cluster.port + 9)
-        standby.configure(",".join("%s=%s" % (each.name, each.peer_url) for each in [*cluster.members, standby]),
-                          ["--initial-cluster-state=existing", *["--max-learners=2"] * allows_two])
-        wait_until("the learner", lambda: first.client().member_add(standby.peer_url, learner=True))
-        standby.start()
+        standby = cluster.start_learner(3, *["--max-learners=2"] * allows_two)
         try:
             wait_until("the learner to serve", lambda: standby.client().status())
             corrupt(cluster, member)
@@ -206,6 +229,7 @@ def learners(bench, version):
                 said = " ".join(run.communicate()[1].split())
         check(run.returncode == 1 and "received nothing" in said and "next check the firewall" in said, said)
         check(not listed_at(first, member), "the stuck learner keeps other machines from joining")
+        member.before_start = lambda: listed_at(first, member)
         member.start()
         member.rejoin("--yes", *options, **IN_A_POD)
         return cluster.check_whole(member)

@@ -228,6 +228,15 @@ class Cluster:
         for member in self.members:
             member.power_off()
 
+    def start_learner(self, number, *flags):
+        """Returns a further machine, which the caller powers off or appends to `members`."""
+        learner = Member(self, number, self.port + 3 * number)
+        initial = ",".join("%s=%s" % (each.name, each.peer_url) for each in [*self.members, learner])
+        learner.configure(initial, ["--initial-cluster-state=existing", *flags])
+        wait_until("the learner", lambda: self.members[0].client().member_add(learner.peer_url, learner=True))
+        learner.start()
+        return learner
+
     def add_host_names(self):
         with open(self.bench.path("hosts"), "w") as hosts:
             hosts.write("127.0.0.1 localhost %s\n" % " ".join(m.name + ".etcd.test" for m in self.members))
