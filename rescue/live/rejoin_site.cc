@@ -286,15 +286,10 @@ std::optional<RejoinObstacle> FindForcedNewCluster(const node::Manifest& etcd) {
                                                   : Printable(where->second.Text(), 200))}}};
 }
 
-// The limit may also come from a variable or a file, so it is unknown without the flag.
 std::optional<std::size_t> MaxLearnersOf(const node::Manifest& etcd) {
-  std::optional<std::size_t> limit;
-  for (const std::string& flag : etcd.flags) {
-    for (const std::string_view prefix : {"--max-learners=", "--experimental-max-learners="}) {
-      if (flag.starts_with(prefix)) limit = std::strtoul(flag.c_str() + prefix.size(), nullptr, 10);
-    }
-  }
-  return limit;
+  if (!etcd.max_learners.empty()) return std::strtoul(etcd.max_learners.c_str(), nullptr, 10);
+  const bool is_hidden = etcd.shell_command || etcd.where.contains("config-file");
+  return is_hidden ? std::nullopt : std::optional<std::size_t>(1);
 }
 
 }  // namespace

@@ -261,6 +261,8 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
   manifest.listen_client_urls = SplitList(value("listen-client-urls"));
   manifest.advertise_client_urls = SplitList(value("advertise-client-urls"));
   manifest.quota_backend_bytes = value("quota-backend-bytes");
+  manifest.max_learners = value("max-learners");
+  if (manifest.max_learners.empty()) manifest.max_learners = value("experimental-max-learners");
   manifest.force_new_cluster = IsTrue(value("force-new-cluster"));
   manifest.config_file = value("config-file");
   for (const char* flag : {"cert-file", "key-file", "trusted-ca-file", "peer-cert-file",

@@ -43,6 +43,7 @@ struct Manifest {
   std::vector<std::string> listen_client_urls;
   std::vector<std::string> advertise_client_urls;
   std::string quota_backend_bytes;
+  std::string max_learners;
   bool force_new_cluster = false;
   // What it proves itself with, by flag ("peer-cert-file"): paths like data_dir.
   Variables tls;

@@ -151,7 +151,6 @@ nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
   if (outcome.member_id != 0) found["member_id"] = Hex16(outcome.member_id);
   if (outcome.is_verified) found["voters"] = outcome.voters;
   found["old_data"] = outcome.survivor ? std::vector{outcome.survivor->path} : outcome.kept;
-  if (!status) found["steps"] = rescue::ToJson(status.error().steps);
   return document;
 }
 

@@ -53,7 +53,7 @@ def obstacles(bench, version):
 
         def refused_with(code, *flags, **options):
             member.write_unit([*member.flags, *flags])
-            steps = member.check_refused(code, **options)["rejoin"]["steps"]
+            steps = member.check_refused(code, **options)["error"]["steps"]
             check(len(steps) == 2 and steps[-1]["action"] == "rejoin", "the steps are %s" % steps)
 
         refused_with("quota-too-small", "--quota-backend-bytes=8192")
@@ -135,6 +135,10 @@ def first_node_emptied(bench, version):
             cluster.members.append(joined)
             wait_until("the promotion", lambda: member.client().member_promote(listed_at(member, joined)["ID"]) or True)
         other = cluster.members[1]
+        cluster.write(member, "grown", 3)
+        for each in cluster.members:
+            each.wait_ready()
+            each.client().snapshot()   # commits the database
         ids = member.client().status()["header"]
         for each in cluster.members:
             each.power_off()
@@ -211,7 +215,7 @@ def learners(bench, version):
                 cluster.check_votes(member)
                 corrupt(cluster, member)
             else:
-                steps = member.check_refused("member-in-the-way", *options, **IN_A_POD)["rejoin"]["steps"]
+                steps = member.check_refused("member-in-the-way", *options, **IN_A_POD)["error"]["steps"]
                 check(steps[0]["command"].endswith("member remove %x" % int(standby_id)), str(steps))
         finally:
             standby.power_off()
