@@ -128,7 +128,8 @@ def corrupt_leader(bench, version):
         member = cluster.members[1]
         cluster.lead(member)
         set_alarm(member.client(), member.id(), "CORRUPT")
-        check("--user" in member.check_refused("access-denied")["error"]["hint"], "--user is not named")
+        hint = member.check_refused("access-denied")["error"]["hint"]
+        check("--user" in hint and "--cert and --key" in hint, hint)
         member.check_refused("access-denied", "--user=root", stdin="wrong\n")
         with open(bench.path("password"), "w") as file:
             file.write(PASSWORD)
@@ -183,6 +184,8 @@ def in_a_pod(bench, version):
         os.remove(member.root + "/etc/systemd/system/etcd.service")
         options = ["--name", member.name, "--endpoints", first.url, "--cacert", bench.path("pki/ca.crt"),
                    "--cert", bench.path("pki/node.crt"), "--key", bench.path("pki/node.key")]
+        hint = member.check_refused("access-denied", *options[:4], **IN_A_POD)["error"]["hint"]
+        check("--cacert" in hint and "--insecure-skip-tls-verify" in hint, hint)
         found_own_cluster(cluster, member, b"/only-here")
         with open(member.data + "/member_id", "w") as file:
             file.write("1234\n")
