@@ -117,7 +117,7 @@ def others_lost(bench, version):
             other.power_off()
         kept = member.check_refused("no-cluster")["rejoin"]["old_data"]
         check(kept == [member.data + "/before-rejoin-1"], "the survivor is %s" % kept)
-        member.run("apply", kept[0], "--yes", "--accept", "other-directory")
+        member.run("apply", kept[0], "--yes")
         shutil.rmtree(member.data + "/member")
         os.rename(kept[0] + "/member", member.data + "/member")
         member.start()
