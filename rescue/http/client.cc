@@ -11,7 +11,9 @@ std::string TextOf(const Request& request, const std::optional<Proxy>& proxy) {
   // Compressed backups must arrive as they are stored.
   headers["accept-encoding"] = "identity";
   headers["user-agent"] = "etcd-rescue";
-  if (request.method == "POST") headers["content-length"] = std::to_string(request.body.size());
+  if (request.method == "POST" || !request.body.empty()) {
+    headers["content-length"] = std::to_string(request.body.size());
+  }
   if (proxy && !proxy->authorization.empty()) {
     headers["proxy-authorization"] = proxy->authorization;
   }
