@@ -192,6 +192,16 @@ std::string PathHere(pid_t process, std::string path) {
   return {};
 }
 
+// Like PathHere, but a file that was deleted is located through the nearest directory that exists.
+std::string FilePathHere(pid_t process, const fs::path& path) {
+  std::error_code error;
+  const bool is_missing = !fs::exists(SeenBy(process, path), error) && !error;
+  if (!is_missing || !path.has_filename()) return PathHere(process, path);
+  const std::string parent =
+      FilePathHere(process, path.has_parent_path() ? path.parent_path() : ".");
+  return parent.empty() ? "" : (fs::path(parent) / path.filename()).string();
+}
+
 }  // namespace
 
 std::unique_ptr<FileView> MachineFiles() { return std::make_unique<LinkedFiles>(OnMachine()); }
@@ -247,7 +257,7 @@ std::vector<Running> RunningEtcds() {
     etcd.data_directory.erase(0, 1);
     if (!etcd.log_directory.empty()) etcd.log_directory.erase(0, 1);
     for (const auto& [flag, path] : etcd.manifest.tls) {
-      const std::string here = PathHere(process, path);
+      const std::string here = FilePathHere(process, path);
       if (!here.empty()) etcd.tls[flag] = here.substr(1);
     }
     running.push_back(std::move(etcd));
