@@ -386,7 +386,8 @@ void ChooseAlternative(Model& model, std::size_t alternative) {
   etcd::PlanOptions& options = model.form.request.change.options = Chosen(model).options;
   const auto& diagnosis = model.look.diagnosis;
   if (diagnosis && alternative == model.look.advice->recommended) {
-    options.compact = diagnosis->first().next.ends_with(" --compact");
+    options.compact =
+        std::ranges::contains(diagnosis->first().apply_options, "--compact", &RetryOption::name);
   }
   if (!Chosen(model).needs_acceptance) return;
   options.accept_loss = false;

@@ -1,4 +1,5 @@
 // Causes in the data: it is missing, corrupt or too old, has an alarm, or would break an upgrade.
+#include "rescue/base/step_list.h"
 #include "rescue/causes/detectors.h"
 
 namespace rescue::causes {
@@ -9,9 +10,9 @@ constexpr unsigned kEtcd36 = 3006;
 
 Detected Corrupt(const Situation& s, const std::string& evidence, std::string_view what) {
   if (evidence.empty()) return {};
-  return s.WithRepair(
-      {.summary = fmt::format("{}: {}.", s.Failing("will fail at its next restart"), what),
-       .evidence = evidence});
+  return WithRepair(
+      s, {.summary = fmt::format("{}: {}.", s.Failing("will fail at its next restart"), what),
+          .evidence = evidence});
 }
 
 // A member that was just added has no data until the leader has sent it.
@@ -25,36 +26,61 @@ std::string BlocksUpgrade(const Situation& s, std::string_view what) {
   return fmt::format("An upgrade of {} to etcd 3.6 would fail: {}.", s.name, what);
 }
 
+bool AllHaveSameData(const Situation& s) {
+  return std::ranges::all_of(s.others, [&](const MemberState& other) {
+    return other.member.is_learner || HaveSameData(s.self, other).is_yes();
+  });
+}
+
+// The alarms in the data of a member that is down may have been disarmed since.
+bool HasOutdatedAlarms(const Situation& s) { return !s.serves && s.home != nullptr; }
+
+Cause UnfinishedRejoin(const Situation& s) {
+  Cause cause{
+      .summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
+      .evidence = "the marker file of the unfinished rejoin is still in the data directory"};
+  if (s.home != nullptr) return WithRejoin(s, std::move(cause));
+  if (!s.access.old_data) return WithRecovery(s, std::move(cause));
+  const OldData& old = *s.access.old_data;
+  cause.details = {fmt::format("this member's old data is in {}", Printable(old.path, 200))};
+  const Members others = Joined({s.waiting, s.silent, s.stopped, s.unreachable, s.not_asked});
+  cause.question = others.empty() ? "are all other members lost for good?" : AskWhetherOff(others);
+  cause.if_yes = s.commands.stop;
+  Append(cause.if_yes, old.put_back);
+  cause.if_yes.push_back(OwnCommand(s, Action::kDiagnose));
+  cause.steps = others.empty() ? Say("run etcd-rescue diagnose on another member", Action::kLook)
+                               : DiagnoseOn(others.front());
+  return cause;
+}
+
 }  // namespace
 
 Detected UnfinishedRepair(const Situation& s) {
-  if (s.access.unfinished_rejoin) {
-    return s.WithRejoin(
-        {.summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
-         .evidence = "the marker file of the unfinished rejoin is still in the data directory"});
-  }
+  if (s.access.unfinished_rejoin) return UnfinishedRejoin(s);
   if (!s.access.unfinished_apply) return {};
+  const Error& error = *s.access.unfinished_apply;
   return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),
-               .evidence = s.access.unfinished_apply->message,
-               .next = s.access.unfinished_apply->hint};
+               .evidence = error.message,
+               .steps = error.steps.empty() ? Say(error.hint) : error.steps};
 }
 
 Detected MemberEmptied(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s)) return {};
-  if (s.leading.empty() && s.waiting.empty() && s.silent.empty()) return {};
-  return s.WithRepair(
-      {.summary = s.Failing("") + ": its data directory is empty.",
-       .evidence = "this member has no WAL and no keys, but it belongs to an existing cluster"});
+  if (Joined({s.leading, s.split, s.waiting, s.silent}).empty()) return {};
+  return WithRepair(
+      s, {.summary = s.Failing("") + ": its data directory is empty.",
+          .evidence = "this member has no WAL and no keys, but it belongs to an existing cluster"});
 }
 
 Detected NoData(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
   if (!s.access.sqlite.empty()) return {};
-  return Cause{.summary = fmt::format("etcd on {} has no data.", s.name),
-               .evidence = "the data directory is empty or missing, and no other member responds",
-               .cure = Cure::kApply,
-               .note = "if another member still has its data, recover that member instead",
-               .next = s.Command("apply") + " --from BACKUP"};
+  const bool has_asked = s.knows_members() && s.not_asked.empty();
+  return WithRecovery(
+      s, {.summary = fmt::format("etcd on {} has no data.", s.name),
+          .evidence = fmt::format("the data directory is empty or missing, and no other member {}",
+                                  has_asked ? "responds" : "could be asked"),
+          .note = Say("if another member still has its data, recover that member instead")});
 }
 
 Detected DatabaseCorrupt(const Situation& s) {
@@ -86,8 +112,13 @@ Detected MemberRolledBack(const Situation& s) {
           is_logged
               ? "this member's WAL lacks entries that the member had acknowledged to the leader"
               : s.data.newer_history};
-  if (is_logged || s.others_lead) return s.WithRepair(std::move(cause));
-  cause.next = s.Command("plan");
+  if (!is_logged || s.home != nullptr || s.voters > 1) return WithRepair(s, std::move(cause));
+  // Only a leader causes that message, so there are members that this data does not list.
+  cause.steps = {Heading("a cluster elsewhere expects this member; name one of its members")};
+  for (Step step : s.commands.rejoin) {
+    if (step.action == Action::kRejoin) step.command += " --endpoints=URL --dry-run";
+    cause.steps.push_back(std::move(step));
+  }
   return cause;
 }
 
@@ -100,10 +131,11 @@ Detected V2Data(const Situation& s) {
       .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
                        : BlocksUpgrade(s, "it has v2 API keys"),
       .evidence = s.data.upgrade.v2_data,
-      .next = fmt::format("{}delete the v2 keys, and upgrade only after etcd's next snapshot "
-                          "(--snapshot-count):\nETCDCTL_API=2 etcdctl ls --recursive",
-                          fails ? "start etcd 3.5 again with --enable-v2, " : "")};
-  return fails && s.lacks_quorum() ? s.WithRepair(std::move(cause)) : cause;
+      .steps = {{.sentence = fmt::format("{}delete the v2 keys, and upgrade only after etcd's next "
+                                         "snapshot (--snapshot-count)",
+                                         fails ? "start etcd 3.5 again with --enable-v2, " : ""),
+                 .command = "ETCDCTL_API=2 etcdctl ls --recursive"}}};
+  return fails && s.LacksQuorum().is_yes() ? WithRepair(s, std::move(cause)) : cause;
 }
 
 Detected StaleLearners(const Situation& s) {
@@ -117,9 +149,8 @@ Detected StaleLearners(const Situation& s) {
       .evidence = fmt::format("{} {}, but the database still records the learner role; etcd "
                               "3.6 reads the roles from the database",
                               NamesOf(learners), Verb(learners, "is a voter", "are voters")),
-      .next =
-          "run etcd 3.5.26 or a later 3.5 on every member first; those releases correct the member "
-          "records"};
+      .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases correct "
+                   "the member records")};
 }
 
 Detected RevivedMembers(const Situation& s) {
@@ -129,19 +160,18 @@ Detected RevivedMembers(const Situation& s) {
               .summary = BlocksUpgrade(s, "removed members would come back"),
               .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
                                       NamesOf(revived)),
-              .next =
-                  "run etcd 3.5.26 or a later 3.5 on every member first; those releases delete the "
-                  "stale member records"};
+              .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases "
+                           "delete the stale member records")};
   if (s.data.version < kEtcd36) return cause;
   cause.summary =
       fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
-  cause.note =
+  cause.note = Say(
       "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
-      "voters";
-  cause.next =
-      "stop all members, restore one of them with a new member list, and run rejoin on the "
-      "others:\n" +
-      s.Command("plan") + " --strategy restore";
+      "voters");
+  const RetryOption restore[] = {{"--strategy", "restore"}};
+  cause.steps = {Heading("stop all members, restore one of them with a new member list, and run "
+                         "rejoin on the others"),
+                 OwnCommand(s, Action::kPlan, restore)};
   return cause;
 }
 
@@ -154,43 +184,48 @@ Detected CorruptAlarm(const Situation& s) {
   };
   if (std::ranges::contains(named, s.self.member.id) && s.voters > 1) {
     differs(s.name);
-    return s.WithRepair(std::move(cause));
+    return WithRepair(s, std::move(cause));
   }
+  if (HasOutdatedAlarms(s)) return {};
   const auto other = std::ranges::find_if(s.others, [&](const MemberState& state) {
     return state.member.id != 0 && std::ranges::contains(named, state.member.id);
   });
   if (other != s.others.end()) {
     differs(NameOf(other->member));
-    cause.note = "replace the corrupt member before you disarm the alarm";
-    cause.next = DiagnoseOn(other->member);
-  } else if (std::ranges::contains(named, 0U) && s.voters > 1) {
+    cause.note = Say("replace the corrupt member before you disarm the alarm");
+    cause.steps = DiagnoseOn(other->member);
+  } else if (std::ranges::contains(named, 0U) && !AllHaveSameData(s)) {
     cause.evidence =
         "the members' data differs, and etcd could not determine which member is corrupt";
-    cause.note = "replace the member whose hash differs, then disarm the alarm";
-    cause.next = s.commands.etcdctl + " endpoint hashkv --cluster";
+    cause.note = Say("replace the member whose hash differs, then disarm the alarm");
+    cause.steps = {{.command = s.commands.etcdctl + " endpoint hashkv",
+                    .place = StepPlace::Other("on each member"),
+                    .action = Action::kLook}};
   } else {
     cause.evidence = "the CORRUPT alarm does not refer to any other current member";
-    if (!s.process.is_running) cause.note = "first " + s.commands.start;
-    cause.next = s.commands.etcdctl + " alarm disarm";
+    if (!s.process.is_running) cause.note = Prefixed("first ", s.commands.start);
+    cause.steps = {{.command = s.commands.etcdctl + " alarm disarm"}};
   }
   return cause;
 }
 
 Detected QuotaExceeded(const Situation& s) {
-  if (!s.data.alarms.no_space) return {};
-  Cause cause{.summary = "etcd rejects all writes: its database has reached the quota (NOSPACE).",
-              .evidence = fmt::format("the database size on {} is {}, and the quota is {}", s.name,
-                                      FormatSize(s.data.size), FormatSize(s.configuration.quota)),
-              .details = s.data.usage,
-              .next = s.commands.free_quota};
+  if (!s.data.alarms.no_space || HasOutdatedAlarms(s)) return {};
+  const std::optional<std::uint64_t>& quota = s.configuration.quota;
+  Cause cause{
+      .summary = "etcd rejects all writes: its database has reached the quota (NOSPACE).",
+      .evidence = fmt::format("the database size on {} is {}, and the quota is {}", s.name,
+                              FormatSize(s.data.size), quota ? FormatSize(*quota) : "unknown"),
+      .details = s.data.usage,
+      .steps = s.commands.free_quota};
   // Compacting one member offline would make it differ from the others.
-  const bool is_online = s.process.is_running || !s.leading.empty() || !s.waiting.empty();
-  if (!is_online || s.lacks_quorum()) {
-    cause = s.WithRepair(std::move(cause));
+  const bool is_online = s.process.is_running || !s.waiting.empty();
+  if (!is_online || s.LacksQuorum().is_yes()) {
+    cause = WithRecovery(s, std::move(cause));
   } else if (!s.process.is_running) {
-    cause.note = "first " + s.commands.start;
+    cause.steps = s.commands.start;
   }
-  if (!s.data.beyond_compaction.empty()) cause.note = s.data.beyond_compaction;
+  if (!s.data.beyond_compaction.empty()) cause.details.push_back(s.data.beyond_compaction);
   return cause;
 }
 

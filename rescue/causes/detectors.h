@@ -2,7 +2,7 @@
 // leaves the code to the table. Private to this library.
 #pragma once
 
-#include "rescue/causes/situation.h"
+#include "rescue/causes/cures.h"
 
 namespace rescue::causes {
 
@@ -36,12 +36,20 @@ Detected RevivedMembers(const Situation& s);
 Detected CorruptAlarm(const Situation& s);
 Detected QuotaExceeded(const Situation& s);
 
-// cluster_causes.cc: membership and quorum, and what remains when nothing else fits.
-Detected MemberRemoved(const Situation& s);
+// history_causes.cc: members that should share one history, and do not.
+Detected ClonedMember(const Situation& s);
+Detected ClusterSplit(const Situation& s);
 Detected ClusterIdMismatch(const Situation& s);
+Detected MembersDiverged(const Situation& s);
+
+// cluster_causes.cc: membership and quorum.
+Detected MemberRemoved(const Situation& s);
 Detected MemberNeverStarted(const Situation& s);
 Detected QuorumLost(const Situation& s);
+Detected HiddenLearner(const Situation& s);
 Detected MemberDown(const Situation& s);
+
+// health_causes.cc: what remains when nothing else fits.
 Detected UnknownFailure(const Situation& s);
 Detected Stopped(const Situation& s);
 Detected NoAnswer(const Situation& s);

@@ -2,7 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "rescue/causes/situation.h"
+#include "rescue/base/step_list.h"
+#include "rescue/causes/cures.h"
+#include "rescue/causes/describe.h"
 #include "rescue/causes/table.h"
 
 namespace rescue::causes {
@@ -28,6 +30,61 @@ void AddLogEvidence(const Row& row, const Log& log, Cause& cause) {
                        : fmt::format("{} (etcd logs \"{}\")", cause.evidence, logged);
 }
 
+// The node itself has to be put right before its member can be started, recovered or replaced.
+constexpr std::string_view kObstacles[] = {
+    "data-unreadable", "files-deleted", "no-volume",           "other-directory",
+    "data-locked",     "disk-full",     "wrong-version",       "certificate-missing",
+    "cloned-member",   "v2-data",       "certificate-expired", "certificate-mismatch"};
+
+std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes) {
+  for (const Cause& cause : causes) {
+    const bool is_obstacle = std::ranges::contains(kObstacles, cause.code) ||
+                             (cause.code == "unfinished-repair" && s.access.unfinished_apply);
+    if (is_obstacle && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare)) {
+      return cause.summary;
+    }
+  }
+  return {};
+}
+
+MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
+  const Data& data = s.data;
+  MemberReport report;
+  report.member = s.self.member;
+  for (const MemberState& other : s.others) {
+    report.others.push_back(other.member);
+    const bool is_behind = other.reach == Reach::kHasLeader && data.summary.revision > 1 &&
+                           s.IsAheadOf(other).is_yes();
+    if (is_behind || HaveSameData(s.self, other).is_no()) {
+      report.differs_from.push_back(NameOf(other.member));
+    }
+  }
+  for (const raftlog::Member& up : OnRunningMachines(s)) report.seen_up.push_back(NameOf(up));
+  report.has_data = s.has_data();
+  report.is_intact = s.has_data() && !data.corruption.any() && !data.is_removed &&
+                     !s.access.unfinished_rejoin &&
+                     !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
+  report.responds = s.responds();
+  report.serves = s.serves;
+  report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
+  report.obstacle = FindObstacle(s, causes);
+  report.loss = data.repair.loss;
+  report.start = s.commands.start;
+  report.stop = s.commands.stop;
+  report.apply = ApplySteps(s);
+  report.consents = FormatOptions(data.repair.consents);
+  report.rejoin = s.commands.rejoin;
+  return report;
+}
+
+// Replacing this member loses nothing if it has no data, or if the cluster has all of it.
+bool IsDataSafe(const Situation& s) {
+  if (s.data.state == DataState::kEmpty) return true;
+  const etcd::SurvivorSummary& own = s.data.summary;
+  return s.home != nullptr && !s.data.corruption.any() && own.unapplied_writes == 0 &&
+         HaveSameData(s.self, *s.home).is_yes() && s.self.hash->revision >= own.revision;
+}
+
 }  // namespace
 
 std::string_view Name(Severity severity) {
@@ -38,12 +95,11 @@ std::string_view Name(Cure cure) { return WordFor(cure, {"none", "apply", "rejoi
 
 Diagnosis Diagnose(const Observations& observations) {
   const Situation situation(observations);
-  Diagnosis diagnosis{.causes = {},
-                      .member = situation.name,
-                      .cluster = {},
-                      .serves = situation.serves,
-                      .checked = observations.checked,
-                      .unchecked = observations.unchecked};
+  Diagnosis diagnosis;
+  diagnosis.member = situation.name;
+  diagnosis.serves = situation.serves;
+  diagnosis.checked = observations.checked;
+  diagnosis.unchecked = observations.unchecked;
   for (const Row& row : AllRows()) {
     auto cause = IsAsked(row, diagnosis.causes) ? row.detect(situation) : std::nullopt;
     if (!cause) continue;
@@ -52,8 +108,16 @@ Diagnosis Diagnose(const Observations& observations) {
     diagnosis.causes.push_back(*std::move(cause));
   }
   std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
-  const bool is_data_safe = diagnosis.first().cure == Cure::kRejoin;
+  const Cause& first = diagnosis.first();
+  const bool is_data_safe = first.cure == Cure::kRejoin && IsDataSafe(situation);
   diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
+  const bool lacks_leader = !situation.serves && situation.home == nullptr;
+  const bool may_recover = first.cure == Cure::kApply || first.Does(Action::kCompare) ||
+                           !first.if_yes.empty() || (lacks_leader && situation.voters > 1);
+  if (situation.has_data() && may_recover) diagnosis.data = DescribeData(situation);
+  if (!situation.is_copy && !situation.self.member.peer_urls.empty()) {
+    diagnosis.report = MakeReport(situation, diagnosis.causes);
+  }
   return diagnosis;
 }
 
@@ -67,13 +131,21 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
                       {"summary", cause.summary},
                       {"evidence", std::move(evidence)},
                       {"cure", Name(cause.cure)},
-                      {"note", cause.note},
-                      {"next", cause.next}});
+                      {"note", TextOf(cause.note)},
+                      {"next", TextOf(cause.steps)},
+                      {"steps", rescue::ToJson(cause.steps)}});
   }
-  return {{"healthy", diagnosis.is_healthy()}, {"cause", diagnosis.first().code},
-          {"causes", std::move(causes)},       {"member", diagnosis.member},
-          {"cluster", diagnosis.cluster},      {"checked", diagnosis.checked},
-          {"unchecked", diagnosis.unchecked}};
+  const Cause& first = diagnosis.first();
+  nlohmann::json document = {
+      {"healthy", diagnosis.is_healthy()}, {"cause", first.code},
+      {"causes", std::move(causes)},       {"steps", rescue::ToJson(first.steps)},
+      {"member", diagnosis.member},        {"cluster", diagnosis.cluster},
+      {"checked", diagnosis.checked},      {"unchecked", diagnosis.unchecked}};
+  if (!first.question.empty()) document["question"] = first.question;
+  if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
+  if (!diagnosis.data.empty()) document["data"] = diagnosis.data;
+  if (diagnosis.report) document["member_data"] = ToJson(*diagnosis.report);
+  return document;
 }
 
 }  // namespace rescue::causes

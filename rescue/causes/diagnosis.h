@@ -4,6 +4,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "rescue/causes/member_report.h"
 #include "rescue/causes/observations.h"
 
 namespace rescue::causes {
@@ -26,9 +27,15 @@ struct Cause {
   std::string evidence = {};
   std::vector<std::string> details = {};  // further lines of evidence
   Cure cure = Cure::kManual;
-  std::string note = {};  // what to consider or do before `next`
-  // A command, or a step: a line that describes it, followed by one command in each line.
-  std::string next = {};
+  Steps note = {};  // what to consider before the steps
+  // What only a person can know. If the steps depend on it, their command asks it at its prompt.
+  // Otherwise they find the answer, and `if_yes` is the cure in case it is yes.
+  std::string question = {};
+  Steps if_yes = {};
+  Steps steps = {};                             // the `next` line
+  std::vector<RetryOption> apply_options = {};  // with Cure::kApply
+
+  bool Does(Action action) const { return std::ranges::contains(steps, action, &Step::action); }
 };
 
 struct Diagnosis {
@@ -36,7 +43,9 @@ struct Diagnosis {
   std::vector<Cause> causes;
   std::string member;   // its name
   std::string cluster;  // the state of the other members, in one line
-  bool serves = false;  // it is proven that this member has a leader
+  std::string data;     // this member's position, and what a repair would lose; may be empty
+  std::optional<MemberReport> report;  // for `compare`; absent for a copy or a disk
+  bool serves = false;                 // it is proven that this member has a leader
   std::vector<std::string> checked;
   std::vector<std::string> unchecked;
 

@@ -1,5 +1,7 @@
 #include "rescue/causes/names.h"
 
+#include "rescue/etcd/inspect/identity.h"
+
 namespace rescue::causes {
 
 std::string NameOf(const raftlog::Member& member) {
@@ -15,6 +17,17 @@ std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_vie
     names += NameOf(members[i]);
   }
   return names.empty() ? "the other members" : names;
+}
+
+std::string ClientUrlOf(const raftlog::Member& member) {
+  const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
+  for (const std::string& url : member.client_urls) {
+    const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
+    if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
+      return Printable(url, 200);
+    }
+  }
+  return {};
 }
 
 }  // namespace rescue::causes

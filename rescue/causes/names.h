@@ -11,5 +11,7 @@ std::string NameOf(const raftlog::Member& member);
 // Returns "a, b and c" if `between` is " and ", and "the others" for an empty list.
 std::string NamesOf(const std::vector<raftlog::Member>& members,
                     std::string_view between = " and ");
+// Returns a client URL of the member that other machines can use, or an empty string.
+std::string ClientUrlOf(const raftlog::Member& member);
 
 }  // namespace rescue::causes

@@ -1,4 +1,5 @@
 // Causes on the node: it keeps etcd from its data, or from its peers.
+#include "rescue/base/step_list.h"
 #include "rescue/causes/detectors.h"
 
 namespace rescue::causes {
@@ -28,54 +29,60 @@ Detected DataUnreadable(const Situation& s) {
     return Cause{
         .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),
         .evidence = s.access.unreadable,
-        .next = s.access.needs_root
-                    ? "sudo " + s.Command("diagnose")
-                    : "check for disk errors, and copy a failing disk with ddrescue:\n"
-                      "dmesg | tail -n 50"};
+        .steps = {s.access.needs_root
+                      ? Step{.command = "sudo " + OwnCommand(s, Action::kDiagnose).command,
+                             .action = Action::kDiagnose}
+                      : Step{"check for disk errors, and copy a failing disk with ddrescue",
+                             "dmesg | tail -n 50"}}};
   }
   if (s.responds() || (s.access.unusable.empty() && !s.Logs("data-unreadable"))) return {};
   const std::string& user = s.access.etcd_user;
   const bool is_owner_wrong = !s.access.unusable.empty() && !user.empty();
-  return Cause{.summary = s.Failing("") + ": it cannot read or write its data directory.",
-               .evidence = s.access.unusable,
-               .note = s.access.unusable.empty() ? s.IfAlreadyCorrected() : "",
-               .next = is_owner_wrong
-                           ? fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}", ShellWord(user),
-                                         s.commands.directory)
-                           : fmt::format("correct the owner, the mode or the mount options:\n"
-                                         "ls -lR {0}; findmnt -T {0}",
-                                         s.commands.directory)};
+  return Cause{
+      .summary = s.Failing("") + ": it cannot read or write its data directory.",
+      .evidence = s.access.unusable,
+      .note = s.access.unusable.empty() ? IfAlreadyCorrected(s) : Steps(),
+      .steps = {is_owner_wrong
+                    ? Step{.command = fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
+                                                  ShellWord(user), s.commands.directory)}
+                    : Step{"correct the owner, the mode or the mount options",
+                           fmt::format("ls -lR {0}; findmnt -T {0}", s.commands.directory)}}};
 }
 
 Detected FilesDeleted(const Situation& s) {
   if (!s.access.deleted_files) return {};
-  std::string step = s.access.deleted_files->hint;
-  if (const std::size_t colon = step.find(": "); colon != std::string::npos) step[colon + 1] = '\n';
   return Cause{
       .summary = fmt::format("The database of {} was deleted while etcd is running.", s.name),
       .evidence = s.access.deleted_files->message,
-      .next = std::move(step)};
+      .steps = s.access.deleted_files->steps};
 }
 
 Detected Sqlite(const Situation& s) {
   if (s.access.sqlite.empty()) return {};
+  const std::string query = "sqlite3 -readonly " + ShellWord(s.access.sqlite);
   if (s.data.state == DataState::kEmpty) {
     return Cause{.summary = "This node stores its data in SQLite, not in etcd.",
                  .evidence = s.access.sqlite + " exists, and etcd's data directory is empty",
-                 .next = fmt::format("check the SQLite database, and the server's own log:\n"
-                                     "sqlite3 -readonly {} 'PRAGMA integrity_check'",
-                                     ShellWord(s.access.sqlite))};
+                 .steps = {{"check the SQLite database, and the server's own log",
+                            query + " 'PRAGMA integrity_check'"}}};
   }
-  // A server that joined other servers may still have the file from before.
-  if (s.serves || s.voters > 1) return {};
-  return Cause{
-      .summary = "The migration from SQLite to etcd on this node did not finish.",
+  // The file also stays behind when a server joins a cluster, or is reset from a snapshot.
+  if (s.serves || s.voters > 1 || !s.access.is_sqlite_recent) return {};
+  Cause cause{
+      .summary = "The migration from SQLite to etcd on this node may not have finished.",
       .evidence = s.access.sqlite +
-                  " still exists and has all the data; a finished migration to etcd would have "
-                  "renamed this SQLite file",
-      .next = fmt::format("stop the server, move etcd's data away, and start the server again:\n"
-                          "{0}; mv {1} {1}.unfinished\n{2}",
-                          s.commands.stop, s.commands.directory, s.commands.start)};
+                  " was in use until etcd's last write; a finished migration to etcd would "
+                  "have renamed this SQLite file",
+      .question = "did this outage begin with the migration, and does etcd have fewer keys?",
+      .if_yes = s.commands.stop,
+      .steps = {{.sentence = "count the keys in both",
+                 .command = fmt::format("{} 'SELECT COUNT(DISTINCT name) FROM kine'; "
+                                        "etcd-rescue keys {} | wc -l",
+                                        query, s.commands.target),
+                 .action = Action::kLook}}};
+  cause.if_yes.push_back({.command = fmt::format("mv {0} {0}.unfinished", s.commands.directory)});
+  Append(cause.if_yes, s.commands.start);
+  return cause;
 }
 
 Detected NoVolume(const Situation& s) {
@@ -86,31 +93,36 @@ Detected NoVolume(const Situation& s) {
                                s.name),
         .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
                                 s.access.no_volume),
-        .note = "if the container is running, save a snapshot before you change anything",
-        .next = fmt::format("make --data-dir match the volume's mountPath {}", InConfiguration(s))};
+        .note = Say("if the container is running, save a snapshot before you change anything"),
+        .steps = Say("make --data-dir match the volume's mountPath " + InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
-  return Cause{.summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
-               .evidence = fmt::format("the node is configured to mount {} for etcd's data",
-                                       s.access.unmounted),
-               .next = s.is_copy ? "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted)
-                                 : "stop etcd, mount the volume, and start etcd again:\nmount -a"};
+  return Cause{
+      .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
+      .evidence =
+          fmt::format("the node is configured to mount {} for etcd's data", s.access.unmounted),
+      .steps = {s.is_copy ? Step{.command =
+                                     "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted),
+                                 .action = Action::kDiagnose}
+                          : Step{"stop etcd, mount the volume, and start etcd again", "mount -a"}}};
 }
 
 Detected OtherDirectory(const Situation& s) {
   if (s.access.other_directory.empty()) return {};
   return Cause{.summary = "etcd on this node does not use this data directory.",
                .evidence = "it uses " + Printable(s.access.other_directory, 200),
-               .next = s.is_copy ? "specify that directory with --data-dir"
-                                 : "etcd-rescue diagnose " + ShellWord(s.access.other_directory)};
+               .steps = {s.is_copy ? Step{"specify that directory with --data-dir"}
+                                   : Step{.command = "etcd-rescue diagnose " +
+                                                     ShellWord(s.access.other_directory),
+                                          .action = Action::kDiagnose}}};
 }
 
 Detected DataLocked(const Situation& s) {
   if (s.process.lock_holder.empty()) return {};
   return Cause{.summary = s.Failing("") + ": another process has locked its database.",
                .evidence = s.process.lock_holder + " holds the lock on member/snap/db",
-               .note = "etcd continues by itself when the process that holds the lock exits",
-               .next = fmt::format("kill {}", s.process.lock_holder_id)};
+               .note = Say("etcd continues by itself when the process that holds the lock exits"),
+               .steps = {{.command = fmt::format("kill {}", s.process.lock_holder_id)}}};
 }
 
 Detected DiskFull(const Situation& s) {
@@ -123,13 +135,13 @@ Detected DiskFull(const Situation& s) {
       .summary = is_fatal ? fmt::format("etcd on {} cannot run: its disk is full.", s.name)
                           : fmt::format("The disk of etcd on {} is full or nearly full.", s.name),
       .evidence = "the file system has no free inodes",
-      .next = fmt::format("delete files that do not belong to etcd; the following command lists "
-                          "the directories with the most files:\n"
-                          "du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
-                          s.commands.directory)};
+      .steps = {{"delete files that do not belong to etcd; the following command lists the "
+                 "directories with the most files",
+                 fmt::format("du -x --inodes \"$(stat -c %m {})\" | sort -n | tail",
+                             s.commands.directory)}}};
   if (!s.access.free_bytes) return cause;
   cause.evidence = FormatSize(*s.access.free_bytes) + " of free space is left";
-  cause.next = s.commands.free_disk;
+  cause.steps = s.commands.free_disk;
   return cause;
 }
 
@@ -143,14 +155,14 @@ Detected WrongVersion(const Situation& s) {
                           !s.log.last_fatal.empty() && !s.data.corruption.any();
   if (!is_too_old && !is_too_new && !s.Logs("wrong-version")) return {};
   Cause cause{.summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
-              .next = "install the etcd version that the other members run, and start it"};
+              .steps = Say("install the etcd version that the other members run, and start it")};
   if (s.data.version == 0 || installed == s.data.version) return cause;
   cause.evidence = "the data was written by " + Release(s.data.version);
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
-  cause.note = is_too_new ? "upgrade by one minor version at a time"
-                          : "a downgrade has to be enabled first, with etcdctl downgrade";
-  cause.next = fmt::format("install {} again, or set that version {}; then start etcd",
-                           Release(s.data.version), InConfiguration(s));
+  cause.note = Say(is_too_new ? "upgrade by one minor version at a time"
+                              : "a downgrade has to be enabled first, with etcdctl downgrade");
+  cause.steps = Say(fmt::format("install {} again, or set that version {}; then start etcd",
+                                Release(s.data.version), InConfiguration(s)));
   return cause;
 }
 
@@ -165,16 +177,16 @@ Detected AddressChanged(const Situation& s) {
                 : fmt::format(
                       "etcd is configured to listen on {}, which this machine does not have",
                       Printable(configuration.foreign_address)),
-        .note = configuration.foreign_address.empty() ? s.IfAlreadyCorrected() : "",
-        .next = fmt::format("give the machine its old address again, or set the new address {}; "
-                            "then run this command again",
-                            InConfiguration(s))};
+        .note = configuration.foreign_address.empty() ? IfAlreadyCorrected(s) : Steps(),
+        .steps = Say(fmt::format("give the machine its old address again, or set the new address "
+                                 "{}; then run this command again",
+                                 InConfiguration(s)))};
   }
-  if (configuration.new_peer_urls.empty() || !s.has_data()) return {};
+  if (configuration.new_peer_urls.empty() || !s.has_data() || ClonedMember(s)) return {};
   const std::string now =
       Printable(fmt::format("{}", fmt::join(configuration.new_peer_urls, ",")), 400);
   // A member connects to the others by itself, so it may serve although they cannot reach it.
-  const bool has_leader = s.serves || s.others_lead;
+  const bool has_leader = s.serves || !s.leading.empty();
   Cause cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
               .summary = fmt::format("The address of {} has changed, and its cluster still has the "
                                      "old one.",
@@ -182,12 +194,12 @@ Detected AddressChanged(const Situation& s) {
               .evidence = fmt::format(
                   "etcd advertises {}, and the member list has {}", now,
                   Printable(fmt::format("{}", fmt::join(s.self.member.peer_urls, ",")), 400))};
-  if (!has_leader) return s.WithRepair(std::move(cause));
+  if (!has_leader) return WithRepair(s, std::move(cause));
   const std::string update = fmt::format("member update {} --peer-urls={}",
                                          raftlog::FormatMemberId(s.self.member.id), ShellWord(now));
-  cause.next = s.serves ? fmt::format("{} {}", s.commands.etcdctl, update)
-                        : fmt::format("run this on a member that has a leader:\n{} {}",
-                                      s.commands.etcdctl_of_others, update);
+  cause.steps = {s.serves ? Step{.command = fmt::format("{} {}", s.commands.etcdctl, update)}
+                          : Step{"run this on a member that has a leader",
+                                 fmt::format("{} {}", s.commands.etcdctl_of_others, update)}};
   return cause;
 }
 
@@ -199,8 +211,8 @@ Detected CertificateMissing(const Situation& s) {
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
       .summary = s.Failing("rejects new TLS connections") + ": a certificate file is missing.",
       .evidence = problem->text,
-      .next = fmt::format("restore or reissue the missing file, or correct its path {}",
-                          InConfiguration(s))};
+      .steps =
+          Say("restore or reissue the missing file, or correct its path " + InConfiguration(s))};
 }
 
 Detected CertificateExpired(const Situation& s) {
@@ -215,24 +227,26 @@ Detected CertificateExpired(const Situation& s) {
                      : fmt::format("A certificate of etcd on {} has expired: {} reject it.", s.name,
                                    problem->is_for_peers ? "new members" : "clients"),
       .evidence = problem->text,
-      .next = "renew the certificates:\n" + s.commands.renew};
+      .steps = RenewCertificates(s)};
 }
 
 Detected CertificateMismatch(const Situation& s) {
   if (const CertificateProblem* const problem = FindProblem(s, {Kind::kWrongKey})) {
-    return Cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
-                 .summary = s.Failing("rejects new TLS connections") +
-                            ": a certificate and its key do not match.",
-                 .evidence = problem->text,
-                 .next = "restore the matching pair of files, or reissue both; then start etcd"};
+    return Cause{
+        .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+        .summary =
+            s.Failing("rejects new TLS connections") + ": a certificate and its key do not match.",
+        .evidence = problem->text,
+        .steps = Say("restore the matching pair of files, or reissue both; then start etcd")};
   }
   const bool has_peer = !s.waiting.empty() || !s.leading.empty();
   if (const auto* const problem = FindProblem(s, {Kind::kNotReloaded});
       problem && has_peer && !s.serves) {
-    return Cause{.summary = fmt::format("etcd on {} still uses its old CA certificate.", s.name),
-                 .evidence = problem->text + ", and etcd reads its CA file only at startup",
-                 .next = "restart etcd on every member" +
-                         (s.commands.restart.empty() ? "" : ":\n" + s.commands.restart)};
+    Cause cause{.summary = fmt::format("etcd on {} still uses its old CA certificate.", s.name),
+                .evidence = problem->text + ", and etcd reads its CA file only at startup",
+                .steps = s.commands.restart};
+    if (!cause.steps.empty()) cause.steps.front().sentence = "restart etcd on every member";
+    return cause;
   }
   const CertificateProblem* const problem = FindProblem(s, {Kind::kUntrusted});
   if (problem == nullptr) return {};
@@ -248,9 +262,8 @@ Detected CertificateMismatch(const Situation& s) {
               : fmt::format("A certificate of etcd on {} does not match its address or its CA.",
                             s.name),
       .evidence = problem->text,
-      .next =
-          "reissue the mismatched certificate from the cluster's CA, for this member's addresses; "
-          "then restart etcd"};
+      .steps = Say("reissue the mismatched certificate from the cluster's CA, for this member's "
+                   "addresses; then restart etcd")};
 }
 
 }  // namespace rescue::causes

@@ -1,32 +1,58 @@
 // Everything that a diagnosis is made from, as plain values. rescue/observe collects them.
 //
-// An observation that could not be made is listed in Observations::unchecked. It never counts as
-// healthy, or as absent.
+// What could not be observed is unknown (a Fact, an empty optional, or one of the first three values
+// of Reach) and is listed in Observations::unchecked. It never counts as healthy, or as absent.
 #pragma once
 
 #include "rescue/base/base.h"
+#include "rescue/causes/may_rejoin.h"
+#include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/raftlog/member.h"
 
 namespace rescue::causes {
 
-// What the probe of a member's peer port showed, from least to most.
+// What the probe of a member showed, from least to most.
 enum class Reach {
   kNotProbed,
-  kUnreachable,  // no connection: a timeout, no route, or a name that does not resolve
-  kDown,         // the connection was refused, so no etcd listens there
+  kUnresolved,   // its host name does not resolve
+  kUnreachable,  // no connection: a timeout, or no route
+  kDown,         // the connection was refused: the machine is up, but no etcd responds there
   kNoAnswer,     // the connection was accepted, but no answer came in time
   kAlive,        // an etcd responded, but whether it has a leader is unknown
   kNoLeader,
   kHasLeader,
 };
 
+// The result of etcd's HashKV. Two hashes can be compared if both revisions are equal.
+struct KeyHash {
+  std::uint64_t revision = 0;
+  std::uint64_t compact_revision = 0;
+  std::uint32_t hash = 0;
+};
+
 struct MemberState {
-  raftlog::Member member;  // with ID 0 if only the node's configuration lists it
+  raftlog::Member member;  // with ID 0 if this member's data does not list it
   Reach reach = Reach::kNotProbed;
   std::string reason = {};                    // for the reach: "no answer within 2 s"
   std::uint64_t cluster_id = 0;               // in its answer; 0 without one
   std::vector<raftlog::Member> members = {};  // its own member list
+  bool is_leader = false;
+  bool is_on_this_machine = false;    // with kDown: it has one of this machine's addresses
+  bool is_peer_port_blocked = false;  // it responded on its client port only
+  Fact reads = {};                    // a linearizable read succeeded in time
+  Fact has_no_space_alarm = {};       // asked only if this member does not serve
+  std::optional<std::uint64_t> revision = {};
+  std::optional<KeyHash> hash = {};
 };
+
+// Whether two members have the same keys. Unknown unless their hashes can be compared.
+inline Fact HaveSameData(const MemberState& a, const MemberState& b) {
+  if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||
+      a.hash->compact_revision != b.hash->compact_revision) {
+    return Fact::Unknown();
+  }
+  return Fact::Observed(a.hash->hash == b.hash->hash);
+}
 
 enum class DataState {
   kUnknown,  // it could not be read
@@ -57,6 +83,15 @@ struct UpgradeObstacles {
   std::vector<raftlog::Member> learners;  // voters that the database records as learners
 };
 
+// What `apply` would do with this data, by the strategy that loses least.
+struct Repair {
+  Fact is_possible = {};                   // unknown if it was not planned
+  std::vector<RetryOption> options = {};   // of apply
+  std::vector<RetryOption> consents = {};  // the --accept options that it needs besides
+  std::string loss = {};                   // "up to 12 writes to 7 keys"; empty if there is none
+  bool needs_stopped_etcd = false;         // the strategy cannot take over from a running etcd
+};
+
 struct Data {
   DataState state = DataState::kUnknown;
   std::uint64_t cluster_id = 0;
@@ -64,12 +99,25 @@ struct Data {
   unsigned oldest_version = 0;  // the oldest etcd that starts on it
   std::uint64_t size = 0;       // of the database, as etcd compares it with the quota
   bool is_removed = false;      // the data records the removal of this member
-  std::string newer_history;    // a sign that newer data was here before
+  // The member list results from a replay of the WAL. Otherwise it may be outdated.
+  bool has_current_members = false;
+  // Learners in the Raft configuration that the member list shows as voters.
+  std::vector<std::uint64_t> hidden_learners;
+  std::string newer_history;  // a sign that newer data was here before
+  bool is_database_checked = false;
   Corruption corruption;
   Alarms alarms;
   UpgradeObstacles upgrade;
   std::vector<std::string> usage;  // what fills the database, at most two lines
   std::string beyond_compaction;   // what else it takes, if the live data alone exceed the quota
+  etcd::SurvivorSummary summary;   // its position, as `compare` needs it
+  Repair repair;
+};
+
+// Data that an unfinished rejoin has moved aside.
+struct OldData {
+  std::string path;
+  Steps put_back;
 };
 
 // Obstacles between etcd and its files. Each text is one line, and empty if there is none.
@@ -78,13 +126,17 @@ struct Access {
   bool needs_root = false;  // and the reason is a missing permission
   std::string unusable;     // by the user that etcd runs as
   std::string etcd_user;
-  std::optional<Error> deleted_files;     // under a running etcd; the hint is the cure
+  std::optional<Error> deleted_files;     // under a running etcd; its steps are the cure
   std::optional<Error> unfinished_apply;  // the same for an interrupted apply
   bool unfinished_rejoin = false;
-  std::string no_volume;        // the path in the container
-  std::string unmounted;        // the device that the node should have mounted over the directory
-  std::string other_directory;  // the data directory that the node's etcd uses instead
-  std::string sqlite;           // the file in which the distribution keeps its data instead
+  std::optional<OldData> old_data;
+  // The refusals of apply that the node's configuration leads to. `--accept CODE` overrides each.
+  std::vector<Error> refusals;
+  std::string no_volume;          // the path in the container
+  std::string unmounted;          // the device that the node should have mounted over the directory
+  std::string other_directory;    // the data directory that the node's etcd uses instead
+  std::string sqlite;             // the file in which the distribution keeps its data instead
+  bool is_sqlite_recent = false;  // it was written about as recently as etcd's data, or later
   bool lacks_inodes = false;
   std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
 };
@@ -95,13 +147,15 @@ struct Process {
   // Another program that has locked the database: "process 812 (restic)", and its ID.
   std::string lock_holder = {};
   int lock_holder_id = 0;
-  bool commits = false;  // its commit index advanced during the observation, which takes a quorum
+  Fact is_connected = {};  // to another member
+  bool commits = false;    // its commit index advanced during the observation, which takes a quorum
 };
 
 struct Configuration {
+  std::string name;      // etcd's --name; empty if unknown
   std::string file;      // that etcd's flags are in; empty if unknown
   unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
-  std::uint64_t quota = 2 * kGiB;
+  std::optional<std::uint64_t> quota;
   std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
   std::string foreign_address;             // one to listen on that this machine does not have
 };
@@ -124,17 +178,15 @@ struct Log {
 struct Commands {
   std::string target;     // the arguments that name this data for etcd-rescue
   std::string directory;  // the data directory
-  std::string start;      // a step: its first line describes it
-  std::string stop;       // empty if unknown, like the following
-  std::string restart;
+  Steps start;
+  Steps stop;  // empty if nothing would start etcd again
+  Steps restart;
   std::string etcdctl;            // up to the verb
   std::string etcdctl_of_others;  // the same for a member that has a leader
-  std::string renew;              // the certificates; a command in each line
-  std::string rejoin;             // replaces this member in a cluster that has a leader; a step
-  std::string free_disk;          // a step
-  std::string free_quota;         // a step, for a cluster that has a leader
-  // The options with which apply works on this data; nullopt if no strategy does.
-  std::optional<std::string> apply_options = "";
+  Steps renew;                    // the certificates
+  Steps rejoin;                   // replaces this member in a cluster that has a leader
+  Steps free_disk;
+  Steps free_quota;  // for a cluster that has a leader
 };
 
 struct Observations {
@@ -146,6 +198,7 @@ struct Observations {
   Process process;
   Configuration configuration;
   std::vector<CertificateProblem> certificates;
+  RejoinSite site;
   Log log;
   Commands commands;
   std::vector<std::string> checked;    // "database", "WAL", "certificates"

@@ -5,67 +5,140 @@
 namespace rescue::causes {
 namespace {
 
-std::size_t CountVoters(const Members& members) {
-  return static_cast<std::size_t>(std::ranges::count(members, false, &raftlog::Member::is_learner));
+bool HasOtherClusterId(const Observations& seen, const MemberState& other) {
+  return other.cluster_id != 0 && seen.data.cluster_id != 0 &&
+         other.cluster_id != seen.data.cluster_id;
 }
 
-// Returns "m2 and m3: connection refused" for each distinct reason.
-std::vector<std::string> GroupByReason(const Situation& situation, const Members& members,
-                                       std::string_view prefix = {}) {
-  std::map<std::string, Members> groups;
-  for (const MemberState& other : situation.others) {
-    if (std::ranges::contains(members, other.member)) groups[other.reason].push_back(other.member);
-  }
-  std::vector<std::string> parts;
-  parts.reserve(groups.size());
-  for (const auto& [reason, group] : groups) {
-    parts.push_back(fmt::format("{}: {}{}", NamesOf(group), prefix, reason));
-  }
-  return parts;
+bool ListsId(const Members& members, std::uint64_t id) {
+  return std::ranges::contains(members, id, &raftlog::Member::id);
+}
+
+// Returns whether each of the two lists the other. Without a list, nothing contradicts that.
+bool AreInOneCluster(const MemberState& a, const MemberState& b) {
+  if (a.members.empty() || b.members.empty()) return true;
+  return a.cluster_id == b.cluster_id && FindByAddress(a.members, b.member) != nullptr &&
+         FindByAddress(b.members, a.member) != nullptr;
 }
 
 }  // namespace
+
+Fact Runs(const MemberState& state) {
+  if (state.reach >= Reach::kAlive) return Fact::Yes();
+  return state.reach == Reach::kDown ? Fact::No() : Fact::Unknown();
+}
+
+const raftlog::Member* FindByAddress(const Members& list, const raftlog::Member& member) {
+  const auto found = std::ranges::find_if(list, [&](const raftlog::Member& listed) {
+    return std::ranges::find_first_of(listed.peer_urls, member.peer_urls) != listed.peer_urls.end();
+  });
+  return found == list.end() ? nullptr : &*found;
+}
+
+std::size_t CountVoters(const Members& members) {
+  return static_cast<std::size_t>(std::ranges::count(members, false, &raftlog::Member::is_learner));
+}
 
 Situation::Situation(const Observations& observations)
     : Observations(observations),
       name(self.member.name.empty() ? "this node" : NameOf(self.member)),
       serves(self.reach == Reach::kHasLeader || process.commits) {
-  const bool data_lists_members = has_data() && self.member.id != 0;
+  std::erase_if(others, [&](const MemberState& other) { return !IsRelevant(other); });
+  const auto correct_role = [&](raftlog::Member& member) {
+    if (std::ranges::contains(data.hidden_learners, member.id)) member.is_learner = true;
+  };
+  correct_role(self.member);
+  for (MemberState& other : others) correct_role(other.member);
   voters = self.member.is_learner ? 0 : 1;
-  std::size_t undetermined = 0;
   for (const MemberState& other : others) {
-    const bool is_foreign =
-        other.cluster_id != 0 && data.cluster_id != 0 && other.cluster_id != data.cluster_id;
-    // --initial-cluster often lists members that were removed long ago.
-    if (data_lists_members && other.member.id == 0) {
-      if (other.reach != Reach::kHasLeader || (is_foreign && !IsListedBy(other))) continue;
-    } else if (!other.member.is_learner) {
-      ++voters;
-      if (other.reach == Reach::kAlive && !is_foreign) ++undetermined;
-    }
-    Members& group = is_foreign                         ? foreign
-                     : other.reach == Reach::kHasLeader ? leading
-                     : other.reach >= Reach::kAlive     ? waiting
-                     : other.reach == Reach::kNoAnswer  ? silent
-                     : other.reach == Reach::kNotProbed ? not_probed
-                                                        : down;
-    group.push_back(other.member);
+    const bool is_member = other.member.id != 0 || !data.has_current_members;
+    if (is_member && !other.member.is_learner) ++voters;
   }
-  others_lead = !leading.empty() || 2 * undetermined > voters;
+  home = FindHome();
+  for (const MemberState& other : others) GroupOf(other).push_back(other.member);
 }
 
-bool Situation::lacks_quorum() const {
-  if (serves || others_lead || !has_data() || data.is_removed) return false;
-  const std::size_t possible =
-      (self.member.is_learner ? 0 : 1) + CountVoters(waiting) + CountVoters(not_probed);
-  return 2 * possible <= voters;
+// --initial-cluster often lists members that were removed long ago, and their machines may have been
+// reused. Such an address matters only if a cluster that is related to this member answers there.
+bool Situation::IsRelevant(const MemberState& other) const {
+  if (other.member.id != 0 || !data.has_current_members) return true;
+  if (other.reach < (serves ? Reach::kHasLeader : Reach::kNoAnswer)) return false;
+  if (!HasOtherClusterId(*this, other) || IsListedBy(other)) return true;
+  if (other.reach != Reach::kHasLeader) return false;
+  const raftlog::Member* const own_entry = FindByAddress(other.members, other.member);
+  return own_entry != nullptr && own_entry->name == other.member.name;
+}
+
+// For a member that has a leader, and this member's cluster ID.
+bool Situation::IsSeparate(const MemberState& other) const {
+  if (other.members.empty() || other.member.is_learner) return false;
+  const bool is_alone = data.has_current_members && !data.is_removed && voters == 1 &&
+                        !self.member.is_learner && other.member.id == 0;
+  if (is_alone) return true;
+  if (serves) return self.member.id != 0 && !ListsId(other.members, self.member.id);
+  return home != nullptr && !AreInOneCluster(*home, other);
+}
+
+Members& Situation::GroupOf(const MemberState& other) {
+  if (HasOtherClusterId(*this, other)) return foreign;
+  if (other.reach == Reach::kHasLeader) return IsSeparate(other) ? split : leading;
+  if (Runs(other).is_yes()) return waiting;
+  if (other.reach == Reach::kNoAnswer) return silent;
+  // At an address of this machine, there is no other disk to look at.
+  if (Runs(other).is_no()) return other.is_on_this_machine ? unreachable : stopped;
+  return other.reach == Reach::kUnreachable ? unreachable : not_asked;
+}
+
+// A cluster that expects a member at this address is preferred, and then the larger one.
+const MemberState* Situation::FindHome() const {
+  const auto rank = [&](const MemberState& other) {
+    const bool is_own = serves && !HasOtherClusterId(*this, other) && !IsSeparate(other);
+    return std::tuple(is_own, IsListedBy(other), CountVoters(other.members), other.is_leader);
+  };
+  const MemberState* best = nullptr;
+  for (const MemberState& other : others) {
+    if (other.reach != Reach::kHasLeader) continue;
+    if (HasOtherClusterId(*this, other) && !IsListedBy(other)) continue;
+    if (best == nullptr || rank(other) > rank(*best)) best = &other;
+  }
+  return best;
+}
+
+bool Situation::knows_members() const {
+  // The first member of a cluster that has grown lists only itself in --initial-cluster.
+  return !others.empty() || (has_data() && self.member.id != 0);
+}
+
+std::size_t Situation::CountAvailableVoters() const {
+  const auto votes = [&](const raftlog::Member& member) {
+    return !member.is_learner && (member.id != 0 || !data.has_current_members);
+  };
+  const bool counts_self = !self.member.is_learner && !data.is_removed;
+  return (counts_self ? 1 : 0) + static_cast<std::size_t>(std::ranges::count_if(waiting, votes));
+}
+
+Fact Situation::LacksQuorum() const {
+  if (serves || !leading.empty()) return Fact::No();
+  if (!has_data()) return Fact::Unknown();
+  const std::size_t responding = CountAvailableVoters();
+  if (2 * responding > voters) return Fact::No();
+  return 2 * (responding + CountVoters(not_asked)) > voters ? Fact::Unknown() : Fact::Yes();
 }
 
 bool Situation::IsListedBy(const MemberState& other) const {
-  return std::ranges::any_of(other.members, [&](const raftlog::Member& listed) {
-    return std::ranges::find_first_of(listed.peer_urls, self.member.peer_urls) !=
-           listed.peer_urls.end();
-  });
+  return FindByAddress(other.members, self.member) != nullptr;
+}
+
+Fact Situation::IsAheadOf(const MemberState& other) const {
+  if (data.state == DataState::kEmpty) return Fact::No();
+  if (!has_data() || !other.revision) return Fact::Unknown();
+  const etcd::SurvivorSummary& own = data.summary;
+  // Without a database, the WAL is all that shows how much this member has.
+  return Fact::Observed((own.revision > 1 ? own.revision : own.unapplied_writes) > *other.revision);
+}
+
+const MemberState& Situation::StateOf(const raftlog::Member& member) const {
+  return *std::ranges::find(others, member, &MemberState::member);
 }
 
 bool Situation::Logs(std::string_view code) const {
@@ -80,60 +153,10 @@ std::string Situation::Failing(std::string_view running) const {
   return fmt::format("etcd on {} {}", name, serves ? running : "cannot start");
 }
 
-std::string Situation::Command(std::string_view verb) const {
-  return fmt::format("etcd-rescue {} {}", verb, commands.target);
-}
-
-std::string Situation::IfAlreadyCorrected() const {
-  return process.is_running ? "" : "if that is already corrected, " + commands.start;
-}
-
-Cause Situation::WithApply(Cause cause) const {
-  cause.cure = Cure::kApply;
-  cause.next = Command("apply");
-  if (!commands.apply_options) {
-    cause.note = "this data cannot be repaired: restore a backup, or recover another member";
-    cause.next += " --from BACKUP";
-    return cause;
-  }
-  if (!commands.apply_options->empty()) cause.next += " " + *commands.apply_options;
-  Members lost = down;
-  std::ranges::copy(not_probed, std::back_inserter(lost));
-  std::erase_if(lost, [](const raftlog::Member& member) { return member.name.empty(); });
-  if (cause.note.empty() && !lost.empty()) {
-    cause.note = fmt::format(
-        "if {} can be started, do that instead, because apply removes {} from the cluster",
-        NamesOf(lost), Verb(lost, "it", "them"));
-  } else if (cause.note.empty() && serves) {
-    cause.note = "stop etcd first" + (commands.stop.empty() ? "" : ": " + commands.stop);
-  }
-  return cause;
-}
-
-Cause Situation::WithRejoin(Cause cause) const {
-  cause.cure = Cure::kRejoin;
-  cause.next = commands.rejoin;
-  return cause;
-}
-
-Cause Situation::WithRepair(Cause cause) const {
-  // A member of two has a leader only as long as it runs itself.
-  if (others_lead || (serves && voters > 1)) return WithRejoin(std::move(cause));
-  if (!waiting.empty()) {
-    cause.note = fmt::format(
-        "recover {} instead of this member, then run `etcd-rescue rejoin` here", NamesOf(waiting));
-    cause.next = DiagnoseOn(waiting.front());
-  } else if (!silent.empty()) {
-    cause.next = fmt::format("restart etcd on {}, or power {} off; then run this command again",
-                             NamesOf(silent), Verb(silent, "it", "them"));
-  } else {
-    return WithApply(std::move(cause));
-  }
-  return cause;
-}
-
-std::string DiagnoseOn(const raftlog::Member& member) {
-  return fmt::format("on {}: etcd-rescue diagnose", ShellWord(NameOf(member)));
+Members Joined(std::initializer_list<Members> lists) {
+  Members all;
+  for (const Members& list : lists) std::ranges::copy(list, std::back_inserter(all));
+  return all;
 }
 
 std::string_view Verb(const Members& members, std::string_view singular, std::string_view plural) {
@@ -142,33 +165,6 @@ std::string_view Verb(const Members& members, std::string_view singular, std::st
 
 std::string Release(unsigned version) {
   return fmt::format("etcd {}.{}", version / 1000, version % 1000);
-}
-
-std::string DescribeCluster(const Situation& situation, std::string_view after_leading) {
-  std::vector<std::string> parts;
-  const auto add = [&](const Members& members, std::string_view singular, std::string_view plural) {
-    if (members.empty()) return;
-    parts.push_back(fmt::format("{} {}", NamesOf(members), Verb(members, singular, plural)));
-  };
-  add(situation.leading, "is running and has a leader", "are running and have a leader");
-  if (!parts.empty()) parts.back() += after_leading;
-  Members leaderless;
-  Members undetermined;
-  for (const MemberState& other : situation.others) {
-    if (!std::ranges::contains(situation.waiting, other.member)) continue;
-    (other.reach == Reach::kNoLeader ? leaderless : undetermined).push_back(other.member);
-  }
-  add(leaderless, "is running without a leader", "are running without a leader");
-  add(situation.foreign, "belongs to another cluster", "belong to another cluster");
-  for (const auto& group :
-       {GroupByReason(situation, undetermined, "running, but "),
-        GroupByReason(situation, situation.silent), GroupByReason(situation, situation.down),
-        GroupByReason(situation, situation.not_probed, "not checked, ")}) {
-    std::ranges::copy(group, std::back_inserter(parts));
-  }
-  if (!parts.empty()) return fmt::format("{}", fmt::join(parts, "; "));
-  const bool is_known = situation.has_data() && situation.self.member.id != 0;
-  return is_known ? situation.name + " is the only member" : "";
 }
 
 }  // namespace rescue::causes

@@ -1,7 +1,9 @@
 #include <filesystem>
 
 #include "rescue/base/json.h"
+#include "rescue/causes/names.h"
 #include "rescue/cli/look.h"
+#include "rescue/report/cluster_plan_text.h"
 #include "rescue/session/survivors.h"
 
 namespace rescue::cli {
@@ -11,30 +13,58 @@ std::string NodeOf(const etcd::SurvivorSummary& survivor) {
   return ShellWord(survivor.member_name.empty() ? "its node" : Printable(survivor.member_name, 40));
 }
 
-// What `inspect --json` has printed on another machine; "-" reads standard input. An etcd that runs
-// there goes on as soon as it finds the others: `to_stop` gets the command.
-Result<etcd::SurvivorSummary> ReadInspected(const std::string& path,
-                                            std::vector<std::string>& to_stop) {
+// What `diagnose --json` or `inspect --json` has printed on another machine.
+struct ReportFile {
+  std::optional<etcd::SurvivorSummary> summary;  // absent if the member has no data
+  std::optional<causes::MemberReport> member;    // absent for a copy, and from earlier releases
+  // The command that stops an etcd which runs there, and would go on as soon as it finds the others.
+  std::string stop;
+};
+
+// "-" reads standard input.
+Result<ReportFile> ReadReportFile(const std::string& path) {
   constexpr std::size_t kLargest = std::size_t{64} << 20;
+  using Pointer = nlohmann::json::json_pointer;
   ASSIGN_OR_RETURN(const auto text, ReadSmallFile(path == "-" ? "/dev/stdin" : path, kLargest));
   auto document = ParseJson(text ? AsText(*text) : std::string_view());
   if (!document) return Fail(document.error().Within("read " + path));
-  auto summary = etcd::ReadSummary(
-      document->is_object() ? document->value("survivor", nlohmann::json()) : nlohmann::json());
-  if (!summary) {
-    const std::size_t line = LineOfField(AsText(*text), "survivor." + summary.error().message);
-    return Fail(ErrorKind::kUsage, summary.error().code,
-                fmt::format("cannot read {}: {}the file is not valid `inspect --json` output of "
-                            "this etcd-rescue version",
+  const auto at = [&](const char* pointer) {
+    return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : nlohmann::json();
+  };
+  const auto refuse = [&](std::string_view object, const Error& error) {
+    const std::size_t line =
+        LineOfField(AsText(*text), fmt::format("{}.{}", object, error.message));
+    return Fail(ErrorKind::kUsage, error.code,
+                fmt::format("cannot read {}: {}the file is not valid `diagnose --json` or `inspect "
+                            "--json` output of this etcd-rescue version",
                             path, line == 0 ? "" : fmt::format("line {}: ", line)));
+  };
+  ReportFile file;
+  if (const nlohmann::json member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
+    auto member = causes::ReadMemberReport(member_data);
+    if (!member) return refuse("diagnosis.member_data", member.error());
+    file.member = *std::move(member);
+    if (!file.member->has_data) return file;
   }
+  auto summary = etcd::ReadSummary(at("/survivor"));
+  if (!summary) return refuse("survivor", summary.error());
   summary->label = path;
-  static const nlohmann::json::json_pointer kStop("/taken_over/stop");
-  if (document->contains(kStop) && document->at(kStop).is_string()) {
-    to_stop.push_back(fmt::format("on {}: {}", NodeOf(*summary),
-                                  Printable(document->at(kStop).get<std::string>())));
+  if (const nlohmann::json stop = at("/taken_over/stop"); stop.is_string()) {
+    file.stop = fmt::format("on {}: {}", NodeOf(*summary), Printable(stop.get<std::string>()));
   }
-  return summary;
+  file.summary = *std::move(summary);
+  return file;
+}
+
+// Returns nullopt unless every file is a report of a node itself, and all are of one cluster.
+std::optional<causes::ClusterPlan> PlanFromReports(const std::vector<ReportFile>& files) {
+  std::vector<causes::NodeReport> nodes;
+  for (const ReportFile& file : files) {
+    if (!file.member) return std::nullopt;
+    nodes.push_back({*file.member, file.summary.value_or(etcd::SurvivorSummary())});
+    nodes.back().data.label = causes::NameOf(file.member->member);
+  }
+  return causes::PlanCluster(nodes);
 }
 
 // People know the nodes; programs get the places that were named.
@@ -70,18 +100,22 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
     return path != "-" &&
            (std::filesystem::is_directory(path, error) || !std::filesystem::exists(path, error));
   });
+  std::vector<ReportFile> reports;
   std::vector<etcd::SurvivorSummary> inspected;
   std::vector<std::string> to_stop;
   for (const std::string& path : files) {
-    ASSIGN_OR_RETURN(inspected.emplace_back(), ReadInspected(path, to_stop));
+    ASSIGN_OR_RETURN(ReportFile report, ReadReportFile(path));
+    if (report.summary) inspected.push_back(*report.summary);
+    if (!report.stop.empty()) to_stop.push_back(report.stop);
+    reports.push_back(std::move(report));
   }
   here.directories.erase(files.begin(), files.end());
   ASSIGN_OR_RETURN(const auto requests, MakeRequests(here));
-  if (requests.size() + inspected.size() < 2) {
+  if (requests.size() + reports.size() < 2) {
     return Fail(ErrorKind::kUsage, "no-target",
                 "cannot compare: at least two survivors are required",
                 "for each survivor, give its data directory (--data-dir), its disk (--disk), or a "
-                "file with its `inspect --json` output");
+                "file with its `diagnose --json` output");
   }
   ASSIGN_OR_RETURN(auto comparison,
                    session::CompareSurvivors(requests, looking.observer, looking.outcomes));
@@ -103,6 +137,13 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
     comparison = etcd::Compare(std::move(comparison.survivors));
   }
   found.Take(comparison);
+  if (const auto plan = requests.empty() ? PlanFromReports(reports) : std::nullopt) {
+    found.document["plan"] = causes::ToJson(*plan);
+    if (!words.verbose) found.lines.clear();
+    std::ranges::move(report::ToText(report::Answer(*plan, comparison)),
+                      std::back_inserter(found.lines));
+    return etcd::Judge(comparison);
+  }
   if (!words.verbose) found.lines = report::Brief(comparison);
   if (!inspected.empty()) AskForHashes(revision, comparison, found);
   if (next.empty()) return etcd::Judge(comparison);
@@ -137,11 +178,13 @@ struct CompareCommand {
 }  // namespace
 
 const Command kCompareCommand = {.name = "compare",
-                                 .help = "find out which of several survivors has the newest data",
+                                 .help = "find out which of several survivors has the best data",
                                  .examples = R"(
+  etcd-rescue compare cp-0.json cp-1.json
   etcd-rescue compare node-a/etcd node-b/etcd
   etcd-rescue compare --disk /dev/vdb --disk /dev/vdc --secret master-secret.json
   ssh node-b etcd-rescue inspect --json | etcd-rescue compare /var/lib/etcd -
+Given each node's `diagnose --json` output, it prints the plan for the whole cluster.
 The exit code is 6 if the survivors have different data, and 7 if they are from different clusters.)",
                                  .declare = Own<CompareCommand>};
 

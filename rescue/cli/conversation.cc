@@ -7,12 +7,12 @@
 #include "rescue/base/command.h"
 #include "rescue/base/json.h"
 #include "rescue/base/step_list.h"
+#include "rescue/base/text_encoding.h"
 #include "rescue/base/whole_file.h"
 #include "rescue/cli/confirmation.h"
 #include "rescue/cli/new_machine.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/whole_command.h"
-#include "rescue/live/live_members.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/report.h"
@@ -20,13 +20,13 @@
 namespace rescue::cli {
 namespace {
 
-// `verb` for the same data: what was typed, without what this verb does not take and what `way`
-// decides.
-std::string Repeat(const Typed& line, const std::vector<std::string>& words, const char* verb,
-                   std::span<const RetryOption> way = {}) {
+// Returns the typed arguments that `verb` takes too and that `way` does not replace, and then those
+// of `way`. Each has a space before it.
+std::string RepeatArguments(const Typed& line, const std::vector<std::string>& words,
+                            const char* verb, std::span<const RetryOption> way = {}) {
   const CLI::App* const typed = line.program.get_subcommand(words.front());
   const CLI::App* const other = line.program.get_subcommand(verb);
-  std::string repeated = fmt::format("etcd-rescue {}", verb);
+  std::string repeated;
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::string name = words[i].substr(0, words[i].find('='));
     const CLI::Option* const option =
@@ -50,6 +50,11 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
   return repeated;
 }
 
+std::string Repeat(const Typed& line, const std::vector<std::string>& words, const char* verb,
+                   std::span<const RetryOption> way = {}) {
+  return fmt::format("etcd-rescue {}{}", verb, RepeatArguments(line, words, verb, way));
+}
+
 // apply and undo without --yes, where nobody can be asked: show what would happen.
 session::Command Unconfirmed(session::Command command) {
   return command == session::Command::kApply ? session::Command::kPlan : session::Command::kInspect;
@@ -57,15 +62,20 @@ session::Command Unconfirmed(session::Command command) {
 
 constexpr std::string_view kDeclined = "declined";
 
-// What a plan would change, or an undo take back, is on the terminal; this asks for it.
-Status AskForWord(const session::Request& request, const session::Outcome& outcome) {
-  const std::vector<std::string> words =
-      outcome.plan ? report::ConfirmingWords(*outcome.plan) : std::vector<std::string>{"undo"};
+// The plan, or what an undo would take back, is on the terminal. Typing the word also answers the
+// plan's question. A loss that no option has accepted needs a word of its own.
+Status AskForWord(const session::Request& request, const session::Outcome& outcome,
+                  bool asks_for_loss) {
+  const std::vector<std::string> words = asks_for_loss  ? std::vector<std::string>{"accept-loss"}
+                                         : outcome.plan ? report::ConfirmingWords(*outcome.plan)
+                                                        : std::vector<std::string>{"undo"};
   const std::string& place = request.disk ? request.disk->name : request.data_directory;
-  const std::string question = fmt::format(
-      "\r\n"
-      "Type {} to write to {}, or anything else to cancel: ",
-      words.front(), place.empty() ? "this disk" : place);
+  std::string question = "\r\n";
+  if (const std::string& doubt = outcome.members.question; !doubt.empty()) {
+    question += fmt::format("Go on only if the answer is yes: {}\r\n", doubt);
+  }
+  question += fmt::format("Type {} to write to {}, or anything else to cancel: ", words.front(),
+                          place.empty() ? "this disk" : place);
   if (Confirm(question, words, /*uses_secret=*/request.disk.has_value())) return {};
   return Fail(ErrorKind::kRefused, kDeclined, "Nothing was written");
 }
@@ -117,13 +127,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
                 "--yes requires an explicit target, and none was given",
                 "specify the data directory on the command line");
   }
-  auto made = MakeRequest(words.places);
-  // The error would suggest a restore, which is wrong if only this member's data is gone.
-  if (!made && NeedsPlan(command) && words.places.directories.empty() &&
-      words.places.disks.empty()) {
-    RETURN_IF_ERROR(live::RefuseLiveMembersWithoutData({}, {}));
-  }
-  ASSIGN_OR_RETURN(auto request, std::move(made));
+  ASSIGN_OR_RETURN(auto request, MakeRequest(words.places));
   request.command = command;
   if (!words.out.empty()) NameInFull(request);
   if (!words.hash_at.empty()) {
@@ -210,6 +214,7 @@ class Conversation {
  private:
   Status Work();
   Status RunPipeline();
+  bool LeaveConsentToPrompt(const Error& refusal);
   void Say(const Status& status, Console& out) const;
   int SayNoRescueIsNeeded(const Error& refusal) const;
   std::vector<report::AnswerLine> WhatNext(const Error& error) const;
@@ -225,6 +230,7 @@ class Conversation {
   const bool only_shows_ = WritesData(command_) && !may_write_;
 
   Console talk_{json_ ? -1 : STDERR_FILENO};
+  bool asks_for_loss_ = false;
   disk::UnlockCache unlocked_;
   std::optional<session::Request> request_;
   session::Outcome outcome_;
@@ -237,7 +243,14 @@ Status Conversation::Work() {
     const bool is_unnamed = words_.places.directories.empty() && words_.places.disks.empty();
     const bool explains = command_ == session::Command::kInspect || NeedsPlan(command_);
     if (is_unnamed && explains && words_.places.request.change.backup.from.empty()) {
-      outcome_.diagnosis = observe::DiagnoseMissingDirectory();
+      if (auto observed = observe::ObserveMissingDirectory()) {
+        outcome_.diagnosis = std::move(observed->diagnosis);
+        // The error would suggest a restore, which is wrong if only this member's data is gone.
+        const auto permit = causes::MayApply(observed->observations, {});
+        if (NeedsPlan(command_) && !permit && permit.error().code == "members-answer") {
+          return Fail(permit.error());
+        }
+      }
     }
     return Fail(std::move(request).error());
   }
@@ -254,7 +267,7 @@ Status Conversation::Work() {
     request_->confirm = [this] {
       Console out(STDOUT_FILENO);
       Say({}, out);
-      return AskForWord(*request_, outcome_);
+      return AskForWord(*request_, outcome_, asks_for_loss_);
     };
   }
   RETURN_IF_ERROR(RunPipeline());
@@ -267,11 +280,33 @@ Status Conversation::Work() {
               "add --yes to write without confirmation");
 }
 
+// If the best strategy was chosen and lacks only the consent to a loss, the prompt asks for it.
+bool Conversation::LeaveConsentToPrompt(const Error& refusal) {
+  const auto& advice = outcome_.advice;
+  if (!request_->confirm || refusal.kind != ErrorKind::kDataDamaged || outcome_.plan || !advice ||
+      !advice->recommended) {
+    return false;
+  }
+  const etcd::Alternative& way = advice->alternatives[*advice->recommended];
+  etcd::PlanOptions& options = request_->change.options;
+  if (!way.needs_acceptance || way.options.strategy != options.strategy ||
+      way.options.keep_ids != options.keep_ids) {
+    return false;
+  }
+  options.accept_loss = way.options.accept_loss;
+  options.accept_cut_tail = way.options.accept_cut_tail;
+  options.accepted.insert(way.options.accepted.begin(), way.options.accepted.end());
+  return asks_for_loss_ = true;
+}
+
 // Where it ends for want of a name, once more with that of this machine.
 Status Conversation::RunPipeline() {
   StageLines lines(talk_, /*brief=*/!words_.places.verbose, !words_.places.progress.empty());
   Status status = session::Run(*request_, lines, outcome_);
-  if (outcome_.diagnosis && request_->disk) report::NameDisk(words_.next, *outcome_.diagnosis);
+  if (!status && LeaveConsentToPrompt(status.error())) {
+    outcome_ = {};
+    status = session::Run(*request_, lines, outcome_);
+  }
   if (is_person_ && LacksNames(status, words_)) own_ = NamesOfThisMachine();
   if (!own_) return status;
   request_->change.options.name = own_->name;
@@ -298,7 +333,8 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
   if (error.code == "not-confirmed" || (words_.is_guess && error.code == "no-target")) {
     const std::string& same =
         command_ == session::Command::kUndo ? words_.next.undo : words_.next.apply;
-    return {{"next", same + report::AddedFlags(outcome_) + " --yes", true}};
+    return {{report::NextLabel(words_.places.request.change.options),
+             same + report::AddedFlags(outcome_) + " --yes", true}};
   }
   // Other options lead to another plan than the one that was approved.
   if (!request_ || !NeedsPlan(command_) || !request_->change.confirmed_plan.empty()) return {};
@@ -329,8 +365,7 @@ std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error)
                            (!next.empty() && !is_about_cluster);
   std::ranges::move(next, std::back_inserter(lines));
   // These two cures would lead back to the command that has just failed.
-  const bool repeats =
-      cause.cure == causes::Cure::kApply || cause.next.contains("etcd-rescue plan");
+  const bool repeats = cause.cure == causes::Cure::kApply || cause.Does(Action::kPlan);
   if (!has_command && !repeats) report::SayCure(cause, lines);
   return lines;
 }
@@ -379,6 +414,10 @@ report::NextCommands CommandsForSameData(const Typed& typed, const std::vector<s
           Repeat(typed, line, "report"), Repeat(typed, line, "next")};
 }
 
+std::string WordsForSameData(const Typed& typed, const std::vector<std::string>& line) {
+  return std::string(Trimmed(RepeatArguments(typed, line, "diagnose")));
+}
+
 int Converse(session::Command command, RescueWords words, const Typed& typed) {
   std::vector<std::string> line = typed.words;
   const std::vector<std::string> named = words.places.directories;
@@ -389,6 +428,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
       typed.program.get_subcommand(line.front())->get_option_no_throw("--strategy");
   words.has_strategy = strategy != nullptr && strategy->count() > 0;
   words.next = CommandsForSameData(typed, line);
+  words.places.request.disk_words = WordsForSameData(typed, line);
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
   words.otherwise = [&](const char* verb, std::span<const RetryOption> way) {
     return Repeat(typed, line, verb, way);

@@ -36,6 +36,8 @@ inline constexpr unsigned kPlanOptions =
 
 // Returns the other commands for the data that `line`, the words of a command, names.
 report::NextCommands CommandsForSameData(const Typed& typed, const std::vector<std::string>& line);
+// Returns the arguments of `line` that name the data, and that every command takes.
+std::string WordsForSameData(const Typed& typed, const std::vector<std::string>& line);
 
 int Converse(session::Command command, RescueWords words, const Typed& typed);
 

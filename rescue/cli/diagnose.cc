@@ -20,9 +20,8 @@ struct DiagnoseCommand {
 
   int Run(const Typed& typed) const {
     session::Outcome outcome;
-    const Status status = Diagnose(outcome);
+    const Status status = Diagnose(typed, outcome);
     const report::NextCommands commands = CommandsForSameData(typed, typed.words);
-    if (outcome.diagnosis && outcome.disk) report::NameDisk(commands, *outcome.diagnosis);
     const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         out.Line(JsonText(report::ToJson(session::Command::kDiagnose, outcome, status)));
@@ -34,8 +33,9 @@ struct DiagnoseCommand {
   }
 
  private:
-  Status Diagnose(session::Outcome& outcome) const {
+  Status Diagnose(const Typed& typed, session::Outcome& outcome) const {
     PlaceWords words = places;
+    words.request.disk_words = WordsForSameData(typed, typed.words);
     NameTheOnly(words);
     if (words.directories.empty() && words.disks.empty()) {
       std::string missing = observe::FindMissingDirectory();

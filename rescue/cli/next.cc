@@ -17,10 +17,8 @@ struct Progress {
   std::optional<report::WayBack> way;
 };
 
-Status FindProgress(const datadir::Target& target, const report::NextCommands& commands,
-                    Progress& progress) {
+Status FindProgress(const datadir::Target& target, Progress& progress) {
   observe::Observed observed = observe::Observe(target);
-  if (target.volume != nullptr) report::NameDisk(commands, observed.diagnosis);
   progress.diagnosis = observed.diagnosis;
   if (observed.error) return Fail(*observed.error);
   progress.way = live::FindWayBack(target, *observed.findings, observed.observations,
@@ -30,7 +28,9 @@ Status FindProgress(const datadir::Target& target, const report::NextCommands& c
 
 Status FindProgressHere(PlaceWords words, Progress& progress) {
   if (words.directories.empty()) {
-    progress.diagnosis = observe::DiagnoseMissingDirectory();
+    if (auto observed = observe::ObserveMissingDirectory()) {
+      progress.diagnosis = std::move(observed->diagnosis);
+    }
     ASSIGN_OR_RETURN(words.directories, datadir::LocalDataDirectories());
     if (words.directories.empty()) {
       return Fail(ErrorKind::kUsage, "no-target",
@@ -42,7 +42,7 @@ Status FindProgressHere(PlaceWords words, Progress& progress) {
   ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
   const auto target = datadir::OpenDirectory(request.data_directory, request.journal_directory,
                                              request.log_directory);
-  if (target) return FindProgress(*target, {}, progress);
+  if (target) return FindProgress(*target, progress);
   auto observed = observe::ObserveUnopened(request.data_directory, target.error());
   if (observed) progress.diagnosis = std::move(observed->diagnosis);
   return Fail(target.error());
@@ -70,11 +70,13 @@ struct NextCommand {
     Looking looking{lines};
     Progress progress;
     const auto on_disk = [&](const datadir::Target& target) -> Result<std::string> {
-      RETURN_IF_ERROR(FindProgress(target, CommandsForSameData(typed, typed.words), progress));
+      RETURN_IF_ERROR(FindProgress(target, progress));
       return progress.diagnosis->first().summary;
     };
+    PlaceWords words = places;
+    words.request.disk_words = WordsForSameData(typed, typed.words);
     const Status status =
-        places.disks.empty() ? FindProgressHere(places, progress) : looking.Into(places, on_disk);
+        places.disks.empty() ? FindProgressHere(places, progress) : looking.Into(words, on_disk);
     return Finish(status, /*has_written=*/false, [&](Console& out) {
       if (!places.json) return out.Lines(report::ToText(AnswerOf(progress)));
       nlohmann::json document = report::FrameJson("next", status);

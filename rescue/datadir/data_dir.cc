@@ -335,6 +335,7 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   target.name = data_directory;
   target.words = ShellWord(data_directory);
   if (!log_directory.empty()) target.words += " --wal-dir " + ShellWord(log_directory);
+  target.words_without_journal = target.words;
   if (!journal_directory.empty()) target.words += " --journal " + ShellWord(journal_directory);
   return target;
 }

@@ -73,6 +73,7 @@ struct Target {
   std::optional<NodeFacts> node;           // absent for a data directory of no known node
   // For a command on the same data: the data directory with its options; "..." for a disk.
   std::string words = "...";
+  std::string words_without_journal = "...";  // for rejoin, which keeps none
   // Other data directories beside this one, each of an etcd of its own.
   std::vector<std::string> other_directories;
 

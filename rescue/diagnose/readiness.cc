@@ -2,10 +2,12 @@
 
 #include <ctime>
 
+#include "rescue/base/step_list.h"
 #include "rescue/diagnose/readiness_backup.h"
 #include "rescue/disk/tree.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/certificate_checks.h"
+#include "rescue/node/quota.h"
 #include "rescue/observe/observe.h"
 #include "rescue/session/unlock.h"
 
@@ -103,10 +105,13 @@ class LookAhead {
 
   void LookAtQuota() {
     if (!findings_.backend) return;
-    ready_.quota_used =
-        static_cast<double>(seen_.data.size) / static_cast<double>(seen_.configuration.quota);
+    const std::optional<std::uint64_t>& quota = seen_.configuration.quota;
+    ready_.quota_used = static_cast<double>(seen_.data.size) /
+                        static_cast<double>(quota.value_or(node::kDefaultQuota));
     if (Has(Topic::kQuota)) return;
-    const std::string used = fmt::format("{:.0f} % of the quota used", 100 * ready_.quota_used);
+    const std::string used =
+        fmt::format("{:.0f} % of {} used", 100 * ready_.quota_used,
+                    quota ? "the quota" : "etcd's default quota (this node's is unknown)");
     if (ready_.quota_used < kNearlyFull) return Praise(used);
     Worry(Topic::kQuota, used + "; at 100 %, etcd rejects all writes",
           AsScript(seen_.commands.free_quota));

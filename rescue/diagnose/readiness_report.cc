@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/base/step_list.h"
 #include "rescue/report/steps.h"
 
 namespace rescue::diagnose {
@@ -19,6 +20,8 @@ constexpr std::pair<std::string_view, Topic> kTopicOfCause[] = {
     {"database-corrupt", Topic::kData},
     {"database-behind-snapshot", Topic::kData},
     {"corrupt-alarm", Topic::kData},
+    {"cloned-member", Topic::kData},
+    {"members-diverged", Topic::kData},
     {"wal-corrupt", Topic::kLog},
     {"wrong-version", Topic::kVersion},
     {"v2-data", Topic::kVersion},
@@ -64,24 +67,12 @@ std::string_view Name(Topic topic) {
                          "quota", "room", "backup"});
 }
 
-std::string AsScript(std::string_view step) {
-  constexpr std::string_view kHere = "here:  ";
-  if (!step.contains(kHere)) return std::string(step);
-  std::vector<std::string> lines;
-  for (const auto part : std::views::split(step, '\n') | std::views::drop(1)) {
-    const std::string_view line(part);
-    lines.push_back(line.starts_with(kHere) ? std::string(line.substr(kHere.size()))
-                                            : fmt::format("# {}", line));
-  }
-  return fmt::format("{}", fmt::join(lines, "\n"));
-}
-
 Concern ToConcern(const causes::Cause& cause) {
   const auto* const row =
       std::ranges::find(kTopicOfCause, cause.code, &std::pair<std::string_view, Topic>::first);
   Concern concern{row == std::end(kTopicOfCause) ? Topic::kCluster : row->second, cause.summary,
-                  cause.next, cause.code};
-  if (concern.topic == Topic::kQuota) concern.mend = AsScript(concern.mend);
+                  TextOf(cause.steps), cause.code};
+  if (concern.topic == Topic::kQuota) concern.mend = AsScript(cause.steps);
   if (!cause.evidence.empty()) concern.text += " " + cause.evidence;
   return concern;
 }
@@ -108,7 +99,7 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     if (concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
       lines.push_back({"", readiness.diagnosis.cluster});
     }
-    if (is_diagnosed) report::SaySteps("", report::FromStoredText(cause->note), lines);
+    if (is_diagnosed) report::SaySteps("", cause->note, lines);
     for (const auto line : std::views::split(concern.mend, '\n')) {
       lines.push_back({"", std::string(std::string_view(line)), true});
     }

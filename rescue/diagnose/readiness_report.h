@@ -31,10 +31,6 @@ struct Concern {
   std::string_view cause = {};
 };
 
-// Returns a step that is typed on this node alone as a shell script: its commands, with the text
-// between them as comments. A step without commands is returned as it is.
-std::string AsScript(std::string_view step);
-
 // Returns a diagnosed cause as a concern.
 Concern ToConcern(const causes::Cause& cause);
 

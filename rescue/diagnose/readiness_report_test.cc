@@ -37,7 +37,7 @@ TEST_CASE("ADiagnosedCauseIsTheHeadlineAndComesFirst") {
   ready.diagnosis.causes = {{.code = "member-down",
                              .summary = "cp-2 is down.",
                              .evidence = "connection refused",
-                             .next = "start etcd on cp-2"}};
+                             .steps = {{"start etcd on cp-2"}}}};
   ready.concerns = {{Topic::kSecret, "it does not open the disk", ""},
                     ToConcern(ready.diagnosis.first())};
   CHECK(Said(ready) ==

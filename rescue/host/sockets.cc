@@ -4,6 +4,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "rescue/base/text_encoding.h"
@@ -44,6 +45,23 @@ std::vector<Socket> ReadSockets(std::string_view process, const std::set<std::st
     }
   }
   return found;
+}
+
+// /proc/net/tcp prints an address as 32-bit words in this machine's byte order.
+std::string HostOf(const std::string& place) {
+  constexpr std::size_t kWordDigits = 8;
+  const std::size_t words = place.find(':') / kWordDigits;
+  std::array<std::uint32_t, 4> address{};
+  if (words != 1 && words != address.size()) return {};
+  for (std::size_t i = 0; i < words; ++i) {
+    const std::string word = place.substr(i * kWordDigits, kWordDigits);
+    address[i] = static_cast<std::uint32_t>(std::strtoul(word.c_str(), nullptr, 16));
+  }
+  const bool is_mapped = words > 1 && std::memcmp(address.data(), Mapped().data(), kIpv4At) == 0;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  (void)::inet_ntop(words == 1 || is_mapped ? AF_INET : AF_INET6, &address[is_mapped ? 3 : 0],
+                    text.data(), text.size());
+  return text.data();
 }
 
 std::optional<IpAddress> AddressOf(const sockaddr* address) {
@@ -95,6 +113,33 @@ bool IsListenedTo(unsigned port) {
 }
 
 // Not by trying to bind to it: a node with a virtual address may bind to any (ip_nonlocal_bind).
+std::vector<std::string> RemoteHostsAt(unsigned port) {
+  std::set<std::string> hosts;
+  for (const char* table : {"/proc/self/net/tcp", "/proc/self/net/tcp6"}) {
+    std::ifstream file(table);
+    std::string line;
+    std::getline(file, line);  // names of the columns
+    while (std::getline(file, line)) {
+      const auto word = WordsOf(line);
+      if (word.size() > 2 && PortOf(word[1]) == port && PortOf(word[2]) != 0) {
+        hosts.insert(HostOf(word[2]));
+      }
+    }
+  }
+  std::erase_if(hosts, [](const std::string& host) {
+    const auto address = ParseIpAddress(host);
+    return !address || IsOfThisMachine(*address);
+  });
+  return {hosts.begin(), hosts.end()};
+}
+
+bool SharesNetworkWith(pid_t process) {
+  std::error_code error;
+  const auto own = std::filesystem::read_symlink("/proc/self/ns/net", error);
+  const auto its = std::filesystem::read_symlink(fmt::format("/proc/{}/ns/net", process), error);
+  return own.empty() || its.empty() || own == its;
+}
+
 bool IsOfThisMachine(const IpAddress& address) {
   ifaddrs* list = nullptr;
   if (::getifaddrs(&list) != 0) return false;

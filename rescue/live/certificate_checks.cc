@@ -2,7 +2,6 @@
 
 #include <ctime>
 
-#include "rescue/base/step_list.h"
 #include "rescue/live/local_etcd.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
@@ -30,21 +29,6 @@ std::vector<std::string> CertificateAddressWarnings(const datadir::Target& targe
     warnings.push_back(Describe(fault));
   }
   return warnings;
-}
-
-Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options) {
-  if (IsCopy(target) || options.accepted.contains("certificates-ended")) return {};
-  const auto faults = FindCertificateFaults(target);
-  if (faults.refused.empty()) return {};
-  const Steps renew = node::RenewStep(*target.places.kind, faults);
-  return WithSteps(
-      Overridable(Fail(
-          ErrorKind::kRefused, "certificates-ended",
-          fmt::format("plan: {}, so running members cannot reach each other",
-                      faults.refused.front()),
-          fmt::format("{}. If the other members really are lost, add --accept certificates-ended",
-                      InOneLine(renew)))),
-      renew);
 }
 
 std::vector<std::string> CertificateWarnings(const datadir::Target& target) {

@@ -9,10 +9,6 @@ namespace rescue::live {
 
 node::CertificateFaults FindCertificateFaults(const datadir::Target& target);
 
-// Returns error kRefused "certificates-ended" if a peer certificate or its CA is not valid now,
-// unless that code was accepted. Copies and disks are never refused, because they may be old.
-Status RefuseEndedCertificates(const datadir::Target& target, const etcd::PlanOptions& options);
-
 // Returns the certificate problems as warnings for a plan that was not refused.
 std::vector<std::string> CertificateWarnings(const datadir::Target& target);
 

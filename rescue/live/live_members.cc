@@ -1,27 +1,123 @@
 #include "rescue/live/live_members.h"
 
-#include <filesystem>
-
-#include "rescue/base/step_list.h"
-#include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/host/sockets.h"
+#include "rescue/http/message.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/node/machine.h"
 
 namespace rescue::live {
 namespace {
 
 using raftlog::Member;
 
-// A configuration is untrusted input, and each member can cost a timeout.
+// Configurations, logs and member lists are untrusted input, and each member can cost a timeout.
 constexpr std::size_t kMaxConfiguredMembers = 32;
+constexpr std::size_t kMaxCallers = 8;
 
-bool ShareUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::ranges::find_first_of(a, b) != a.end();
+// Returns the entry of `members` that shares a peer URL with `member`, or null.
+const Member* FindAt(const std::vector<Member>& members, const Member& member) {
+  const auto found = std::ranges::find_if(members, [&](const Member& other) {
+    return std::ranges::find_first_of(other.peer_urls, member.peer_urls) != other.peer_urls.end();
+  });
+  return found == members.end() ? nullptr : &*found;
 }
 
-// Returns the members in --initial-cluster. The entry for the local etcd has its advertised URLs
-// too, and is returned as `self`.
+// Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
+etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
+                             const std::string& name) {
+  const node::Manifest* const etcd = target.manifest();
+  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
+  if (!identity) {
+    etcd::Identity cluster;
+    if (findings.backend) cluster.others = findings.backend->members;
+    return cluster;
+  }
+  const std::vector<Member> revived = FindRevivedMembers(findings);
+  std::erase_if(identity->others, [&](const Member& member) {
+    return std::ranges::contains(revived, member.id, &Member::id);
+  });
+  return *std::move(identity);
+}
+
+// Returns the URLs of which one must be local before the members in the data are probed.
+std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
+  if (!stored.self.peer_urls.empty()) return stored.self.peer_urls;
+  std::vector<std::string> urls;
+  for (const Member& member : stored.others) {
+    std::ranges::copy(member.peer_urls, std::back_inserter(urls));
+  }
+  return urls;
+}
+
+// If the data is that of another member of this node's cluster, that member is one of the others.
+bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name || stored.self.peer_urls.empty()) {
+    return false;
+  }
+  Member owner = stored.self;
+  // Once etcd has started on the data, it has published this node's name for the owner.
+  if (owner.name == own->name) {
+    const Member* const listed = FindAt(configured.others, owner);
+    owner.name = listed != nullptr ? listed->name : owner.peer_urls.front();
+  }
+  stored.others[static_cast<std::size_t>(own - stored.others.data())] = std::move(owner);
+  return true;
+}
+
+// A member that was bootstrapped again knows nobody, but its old cluster keeps connecting to it.
+std::vector<Member> FindCallers(const Member& self, std::vector<std::string> urls) {
+  for (const std::string& own : self.peer_urls) {
+    http::Server server = http::Server::Of(own);
+    for (std::string& host :
+         host::RemoteHostsAt(static_cast<unsigned>(http::NumberIn(server.port)))) {
+      server.host = std::move(host);
+      urls.push_back(fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority()));
+    }
+  }
+  std::vector<Member> callers;
+  for (const std::string& url : urls) {
+    const Member caller = {0, "", {url}, {}};
+    if (callers.size() < kMaxCallers && !FindAt(callers, caller) && !FindAt({self}, caller)) {
+      callers.push_back(caller);
+    }
+  }
+  return callers;
+}
+
+// Adds the members that a related cluster lists, and returns whether there were any.
+bool AddListedMembers(const std::vector<Peer>& peers, const std::vector<Member>& own,
+                      std::uint64_t cluster_id, std::vector<Member>& members) {
+  const std::size_t before = members.size();
+  for (const Peer& peer : peers) {
+    const bool lists_us = std::ranges::any_of(
+        own, [&](const Member& member) { return FindAt(peer.members, member) != nullptr; });
+    if (!lists_us && cluster_id != 0 && peer.cluster_id != cluster_id) continue;
+    for (Member listed : peer.members) {
+      if (FindAt(members, listed) || FindAt(own, listed)) continue;
+      listed.id = 0;
+      if (members.size() < kMaxConfiguredMembers) members.push_back(std::move(listed));
+    }
+  }
+  return members.size() > before;
+}
+
+// Probes the local etcd together with the members, so that the time limit applies once.
+void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool includes_local,
+               MemberSurvey& survey) {
+  const Member local = includes_local ? AtLocalUrls(target, survey.self) : Member();
+  const bool has_local = includes_local && WhyNotProbed(target, local.peer_urls).empty();
+  if (has_local) members.push_back(local);
+  // Only the client port proves that a member whose peers hang has no leader.
+  survey.others =
+      ProbePeers(target, survey.self, members, includes_local ? Detail::kFull : Detail::kPeerPort);
+  if (!has_local) return;
+  survey.local = std::move(survey.others.back());
+  survey.others.pop_back();
+}
+
+}  // namespace
+
 etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
   etcd::Identity cluster;
   cluster.self.name = etcd.name;
@@ -42,107 +138,6 @@ etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
   return cluster;
 }
 
-// Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
-etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
-                             const std::string& name) {
-  const node::Manifest* const etcd = target.manifest();
-  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
-  if (!identity) {
-    etcd::Identity cluster;
-    if (findings.backend) cluster.others = findings.backend->members;
-    return cluster;
-  }
-  const std::vector<Member> revived = FindRevivedMembers(findings);
-  std::erase_if(identity->others, [&](const Member& member) {
-    return std::ranges::contains(revived, member.id, &Member::id);
-  });
-  return *std::move(identity);
-}
-
-// Probes the members, and the local etcd with them so that the time limit applies once.
-void ProbeWithLocal(const datadir::Target& target, std::vector<Member> members,
-                    MemberSurvey& survey) {
-  const Member local = AtLocalUrls(target, survey.self);
-  const bool has_local = WhyNotProbed(target, local.peer_urls).empty();
-  if (has_local) members.push_back(local);
-  // Only the client port proves that a member whose peers hang has no leader.
-  survey.others = ProbePeers(target, survey.self, survey.cluster_id, members, Detail::kFull);
-  if (!has_local) return;
-  survey.local = std::move(survey.others.back());
-  survey.others.pop_back();
-}
-
-// Returns the URLs of which one must be local before the members in the data are probed.
-std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
-  if (!stored.self.peer_urls.empty()) return stored.self.peer_urls;
-  std::vector<std::string> urls;
-  for (const Member& member : stored.others) {
-    std::ranges::copy(member.peer_urls, std::back_inserter(urls));
-  }
-  return urls;
-}
-
-bool HasWal(const etcd::Findings* findings) {
-  return findings != nullptr && findings->log && findings->LastIndex() > 0;
-}
-
-Status Refuse(const datadir::Target& target, const std::vector<Peer>& peers,
-              const etcd::Findings* findings) {
-  Presence most = Presence::kNobody;
-  for (const Peer& peer : peers) most = std::max(most, peer.presence);
-  if (most == Presence::kNobody) return {};
-  std::vector<Member> members;
-  for (const Peer& peer : peers) {
-    if (peer.presence == most) members.push_back(peer.member);
-  }
-  const std::string names = report::NamesOf(members, " and ");
-  const bool one = members.size() == 1;
-  const std::string reason =
-      most == Presence::kServes
-          ? "the cluster is running: " + names + (one ? " has a leader" : " have a leader")
-      : most == Presence::kAnswers
-          ? names + (one ? " is running and may have newer data"
-                         : " are running and may have newer data")
-          : names + (one ? " accepts connections but does not respond, and may have newer data"
-                         : " accept connections but do not respond, and may have newer data");
-  // Without data, an override could only start an empty second cluster, so none is offered.
-  const bool is_empty = !HasWal(findings) && (findings == nullptr || !findings->backend ||
-                                              findings->backend->latest.main <= 1);
-  auto refusal =
-      Fail(ErrorKind::kRefused, "members-answer", "plan: " + reason,
-           fmt::format("run `etcd-rescue diagnose{}` to find the cause and the fix{}",
-                       target.data ? " " + target.words : "",
-                       is_empty ? ""
-                                : ". To discard the writes that only those members have, add "
-                                  "--accept members-answer"));
-  return is_empty ? refusal : Overridable(std::move(refusal));
-}
-
-std::vector<Member> NotResponding(const std::vector<Peer>& peers) {
-  std::vector<Member> members;
-  for (const Peer& peer : peers) {
-    if (peer.presence == Presence::kNobody && peer.unchecked.empty())
-      members.push_back(peer.member);
-  }
-  return members;
-}
-
-std::string DescribeUnchecked(const std::vector<Peer>& peers) {
-  std::vector<Member> members;
-  std::set<std::string> reasons;
-  for (const Peer& peer : peers) {
-    if (peer.unchecked.empty()) continue;
-    members.push_back(peer.member);
-    reasons.insert(peer.unchecked);
-  }
-  if (members.empty()) return {};
-  return fmt::format("{} {} not checked and may still be running: {}",
-                     report::NamesOf(members, " and "), members.size() == 1 ? "was" : "were",
-                     fmt::join(reasons, "; "));
-}
-
-}  // namespace
-
 std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
   std::vector<Member> revived;
   const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
@@ -155,96 +150,60 @@ std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
 
 MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
                            const SurveyOptions& options) {
-  const etcd::Identity stored =
+  etcd::Identity stored =
       findings != nullptr ? StoredMembers(target, *findings, options.name) : etcd::Identity();
   const etcd::Identity configured =
       target.manifest() != nullptr ? ConfiguredMembers(*target.manifest()) : etcd::Identity();
-  const auto why_not = [&](const etcd::Identity& cluster, const std::vector<std::string>& own) {
-    if (cluster.others.empty()) return std::string();
-    return options.why_not.empty() ? WhyNotProbed(target, own) : options.why_not;
-  };
-  // The two sources are judged separately: the data may be a copy from another cluster, and the
-  // node may have a new address.
-  const std::string stored_skipped = why_not(stored, OwnUrls(stored));
-  const std::string configured_skipped = why_not(configured, configured.self.peer_urls);
-  std::vector<Member> to_probe;
-  std::vector<Peer> skipped;
-  const auto skip = [&](const Member& member, const std::string& reason) {
-    skipped.emplace_back().member = member;
-    skipped.back().unchecked = reason;
-  };
-  const auto lists = [](const std::vector<Member>& members, const Member& member) {
-    return std::ranges::any_of(
-        members, [&](const Member& other) { return ShareUrl(other.peer_urls, member.peer_urls); });
-  };
-  if (stored_skipped.empty()) to_probe = stored.others;
-  for (const Member& member : configured.others) {
-    if (lists(to_probe, member)) continue;
-    if (configured_skipped.empty()) {
-      to_probe.push_back(member);
-    } else if (stored.others.empty()) {
-      skip(member, configured_skipped);
-    }
-  }
-  for (const Member& member : stored.others) {
-    if (!stored_skipped.empty() && !lists(to_probe, member)) skip(member, stored_skipped);
-  }
-
   MemberSurvey survey;
   survey.self = stored.self;
   if (survey.self.name.empty()) survey.self.name = configured.self.name;
   if (survey.self.peer_urls.empty()) survey.self.peer_urls = configured.self.peer_urls;
   survey.cluster_id = stored.cluster_id;
   survey.is_removed = stored.self_removed;
-  survey.is_alone = HasWal(findings) && stored.others.empty() && !stored.self.peer_urls.empty();
-  survey.skipped = std::move(skipped);
-  if (options.includes_local && options.why_not.empty()) {
-    ProbeWithLocal(target, std::move(to_probe), survey);
-  } else {
-    survey.others = ProbePeers(target, stored.self, stored.cluster_id, to_probe);
+
+  const auto why_not = [&](const std::vector<std::string>& own_urls) {
+    return options.why_not.empty() ? WhyNotProbed(target, own_urls) : options.why_not;
+  };
+  // The two sources are judged separately: the data may be a copy from another cluster, and the
+  // node may have a new address.
+  const bool is_others_data = TakeOwnerAsOther(configured, stored);
+  const std::string stored_skipped =
+      stored.others.empty() ? ""
+                            : why_not(is_others_data ? configured.self.peer_urls : OwnUrls(stored));
+  const std::string configured_skipped =
+      configured.others.empty() ? "" : why_not(configured.self.peer_urls);
+  std::vector<Member> members;
+  if (stored_skipped.empty()) members = stored.others;
+  for (const Member& member : configured.others) {
+    if (FindAt(members, member)) continue;
+    if (configured_skipped.empty()) {
+      const Member* const known = FindAt(stored.others, member);
+      members.push_back(known != nullptr ? *known : member);
+    } else if (stored.others.empty()) {
+      survey.skipped.push_back({.member = member, .problem = configured_skipped});
+    }
+  }
+  for (const Member& member : stored.others) {
+    if (FindAt(members, member)) continue;
+    survey.skipped.push_back({.member = member, .problem = stored_skipped});
+  }
+
+  const std::vector<Member> own = {survey.self, configured.self};
+  if (stored.others.empty() && target.manifest() != nullptr) {
+    const std::vector<Member> callers = FindCallers(survey.self, options.logged_urls);
+    if (!callers.empty() && why_not(survey.self.peer_urls).empty()) {
+      std::vector<Peer> peers = ProbePeers(target, survey.self, callers);
+      std::erase_if(peers, [&](const Peer& peer) { return !FindAt(peer.members, survey.self); });
+      AddListedMembers(peers, own, survey.cluster_id, members);
+    }
+  }
+  const bool includes_local = options.includes_local && options.why_not.empty();
+  ProbeInto(target, members, includes_local, survey);
+  // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
+  if (AddListedMembers(survey.others, own, survey.cluster_id, members)) {
+    ProbeInto(target, members, includes_local, survey);
   }
   return survey;
-}
-
-LiveMembers FindLiveMembers(const datadir::Target& target, const etcd::Findings* findings,
-                            const etcd::PlanOptions& options) {
-  const bool is_skipped = options.accepted.contains("members-answer");
-  MemberSurvey survey =
-      SurveyMembers(target, findings,
-                    {.name = options.name,
-                     .why_not = is_skipped ? "--accept members-answer skips the check" : ""});
-  std::vector<Peer> peers = survey.others;
-  std::ranges::copy(survey.skipped, std::back_inserter(peers));
-  return {.refusal = Refuse(target, peers, findings),
-          .is_alone = survey.is_alone,
-          .unchecked = DescribeUnchecked(peers),
-          .not_responding = NotResponding(survey.others),
-          .knows_members = !peers.empty(),
-          .survey = std::move(survey)};
-}
-
-std::string DescribeMembersOfBackup(const std::vector<Member>& members) {
-  std::vector<Peer> peers;
-  peers.reserve(members.size());
-  for (const Member& member : members) {
-    peers.push_back({.member = member,
-                     .unchecked = "etcd-rescue never contacts member addresses found in a backup"});
-  }
-  return DescribeUnchecked(peers);
-}
-
-Status RefuseLiveMembersWithoutData(const std::string& data_directory,
-                                    const etcd::PlanOptions& options) {
-  const auto files = node::MachineFiles();
-  std::error_code error;
-  auto layout = data_directory.empty()
-                    ? node::FindPlaceForData(*files)
-                    : node::LayoutOnMachine(
-                          *files, std::filesystem::absolute(data_directory, error).string());
-  if (!layout) return {};
-  datadir::Target target;
-  target.node.emplace().layout = *std::move(layout);
-  return FindLiveMembers(target, nullptr, options).refusal;
 }
 
 }  // namespace rescue::live

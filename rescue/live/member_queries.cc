@@ -42,6 +42,7 @@ PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
     set(Contact::kRefused, "connection refused");
   } else if (error.code == failure::kUnresolved) {
     set(Contact::kUnknown, "host name does not resolve");
+    answers.is_unresolved = true;
   } else if (answers.is_unreachable) {
     set(Contact::kUnknown, "unreachable from here");
   } else if (error.code == failure::kRejected ||
@@ -81,11 +82,15 @@ std::optional<bool> AskWhetherLeader(http::Client& client, const std::string& ur
 }
 
 // Unlike the status call, /metrics needs neither the JSON gateway nor a login.
-std::optional<bool> AskWhetherHasLeader(http::Client& client, const std::string& url) {
+std::optional<bool> AskWhetherHasLeader(http::Client& client, const std::string& url,
+                                        std::uint64_t id) {
   constexpr std::string_view kMetric = "\netcd_server_has_leader ";
   const auto metrics = client.Send({.origin = url, .path = "/metrics"});
   const std::size_t at = metrics ? metrics->body.find(kMetric) : std::string::npos;
   if (at == std::string::npos) return std::nullopt;
+  if (id != 0 && !metrics->body.contains(fmt::format("{{server_id=\"{:x}\"}}", id))) {
+    return std::nullopt;
+  }
   return metrics->body.substr(at + kMetric.size(), 1) == "1";
 }
 
@@ -119,11 +124,16 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
     return publish(answers);
   }
   http::Client client(options);
-  const auto members = IsClosedLocalPort(url, options.limits)
-                           ? Fail(ErrorKind::kOther, http::failure::kRefused, "")
-                           : client.Send({.origin = url, .path = "/members"});
+  const bool is_closed_here = IsClosedLocalPort(url, options.limits);
+  const auto members = is_closed_here ? Fail(ErrorKind::kOther, http::failure::kRefused, "")
+                                      : client.Send({.origin = url, .path = "/members"});
   if (!members) {
     answers = DescribeFailure(members.error(), client.certificate_problem().has_value());
+  }
+  answers.url = url;
+  if (answers.contact == Contact::kRefused) {
+    answers.is_on_this_machine =
+        is_closed_here || !FindLocalAddresses(url, options.limits).local.empty();
   }
   answers.certificate_problem = client.certificate_problem().value_or("");
   if (!members) return publish(answers);
@@ -153,19 +163,20 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   }
 }
 
-void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
+void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
+                     const http::Options& options,
                      const std::function<void(std::optional<bool>)>& publish) {
   http::Client client(options);
   std::optional<bool> has_leader;
   const auto url = std::ranges::find_if(urls, [&](const std::string& candidate) {
     if (!IsHttpUrl(candidate) || IsClosedLocalPort(candidate, options.limits)) return false;
-    has_leader = AskWhetherHasLeader(client, candidate);
+    has_leader = AskWhetherHasLeader(client, candidate, id);
     return has_leader.has_value();
   });
   publish(has_leader);
   // A member goes on reporting its leader for an election timeout after losing it.
   while (has_leader && PauseBeforeNextQuery(options.limits.stop)) {
-    has_leader = AskWhetherHasLeader(client, *url);
+    has_leader = AskWhetherHasLeader(client, *url, id);
     if (has_leader) publish(has_leader);
   }
 }

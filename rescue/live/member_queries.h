@@ -7,16 +7,16 @@
 
 namespace rescue::live {
 
-// The result of a linearizable read, which succeeds only if the member's cluster has quorum.
-enum class ReadCheck { kUnanswered, kUnsupported, kConfirmed };
-
 // What one connection to a peer URL has shown so far.
 struct PeerPortAnswers {
   Contact contact = Contact::kUnknown;
   std::string problem;
   bool timed_out = false;
   bool is_unreachable = false;  // the network did not deliver the connection request
+  bool is_unresolved = false;
+  bool is_on_this_machine = false;
   std::string certificate_problem;
+  std::string url;
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> members;
   std::optional<bool> is_leader;
@@ -28,7 +28,9 @@ struct PeerPortAnswers {
 void QueryPeerPort(const std::string& url, const http::Options& options,
                    const std::function<void(const PeerPortAnswers&)>& publish);
 // Publishes whether the member reports a leader, or nullopt if its client port does not tell.
-void QueryClientPort(const std::vector<std::string>& urls, const http::Options& options,
+// An answer counts only if it is from the member with the ID `id`, unless that is 0.
+void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
+                     const http::Options& options,
                      const std::function<void(std::optional<bool>)>& publish);
 
 bool IsHttpUrl(std::string_view url);

@@ -1,11 +1,10 @@
 // What a probe (peer_probe.h) has found out about one member of an etcd cluster.
 #pragma once
 
-#include "rescue/report/way_back.h"
+#include "rescue/base/base.h"
+#include "rescue/raftlog/member.h"
 
 namespace rescue::live {
-
-using report::Presence;
 
 // What happened at a member's peer URL.
 enum class Contact {
@@ -16,26 +15,31 @@ enum class Contact {
   kAnswered,
 };
 
+// The result of a linearizable read, which succeeds only if the member's cluster has quorum.
+enum class ReadCheck { kUnanswered, kUnsupported, kConfirmed };
+
 struct Peer {
   raftlog::Member member;
-  Presence presence = Presence::kNobody;
-  bool knows_survivor = true;  // false: its cluster has removed this node's member
-  bool other_cluster = false;  // it has another cluster ID, and its presence is kNobody
-  // Why the probe proves nothing (Contact::kUnknown). Empty if the host responded in any way.
-  std::string unchecked = {};
-
   Contact contact = Contact::kUnknown;
+  bool is_unreachable = false;      // with kUnknown: a connection was tried
+  bool is_unresolved = false;       // with kUnknown: its host name does not resolve
+  bool is_on_this_machine = false;  // with kRefused: its address is one of this machine's
   // For people, unless it answered: "no answer within 2 s", "connection refused".
   std::string problem = {};
   // Why its peer certificate is invalid for this node's CA: "certificate has expired". Or empty.
   std::string certificate_problem = {};
 
   // From the peer port, if it answered. These are set for a member of another cluster too.
+  std::string url = {};
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> members = {};  // its member list; no name: never started
-  std::optional<bool> is_leader = {};
-  // Both values are proven; nullopt is unknown. A timeout alone never makes this false.
-  std::optional<bool> has_leader = {};
+  Fact is_leader = {};
+  ReadCheck read = ReadCheck::kUnanswered;
+
+  std::vector<std::string> client_urls = {};  // those that lead to it from this machine
+  // A timeout alone never makes this "no". It may be known although `contact` is kUnknown or
+  // kRefused: the member has then answered on its client port.
+  Fact has_leader = {};
 };
 
 }  // namespace rescue::live

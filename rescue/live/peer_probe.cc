@@ -87,7 +87,9 @@ class Probe {
     lock.unlock();
     stop_.request_stop();
     threads_.clear();
-    return ConcludeProbe(answers_, scope);
+    std::vector<Peer> peers = ConcludeProbe(answers_, scope);
+    for (Peer& peer : peers) peer.client_urls = ClientUrlsOf(peer);
+    return peers;
   }
 
  private:
@@ -140,11 +142,12 @@ class Probe {
     }
   }
 
-  void StartClientQuery(std::size_t member, const Peer& peer) {
-    progress_[member].client_started = true;
+  std::vector<std::string> ClientUrlsOf(const Peer& peer) const {
     std::vector<std::string> urls = peer.member.client_urls;
-    const bool is_local = scope_.self_id != 0 && peer.member.id == scope_.self_id;
-    const auto listed = std::ranges::find(peer.members, peer.member.id, &Member::id);
+    const bool is_local = IsLocal(peer);
+    const auto listed = std::ranges::find_if(peer.members, [&](const Member& member) {
+      return member.id == peer.member.id || std::ranges::contains(member.peer_urls, peer.url);
+    });
     if (listed != peer.members.end() && (!is_local || urls.empty())) urls = listed->client_urls;
     // On another host, a loopback URL would lead to this node's own etcd.
     const auto is_here = [](const std::string& url) {
@@ -156,21 +159,36 @@ class Probe {
     if (!is_local && std::ranges::none_of(peer.member.peer_urls, is_here)) {
       std::erase_if(urls, is_here);
     }
+    std::erase_if(urls, std::not_fn(IsHttpUrl));
     urls.resize(std::min(urls.size(), kMaxProbedUrls));
-    threads_.emplace_back([this, member, urls, options = OptionsFor(urls, /*is_peer_port=*/false)] {
-      QueryClientPort(urls, options, [&](std::optional<bool> has_leader) {
-        Update([&] {
-          answers_[member].reports_leader = has_leader;
-          progress_[member].client_answered = true;
+    return urls;
+  }
+
+  bool IsLocal(const Peer& peer) const {
+    return scope_.self_id != 0 && peer.member.id == scope_.self_id;
+  }
+
+  void StartClientQuery(std::size_t member, const Peer& peer) {
+    progress_[member].client_started = true;
+    const std::vector<std::string> urls = ClientUrlsOf(peer);
+    // Without an answer on the peer port, the address may belong to another etcd by now.
+    const std::uint64_t id = peer.contact < Contact::kRejected ? peer.member.id : 0;
+    threads_.emplace_back(
+        [this, member, urls, id, options = OptionsFor(urls, /*is_peer_port=*/false)] {
+          QueryClientPort(urls, id, options, [&](std::optional<bool> has_leader) {
+            Update([&] {
+              answers_[member].reports_leader = has_leader;
+              progress_[member].client_answered = true;
+            });
+          });
         });
-      });
-    });
   }
 
   // Returns whether more waiting cannot change the result for this member's peer port.
   bool AdvancePeerPort(std::size_t member, const Peer& peer) {
     Progress& progress = progress_[member];
-    if (peer.has_leader || peer.contact == Contact::kRejected) return true;
+    const bool has_answered = peer.contact == Contact::kAnswered && !peer.has_leader.is_unknown();
+    if (has_answered || peer.contact == Contact::kRejected) return true;
     const bool timed_out =
         std::ranges::any_of(answers_[member].attempts, &PeerPortAnswers::timed_out);
     const bool may_change = progress.running > 0 || timed_out ||
@@ -185,11 +203,16 @@ class Probe {
     return false;
   }
 
-  // The same for its client port, which is asked only if the peer port leaves the leader open.
+  // The same for its client port. It is asked if the peer port leaves the leader open, and if that
+  // port cannot be reached, because a firewall may block only one of the two.
   bool AdvanceClientPort(std::size_t member, const Peer& peer) {
-    if (detail_ != Detail::kFull || peer.contact < Contact::kRejected || peer.has_leader)
-      return true;
-    const bool is_due = peer.contact == Contact::kRejected || Elapsed() >= kBeforeClientPort;
+    const bool may_be_blocked = peer.contact <= Contact::kRefused && peer.member.id != 0 &&
+                                !IsLocal(peer) && !peer.is_unresolved;
+    const bool is_open = detail_ == Detail::kFull && peer.contact >= Contact::kRejected &&
+                         peer.has_leader.is_unknown();
+    if (!may_be_blocked && !is_open) return true;
+    const bool has_failed = peer.contact == Contact::kRejected || peer.contact == Contact::kRefused;
+    const bool is_due = has_failed || Elapsed() >= kBeforeClientPort;
     if (is_due && !progress_[member].client_started) StartClientQuery(member, peer);
     return progress_[member].client_answered;
   }
@@ -248,29 +271,8 @@ std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::s
 }
 
 std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
-                             std::uint64_t cluster_id, const std::vector<Member>& members,
-                             Detail detail) {
-  return Probe(target, {.self_id = self.id, .cluster_id = cluster_id}, members, detail).Run();
-}
-
-std::vector<Peer> AskPeers(const datadir::Target& target, const Member& self,
-                           std::uint64_t cluster_id, std::vector<Member> members, Detail detail) {
-  if (IsCopy(target)) return {};
-  const bool is_here = WhyNotProbed(target, self.peer_urls).empty();
-  const auto local = std::ranges::find(members, self.id, &Member::id);
-  const Member advertised = local == members.end() ? Member() : *local;
-  if (local != members.end()) *local = AtLocalUrls(target, advertised);
-  std::erase_if(members, [&](const Member& member) {
-    return member.id == self.id ? !WhyNotProbed(target, member.peer_urls).empty() : !is_here;
-  });
-  std::vector<Peer> peers = ProbePeers(target, self, cluster_id, members, detail);
-  for (Peer& peer : peers) {
-    if (peer.member.id != self.id) continue;
-    // The certificate need not be valid for an address that is not advertised.
-    if (peer.member.peer_urls != advertised.peer_urls) peer.certificate_problem.clear();
-    peer.member = advertised;
-  }
-  return peers;
+                             const std::vector<Member>& members, Detail detail) {
+  return Probe(target, {.self_id = self.id}, members, detail).Run();
 }
 
 }  // namespace rescue::live

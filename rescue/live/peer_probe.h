@@ -33,15 +33,9 @@ raftlog::Member AtLocalUrls(const datadir::Target& target, raftlog::Member self)
 // string if it may.
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls);
 
-// Probes the members. The caller has checked WhyNotProbed. A cluster ID of 0 matches any cluster.
+// Probes the members. The caller has checked WhyNotProbed.
 std::vector<Peer> ProbePeers(const datadir::Target& target, const raftlog::Member& self,
-                             std::uint64_t cluster_id, const std::vector<raftlog::Member>& members,
+                             const std::vector<raftlog::Member>& members,
                              Detail detail = Detail::kPeerPort);
-
-// Probes those of `members` that this machine may probe. If `self` is one of them, the local etcd
-// is probed at the address that it listens on.
-std::vector<Peer> AskPeers(const datadir::Target& target, const raftlog::Member& self,
-                           std::uint64_t cluster_id, std::vector<raftlog::Member> members,
-                           Detail detail = Detail::kPeerPort);
 
 }  // namespace rescue::live

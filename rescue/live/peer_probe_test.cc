@@ -8,11 +8,10 @@
 #include <thread>
 
 #include "rescue/live/live_members.h"
+#include "rescue/live/member_checks.h"
 
 namespace rescue::live {
 namespace {
-
-constexpr std::uint64_t kCluster = 0xc1;
 
 // Takes connections at a port of its own, and answers each as etcd's peer port does.
 class Server {
@@ -81,112 +80,112 @@ raftlog::Member MemberAt(std::uint64_t id, const std::string& url) {
   return member;
 }
 
-Peer Only(const std::string& url) {
-  const auto peers =
-      AskPeers(datadir::Target(), MemberAt(7, "http://127.0.0.1:1"), kCluster, {MemberAt(8, url)});
-  REQUIRE(peers.size() == 1);
-  return peers.front();
+Peer Only(const raftlog::Member& member) {
+  return ProbePeers(datadir::Target(), MemberAt(7, "http://127.0.0.1:1"), {member}).at(0);
+}
+Peer Only(const std::string& url) { return Only(MemberAt(8, url)); }
+
+std::string Ok(std::string_view body) {
+  return fmt::format("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n{}", body.size(), body);
+}
+
+// A node without data, whose configuration lists itself and one other member.
+datadir::Target NodeWith(const std::string& own, const std::string& other) {
+  datadir::Target target;
+  node::Manifest& etcd = target.node.emplace().layout.etcd.emplace();
+  etcd.name = "a";
+  etcd.initial_cluster = {"a=" + own, "b=" + other};
+  return target;
 }
 
 TEST_CASE("AMemberThatHasALeaderIsToldFromOneThatWaitsAndOneThatHangs") {
   const std::string list = R"([{"id":7,"peerURLs":[]},{"id":8,"peerURLs":[]}])";
   const Server serves({{"/members", Members("c1", list)}, {"/downgrade/enabled", kLeads}});
-  CHECK(Only(serves.url()).presence == Presence::kServes);
-  CHECK(Only(serves.url()).knows_survivor);
+  CHECK(Only(serves.url()).has_leader.is_yes());
+  CHECK(Only(serves.url()).cluster_id == 0xc1);
   const Server waits(
       {{"/members", Members("c1", list)}, {"/downgrade/enabled", "HTTP/1.0 500 \r\n\r\n"}});
-  CHECK(Only(waits.url()).presence == Presence::kAnswers);
+  const Peer waiting = Only(waits.url());
+  CHECK((waiting.contact == Contact::kAnswered && !waiting.has_leader.is_yes()));
   const Server hangs({});
   const Peer silent = Only(hangs.url());
-  CHECK(silent.presence == Presence::kAccepts);
+  CHECK(silent.contact == Contact::kNoAnswer);
   CHECK(silent.problem == "no response within 2 s");
-  CHECK(Only("http://127.0.0.1:1").presence == Presence::kNobody);
+  CHECK(Only("http://127.0.0.1:1").contact == Contact::kRefused);
 }
 
 TEST_CASE("AMemberThatMissesTheFirstRequestIsAskedAgain") {
   const Server slow({{"/members", Members("c1", "[]")}, {"/downgrade/enabled", kLeads}},
                     /*ignores_first=*/true);
-  CHECK(Only(slow.url()).presence == Presence::kServes);
+  CHECK(Only(slow.url()).has_leader.is_yes());
 }
 
-TEST_CASE("ANewClusterAtTheOldAddressIsNoMember") {
-  const Server other({{"/members", Members("c2", "[]")}, {"/downgrade/enabled", kLeads}});
-  const Peer peer = Only(other.url());
-  CHECK(peer.presence == Presence::kNobody);
-  CHECK(peer.cluster_id == 0xc2);
-  CHECK(peer.has_leader == true);
+TEST_CASE("AMemberWhosePeerPortIsBlockedIsFoundOnItsClientPort") {
+  const Server client({{"/metrics", Ok("\netcd_server_has_leader 1\n"
+                                       "etcd_server_id{server_id=\"8\"} 1\n")}});
+  raftlog::Member member = MemberAt(8, "http://127.0.0.1:1");
+  member.client_urls = {client.url()};
+  CHECK(Only(member).has_leader.is_yes());
+  member.id = 9;  // so another etcd has that address
+  CHECK(Only(member).has_leader.is_unknown());
 }
 
-TEST_CASE("AClusterThatHasRemovedTheSurvivorSaysSo") {
-  const Server serves(
-      {{"/members", Members("c1", R"([{"id":8,"peerURLs":[]}])")}, {"/downgrade/enabled", kLeads}});
-  CHECK(!Only(serves.url()).knows_survivor);
-}
-
-// etcd 3.4 does not say whether there is a leader.
-TEST_CASE("MoreThanHalfOfThemLeadWhereTheyCannotSaySo") {
-  const Server old({{"/members", Members("c1", R"([{"id":7,)")}});
-  const auto self = MemberAt(7, "http://127.0.0.1:1");
-  const auto ask = [&](const std::string& third) {
-    return AskPeers(datadir::Target(), self, kCluster, {MemberAt(8, old.url()), MemberAt(9, third)})
-        .front()
-        .presence;
-  };
-  CHECK(ask("http://127.0.0.1:1") == Presence::kAnswers);
-  CHECK(ask(old.url()) == Presence::kServes);
-}
-
-TEST_CASE("OnlyTheSurvivorsOwnMachineAsks") {
+TEST_CASE("OnlyTheMembersOwnMachineAsks") {
   const Server serves({{"/members", Members("c1", "")}});
-  const auto ask = [&](const datadir::Target& target, const std::string& own) {
-    return !AskPeers(target, MemberAt(7, own), kCluster, {MemberAt(8, serves.url())}).empty();
+  const auto asks = [&](const datadir::Target& target) {
+    const MemberSurvey survey = SurveyMembers(target, nullptr, {});
+    REQUIRE(survey.others.size() + survey.skipped.size() == 1);
+    return survey.skipped.empty() && survey.others.front().contact == Contact::kAnswered;
   };
-  CHECK(!ask(datadir::Target(), "https://192.0.2.7:2380"));
-  CHECK(ask(datadir::Target(), "https://localhost:2380"));
-  datadir::Target node;
-  node.node.emplace().layout.etcd.emplace().initial_advertise_peer_urls = {
-      "https://cp-0.example:2380"};
-  CHECK(ask(node, "https://cp-0.example:2380"));
-  node.node->layout.is_mounted = true;  // another node's
-  CHECK(!ask(node, "http://127.0.0.1:2380"));
-  datadir::Target disk;
+  CHECK(!asks(NodeWith("https://192.0.2.7:2380", serves.url())));
+  CHECK(asks(NodeWith("https://localhost:2380", serves.url())));
+  datadir::Target named = NodeWith("https://cp-0.example:2380", serves.url());
+  named.node->layout.etcd->initial_advertise_peer_urls = {"https://cp-0.example:2380"};
+  CHECK(asks(named));
+  datadir::Target mounted = NodeWith("http://127.0.0.1:2380", serves.url());
+  mounted.node->layout.is_mounted = true;  // another node's
+  CHECK(!asks(mounted));
+  datadir::Target disk = NodeWith("http://127.0.0.1:2380", serves.url());
   const auto volume = RealFileSystem::OpenRoot("/").value();
   disk.volume = volume.get();
-  CHECK(!ask(disk, "http://127.0.0.1:2380"));
+  CHECK(!asks(disk));
 }
 
-TEST_CASE("MembersInTheConfigurationAreProbedOrReportedAsNotChecked") {
-  const Server serves({{"/members", Members("c1", "")}, {"/downgrade/enabled", kLeads}});
-  datadir::Target target;
-  node::Manifest& etcd = target.node.emplace().layout.etcd.emplace();
-  etcd.name = "a";
-  const auto find = [&](const std::string& own, const std::string& other) {
-    etcd.initial_cluster = {"a=" + own, "b=" + other};
-    return FindLiveMembers(target, nullptr, {});
+TEST_CASE("MembersThatOnlyAnotherMemberListsAreProbedToo") {
+  const Server third({{"/members", Members("c1", "[]")}, {"/downgrade/enabled", kLeads}});
+  const Server second(
+      {{"/members", Members("c1", fmt::format(R"([{{"id":9,"peerURLs":["{}"]}}])", third.url()))},
+       {"/downgrade/enabled", kLeads}});
+  const MemberSurvey survey =
+      SurveyMembers(NodeWith("http://127.0.0.1:1", second.url()), nullptr, {});
+  REQUIRE(survey.others.size() == 2);
+  CHECK(survey.others.back().url == third.url());
+  CHECK(survey.others.back().member.id == 0);
+}
+
+TEST_CASE("AHashIsTakenOnlyFromAMemberThatHasTheRevision") {
+  const auto hash_of = [](const std::string& response) {
+    const Server server({{"/members/hashkv", response}});
+    return HashMembers(datadir::Target(), {{.member = {}, .url = server.url()}}, 5, 0).at(0);
   };
-  const std::string local = "http://127.0.0.1:1";
-  CHECK(find(local, serves.url()).refusal.error().code == "members-answer");
-  // A refused connection shows that no etcd listens there.
-  const LiveMembers down = find(local, "http://127.0.0.1:2");
-  CHECK((down.refusal && down.unchecked.empty()));
-  CHECK(find(local, "unix://b:2380").unchecked.starts_with("b was not checked"));
-  const LiveMembers copy = find("http://192.0.2.7:2380", serves.url());
-  CHECK((copy.refusal && copy.unchecked.contains("does not have the member's peer address")));
-  target.node->layout.is_mounted = true;
-  const LiveMembers disk = find(local, serves.url());
-  CHECK((disk.refusal && disk.unchecked.contains("another node's disk")));
+  const MemberHash found =
+      hash_of(Ok(R"({"header":{"revision":9},"hash":77,"compact_revision":-1})"));
+  CHECK((found.revision == 9 && found.hash->revision == 5 && found.hash->hash == 77));
+  CHECK(!hash_of("HTTP/1.0 400 \r\n\r\nmvcc: required revision is a future revision").hash);
+  CHECK(!hash_of(Ok(R"({"header":7,"hash":"x"})")).hash);
 }
 
 // Linux drops connection requests while the accept queue is full.
 TEST_CASE("ATimeoutIsNotTakenForALostMember") {
   const Server hangs({});
   Peer peer;
-  for (int i = 0; i < 32 && peer.unchecked.empty(); ++i) {
-    const auto asked = ProbePeers(datadir::Target(), MemberAt(7, ""), kCluster,
-                                  std::vector(16, MemberAt(8, hangs.url())));
-    peer = *std::ranges::max_element(asked, {}, &Peer::unchecked);
+  for (int i = 0; i < 32 && !peer.is_unreachable; ++i) {
+    const auto asked =
+        ProbePeers(datadir::Target(), MemberAt(7, ""), std::vector(16, MemberAt(8, hangs.url())));
+    peer = *std::ranges::max_element(asked, {}, &Peer::is_unreachable);
   }
-  CHECK(peer.unchecked == "no response within 2 s");
+  CHECK(peer.contact == Contact::kUnknown);
+  CHECK(peer.problem == "no response within 2 s");
 }
 
 }  // namespace

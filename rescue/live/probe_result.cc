@@ -28,25 +28,21 @@ PeerPortAnswers BestAttempt(const MemberAnswers& answers) {
 Peer ToPeer(const MemberAnswers& answers, const PeerPortAnswers& best, const ProbeScope& scope) {
   Peer peer{.member = answers.member,
             .contact = best.contact,
+            .is_unreachable = best.is_unreachable,
+            .is_unresolved = best.is_unresolved,
+            .is_on_this_machine = best.is_on_this_machine,
             .problem = best.problem,
             .certificate_problem = best.certificate_problem,
+            .url = best.url,
             .cluster_id = best.cluster_id,
             .members = best.members,
-            .is_leader = best.is_leader};
+            .is_leader = Fact::Observed(best.is_leader),
+            .read = best.read};
   if (best.timed_out) {
     const std::chrono::duration<double> waited =
         std::chrono::floor<std::chrono::duration<int, std::ratio<1, 2>>>(scope.elapsed);
     peer.problem = fmt::format("no response within {:g} s", waited.count());
   }
-  if (peer.contact == Contact::kUnknown) peer.unchecked = peer.problem;
-  if (peer.contact == Contact::kNoAnswer) peer.presence = Presence::kAccepts;
-  if (peer.contact == Contact::kRejected) peer.presence = Presence::kAnswers;
-  if (peer.contact != Contact::kAnswered) return peer;
-  peer.other_cluster = scope.cluster_id != 0 && peer.cluster_id != scope.cluster_id;
-  if (peer.other_cluster) return peer;
-  peer.presence = Presence::kAnswers;
-  peer.knows_survivor = scope.self_id == 0 || peer.members.empty() ||
-                        std::ranges::contains(peer.members, scope.self_id, &raftlog::Member::id);
   return peer;
 }
 
@@ -62,8 +58,7 @@ struct VoterCount {
   bool QuorumIsImpossible() const { return 2 * (all - absent) <= all; }
 };
 
-VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers,
-                       const std::vector<PeerPortAnswers>& best, std::uint64_t self_id) {
+VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers, std::uint64_t self_id) {
   std::vector<raftlog::Member> members = viewer.members;
   if (members.empty()) {
     for (const Peer& peer : peers) members.push_back(peer.member);
@@ -83,16 +78,15 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers,
     });
     if (peer == peers.end()) continue;
     // What this machine cannot reach, its etcd cannot reach either.
-    const bool is_cut_off = is_local && peer->contact == Contact::kUnknown &&
-                            best[static_cast<std::size_t>(peer - peers.begin())].is_unreachable;
+    const bool is_cut_off = is_local && peer->contact == Contact::kUnknown && peer->is_unreachable;
     const bool is_foreign = peer->contact == Contact::kAnswered && viewer.cluster_id != 0 &&
                             peer->cluster_id != viewer.cluster_id;
     if (peer->contact == Contact::kRefused || is_cut_off || is_foreign) {
       ++count.absent;
     } else if (peer->contact >= Contact::kRejected) {
       ++count.answered;
-      if (peer->is_leader == false) ++count.followers;
-      if (peer->is_leader == true) count.has_claimant = true;
+      if (peer->is_leader.is_no()) ++count.followers;
+      if (peer->is_leader.is_yes()) count.has_claimant = true;
     }
   }
   return count;
@@ -101,8 +95,8 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers,
 std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, std::optional<bool> reports_leader,
                               const VoterCount& voters, const ProbeScope& scope) {
   if (read == ReadCheck::kConfirmed) return true;
-  if (peer.contact == Contact::kRejected) return reports_leader;
-  if (peer.contact != Contact::kAnswered) return std::nullopt;
+  if (peer.contact == Contact::kNoAnswer) return std::nullopt;
+  if (peer.contact != Contact::kAnswered) return reports_leader;
   // A leader that has lost its majority claims to lead until its election timeout.
   const bool cluster_has_leader = voters.has_claimant && voters.MajorityAnswered();
   if (read == ReadCheck::kUnsupported && cluster_has_leader && reports_leader != false) {
@@ -112,7 +106,7 @@ std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, std::optional<bo
     return false;
   }
   if (!scope.is_over) return std::nullopt;
-  if (cluster_has_leader && (peer.is_leader == true || reports_leader == true)) return true;
+  if (cluster_has_leader && (peer.is_leader.is_yes() || reports_leader == true)) return true;
   if (reports_leader == false || voters.followers + voters.absent == voters.all) return false;
   return std::nullopt;
 }
@@ -121,21 +115,16 @@ std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, std::optional<bo
 
 std::vector<Peer> ConcludeProbe(const std::vector<MemberAnswers>& answers,
                                 const ProbeScope& scope) {
-  std::vector<PeerPortAnswers> best;
   std::vector<Peer> peers;
+  peers.reserve(answers.size());
   for (const MemberAnswers& member : answers) {
-    best.push_back(BestAttempt(member));
-    peers.push_back(ToPeer(member, best.back(), scope));
+    peers.push_back(ToPeer(member, BestAttempt(member), scope));
   }
   for (std::size_t i = 0; i < peers.size(); ++i) {
     Peer& peer = peers[i];
-    const VoterCount voters = CountVoters(peer, peers, best, scope.self_id);
-    peer.has_leader = HasLeader(peer, best[i].read, answers[i].reports_leader, voters, scope);
-    // etcd 3.4 cannot prove that it has a leader which this machine does not reach.
-    const bool is_likely = best[i].read == ReadCheck::kUnsupported && voters.MajorityAnswered();
-    if (!peer.other_cluster && peer.has_leader.value_or(is_likely)) {
-      peer.presence = Presence::kServes;
-    }
+    const VoterCount voters = CountVoters(peer, peers, scope.self_id);
+    peer.has_leader =
+        Fact::Observed(HasLeader(peer, peer.read, answers[i].reports_leader, voters, scope));
   }
   return peers;
 }

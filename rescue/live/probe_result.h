@@ -13,8 +13,7 @@ struct MemberAnswers {
 };
 
 struct ProbeScope {
-  std::uint64_t self_id = 0;     // this node's member; 0 if it is unknown
-  std::uint64_t cluster_id = 0;  // 0 matches any cluster
+  std::uint64_t self_id = 0;  // this node's member; 0 if it is unknown
   std::chrono::milliseconds elapsed{0};
   // No more answers will arrive. Until then, has_leader is set only if waiting cannot change it.
   bool is_over = true;

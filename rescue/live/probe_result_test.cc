@@ -34,7 +34,7 @@ class ThreeMembers {
   Peer Of(std::size_t index) const {
     return ConcludeProbe(
         answers,
-        {.self_id = 1, .cluster_id = 0xc1, .elapsed = std::chrono::milliseconds(2400)})[index];
+        {.self_id = 1, .elapsed = std::chrono::milliseconds(2400)})[index];
   }
 
   std::vector<MemberAnswers> answers;
@@ -48,10 +48,10 @@ TEST_CASE("TimeoutsAloneDoNotProveThatThereIsNoLeader") {
   cluster.Answers(0, /*is_leader=*/false);
   cluster.Fails(1, Contact::kNoAnswer);
   cluster.Fails(2, Contact::kNoAnswer);
-  CHECK(cluster.Of(0).has_leader == std::nullopt);
+  CHECK(cluster.Of(0).has_leader.is_unknown());
   CHECK(cluster.Of(1).problem == "no response within 2 s");
   cluster.answers[0].reports_leader = false;
-  CHECK(cluster.Of(0).has_leader == false);
+  CHECK(cluster.Of(0).has_leader.is_no());
 }
 
 TEST_CASE("ABusyLeaderThatMissesTheReadIsStillALeader") {
@@ -59,8 +59,8 @@ TEST_CASE("ABusyLeaderThatMissesTheReadIsStillALeader") {
   cluster.Answers(0, /*is_leader=*/true);
   cluster.Answers(1, /*is_leader=*/false);
   cluster.Fails(2, Contact::kNoAnswer);
-  CHECK(cluster.Of(0).presence == Presence::kServes);
-  CHECK(cluster.Of(1).has_leader == std::nullopt);
+  CHECK(cluster.Of(0).has_leader.is_yes());
+  CHECK(cluster.Of(1).has_leader.is_unknown());
 }
 
 TEST_CASE("ALeaderWhoseFollowersAreGoneIsNotBelieved") {
@@ -68,7 +68,7 @@ TEST_CASE("ALeaderWhoseFollowersAreGoneIsNotBelieved") {
   cluster.Answers(0, /*is_leader=*/true);
   cluster.Fails(1, Contact::kRefused);
   cluster.Fails(2, Contact::kUnknown);
-  CHECK(cluster.Of(0).has_leader == false);
+  CHECK(cluster.Of(0).has_leader.is_no());
 }
 
 TEST_CASE("ARemoteMemberMayReachHostsThatThisMachineDoesNot") {
@@ -76,18 +76,17 @@ TEST_CASE("ARemoteMemberMayReachHostsThatThisMachineDoesNot") {
   cluster.Fails(0, Contact::kRefused);
   cluster.Answers(1, /*is_leader=*/false);
   cluster.Fails(2, Contact::kUnknown);
-  CHECK(cluster.Of(1).has_leader == std::nullopt);
-  CHECK(cluster.Of(2).unchecked == "no response within 2 s");
+  CHECK(cluster.Of(1).has_leader.is_unknown());
+  CHECK(cluster.Of(2).problem == "no response within 2 s");
   cluster.Answers(1, /*is_leader=*/false, ReadCheck::kConfirmed);
-  CHECK(cluster.Of(1).has_leader == true);
+  CHECK(cluster.Of(1).has_leader.is_yes());
 }
 
 TEST_CASE("MembersThatAllDenyLeadingHaveNoLeader") {
   for (const ReadCheck read : {ReadCheck::kUnanswered, ReadCheck::kUnsupported}) {
     ThreeMembers cluster;
     for (const std::size_t index : {0U, 1U, 2U}) cluster.Answers(index, /*is_leader=*/false, read);
-    CHECK(cluster.Of(0).has_leader == false);
-    CHECK(cluster.Of(0).presence == Presence::kAnswers);
+    CHECK(cluster.Of(0).has_leader.is_no());
   }
 }
 
@@ -96,7 +95,7 @@ TEST_CASE("AnAnswerToTheRetryCounts") {
   cluster.Fails(1, Contact::kNoAnswer);
   cluster.answers[1].attempts.emplace_back();
   cluster.Answers(1, /*is_leader=*/false, ReadCheck::kConfirmed);
-  CHECK(cluster.Of(1).presence == Presence::kServes);
+  CHECK(cluster.Of(1).has_leader.is_yes());
   CHECK(cluster.Of(1).problem.empty());
 }
 

@@ -10,15 +10,6 @@ namespace {
 using raftlog::Member;
 using report::MemberNow;
 
-std::optional<report::Presence> PresenceOf(causes::Reach reach) {
-  using enum causes::Reach;
-  if (reach == kNotProbed) return std::nullopt;
-  return reach == kHasLeader  ? report::Presence::kServes
-         : reach >= kAlive    ? report::Presence::kAnswers
-         : reach == kNoAnswer ? report::Presence::kAccepts
-                              : report::Presence::kNobody;
-}
-
 // Returns the members that the data lists, in the order of their IDs.
 std::vector<MemberNow> MembersOf(const causes::Observations& observations) {
   std::vector<MemberNow> members;
@@ -31,8 +22,7 @@ std::vector<MemberNow> MembersOf(const causes::Observations& observations) {
     const bool is_foreign =
         other.cluster_id != 0 && own_cluster != 0 && other.cluster_id != own_cluster;
     members.push_back({other.member, !other.member.name.empty(), false,
-                       is_foreign ? report::Presence::kNobody : PresenceOf(other.reach), "",
-                       is_foreign});
+                       is_foreign ? causes::Reach::kDown : other.reach, "", is_foreign});
   }
   std::ranges::sort(members, {}, [](const MemberNow& each) { return each.member.id; });
   return members;

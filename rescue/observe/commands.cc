@@ -1,5 +1,6 @@
 #include "rescue/observe/commands.h"
 
+#include "rescue/causes/cures.h"
 #include "rescue/datadir/full_disk.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/etcdctl.h"
@@ -17,6 +18,31 @@ std::string EtcdctlAt(const node::NodeKind& kind, const raftlog::Member& member)
   return node::EtcdctlFor(kind, member.client_urls.empty() ? "" : member.client_urls.front());
 }
 
+void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
+                     const causes::Observations& observed, causes::Commands& commands) {
+  const std::string& name = observed.self.member.name;
+  commands.start = live::IsCopy(target) ? report::StartNodeStep(kind, name)
+                                        : report::StartStep(kind, datadir::StartsPod(target), name);
+  const bool is_stopped_for_good =
+      target.node && target.node->layout.stays_stopped && !observed.process.is_running;
+  if (!is_stopped_for_good && !live::IsCopy(target)) commands.stop = report::StopStep(kind);
+  // The commands for a StatefulSet scale all of it, which would stop the other members.
+  const bool may_have_running_members =
+      std::ranges::any_of(observed.others, [](const causes::MemberState& other) {
+        return other.reach != causes::Reach::kDown && other.reach != causes::Reach::kUnreachable;
+      });
+  if (kind.supervisor == node::Supervisor::kStatefulSet && may_have_running_members &&
+      !live::IsCopy(target)) {
+    commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
+                                   "pod to skip the back-off",
+                       .action = Action::kWait}};
+    if (std::ranges::contains(observed.others, causes::Reach::kHasLeader,
+                              &causes::MemberState::reach)) {
+      commands.stop = causes::Say("keep etcd from running in this member's pod", Action::kStop);
+    }
+  }
+}
+
 }  // namespace
 
 causes::Commands MakeCommands(const datadir::Target& target, const causes::Observations& observed,
@@ -29,60 +55,26 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   causes::Commands commands;
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
-  commands.start =
-      TextOf(live::IsCopy(target) ? report::StartNodeStep(kind, self.name)
-                                  : report::StartStep(kind, datadir::StartsPod(target), self.name));
-  commands.stop = kind.stop;
-  commands.restart = node::RestartCommand(kind);
+  std::vector<raftlog::Member> serving;
   commands.etcdctl = commands.etcdctl_of_others = EtcdctlAt(kind, self);
-  std::vector<raftlog::Member> others;
   for (const causes::MemberState& other : observed.others) {
-    if (other.member.id != 0) others.push_back(other.member);
-    if (other.reach == causes::Reach::kHasLeader)
-      commands.etcdctl_of_others = EtcdctlAt(kind, other.member);
+    if (other.reach != causes::Reach::kHasLeader) continue;
+    if (other.member.id != 0) serving.push_back(other.member);
+    const auto own_entry =
+        std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
+    commands.etcdctl_of_others =
+        EtcdctlAt(kind, own_entry != other.members.end() ? *own_entry : other.member);
   }
-  commands.renew = TextOf(node::RenewStep(kind, faults));
-  // rejoin keeps no journal, and so does not take --journal.
-  commands.rejoin = TextOf(report::ReplaceMemberStep(
-      kind, self.name, target.words.substr(0, target.words.rfind(" --journal "))));
-  if (observed.access.free_bytes)
-    commands.free_disk = TextOf(datadir::FreeDiskStep(target, *node::MachineFiles()));
-  commands.free_quota = TextOf(report::CompactionStep(
-      kind, self, others, backend.compacted < backend.latest.main ? backend.latest.main : 0));
+  AddStartAndStop(target, kind, observed, commands);
+  commands.restart = report::RestartStep(kind);
+  commands.renew = node::RenewStep(kind, faults);
+  commands.rejoin = report::ReplaceMemberStep(kind, self.name, target.words_without_journal);
+  if (observed.access.free_bytes) {
+    commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
+  }
+  commands.free_quota = report::CompactionStep(
+      kind, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);
   return commands;
-}
-
-std::optional<std::string> FindApplyOptions(const datadir::Target& target,
-                                            const etcd::Findings& findings,
-                                            const etcd::Advice* advice,
-                                            const causes::Alarms& alarms) {
-  Result<etcd::Advice> made;
-  if (advice == nullptr) {
-    etcd::PlanOptions base;
-    base.token = "etcd-rescue";  // only to see whether a restore with new IDs works
-    if (const node::Manifest* const etcd = target.manifest(); etcd != nullptr && !findings.log) {
-      base.name = etcd->name;
-      base.peer_urls = etcd->initial_advertise_peer_urls;
-    }
-    made = etcd::Advise(*target.data, findings, base);
-    if (!made) return "";
-    advice = &*made;
-  }
-  if (!advice->recommended) {
-    // apply itself asks for what it lacks, such as the member's name.
-    const bool lacks_input =
-        std::ranges::any_of(advice->alternatives, [](const etcd::Alternative& way) {
-          return way.error && way.error->kind == ErrorKind::kUsage;
-        });
-    return lacks_input ? std::optional<std::string>("") : std::nullopt;
-  }
-  const etcd::Alternative& way = advice->alternatives[*advice->recommended];
-  if (way.options.strategy == etcd::Strategy::kRebuild) return way.flags;
-  std::vector<std::string> options;
-  if (!way.is_default()) options.push_back(way.flags);
-  if (!alarms.corrupt.empty()) options.emplace_back("--clear-alarms");
-  if (alarms.no_space) options.emplace_back("--compact");
-  return fmt::format("{}", fmt::join(options, " "));
 }
 
 }  // namespace rescue::observe

@@ -7,16 +7,9 @@
 
 namespace rescue::observe {
 
-// `findings` is null without data. Commands::apply_options is left to FindApplyOptions.
+// `findings` is null without data.
 causes::Commands MakeCommands(const datadir::Target& target, const causes::Observations& observed,
                               const etcd::Findings* findings,
                               const node::CertificateFaults& faults);
-
-// Returns the options with which apply works on this data, or nullopt if no strategy does. This
-// plans every strategy, unless `advice` has the result.
-std::optional<std::string> FindApplyOptions(const datadir::Target& target,
-                                            const etcd::Findings& findings,
-                                            const etcd::Advice* advice,
-                                            const causes::Alarms& alarms);
 
 }  // namespace rescue::observe

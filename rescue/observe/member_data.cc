@@ -107,6 +107,16 @@ causes::UpgradeObstacles FindUpgradeObstacles(const etcd::Findings& findings) {
   return obstacles;
 }
 
+void DescribeMembers(const etcd::Findings& findings, causes::Data& data) {
+  if (!findings.log || etcd::LogIsForeign(findings)) return;
+  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+  if (!state) return;
+  data.has_current_members = true;
+  for (const auto& [id, member] : state->store.members) {
+    if (state->learners.contains(id) && !member.is_learner) data.hidden_learners.push_back(id);
+  }
+}
+
 // etcd creates an empty database, and perhaps an empty WAL, before it finds out that it cannot join.
 bool IsEmpty(const etcd::Findings& findings) {
   const bool lacks_wal = findings.log ? findings.LastIndex() == 0 && !HasCorruptRecord(findings)
@@ -181,6 +191,7 @@ causes::Data DescribeData(const etcd::Findings& findings, bool is_settled) {
     data.size = meta.high_water_mark * meta.page_size;
   }
   data.alarms = FindAlarms(findings);
+  DescribeMembers(findings, data);
   if (is_settled) {
     data.corruption = FindCorruption(findings);
     data.newer_history = findings.newer_past;
@@ -191,8 +202,8 @@ causes::Data DescribeData(const etcd::Findings& findings, bool is_settled) {
   return data;
 }
 
-void AddUsage(const datadir::Target& target, const etcd::Findings& findings, std::uint64_t quota,
-              causes::Data& data) {
+void AddUsage(const datadir::Target& target, const etcd::Findings& findings,
+              std::optional<std::uint64_t> quota, causes::Data& data) {
   // It fails if etcd commits meanwhile, which it rarely does under the alarm.
   Result<etcd::Usage> usage;
   for (int attempt = 0; attempt < kMinInspections; ++attempt) {
@@ -203,7 +214,7 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings, std
   if (!usage) return;
   data.usage = {etcd::DescribeSplit(*usage)};
   if (!usage->prefixes.empty()) data.usage.push_back(etcd::DescribeLargest(usage->prefixes));
-  if (usage->compacted_size < quota) return;
+  if (!quota || usage->compacted_size < *quota) return;
   data.beyond_compaction = "the live data alone exceeds the quota: delete keys, or " +
                            node::HowToSetQuota(target.node ? &target.node->layout : nullptr,
                                                node::SuggestQuota(usage->compacted_size));

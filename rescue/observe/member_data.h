@@ -23,8 +23,8 @@ MemberData ReadMemberData(const datadir::Target& target, bool is_running, bool c
 causes::Data DescribeData(const etcd::Findings& findings, bool is_settled);
 
 // Adds what fills the database. This reads every record.
-void AddUsage(const datadir::Target& target, const etcd::Findings& findings, std::uint64_t quota,
-              causes::Data& data);
+void AddUsage(const datadir::Target& target, const etcd::Findings& findings,
+              std::optional<std::uint64_t> quota, causes::Data& data);
 
 // Returns whether an entry has been committed that was not yet in the WAL of `earlier`.
 bool HasCommittedSince(const datadir::Target& target, const etcd::Findings& earlier);

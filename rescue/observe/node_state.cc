@@ -87,6 +87,35 @@ std::string FindUnusableFile(const FileView& data, const std::string& user, std:
   return {};
 }
 
+// A migration reads the SQLite file right after K3s has last written to it.
+bool IsSqliteRecent(const datadir::Target& target, const NodeView& node) {
+  constexpr std::chrono::nanoseconds kLongestMigration = std::chrono::hours(24);
+  std::string_view path = target.node->layout.sqlite;
+  if (path.starts_with('/')) path.remove_prefix(1);
+  const auto sqlite = node.view().Stat(path);
+  const auto database = target.data->Stat(etcd::kBackendPath);
+  return !sqlite || !database || sqlite->modified + kLongestMigration.count() > database->modified;
+}
+
+std::vector<Error> FindRefusals(const datadir::Target& target) {
+  std::vector<Error> refusals;
+  etcd::PlanOptions options;
+  for (Status allowed; !(allowed = datadir::RefuseUnused(target, options));) {
+    refusals.push_back(allowed.error());
+    if (!options.accepted.insert(allowed.error().code).second) break;
+  }
+  return refusals;
+}
+
+std::optional<causes::OldData> FindOldData(const datadir::Target& target) {
+  if (Steps unguard = datadir::RemoveGuardSteps(target); !unguard.empty()) {
+    return causes::OldData{target.name, std::move(unguard)};
+  }
+  const std::vector<datadir::KeptData> kept = datadir::FindKeptData(target);
+  if (kept.empty()) return std::nullopt;
+  return causes::OldData{kept.front().path, datadir::PutBackSteps(target, kept.front())};
+}
+
 }  // namespace
 
 NodeView::NodeView(const datadir::Target& target)
@@ -118,14 +147,22 @@ LocalProcess FindProcess(const datadir::Target& target) {
   return process;
 }
 
+Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
+                         const etcd::Findings* findings) {
+  if (!process.observed.is_running) return Fact::No();
+  live::LocalEtcd local(target);
+  (void)local.Look();
+  return local.IsConnectedToMember(findings);
+}
+
 causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
                                         bool is_running) {
   constexpr unsigned kEtcd3 = 3;
   causes::Configuration configuration;
-  configuration.quota =
-      node::QuotaOf(target.node ? &target.node->layout : nullptr).value_or(node::kDefaultQuota);
+  configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
+  configuration.name = etcd->name;
   const std::string& file = target.node->layout.manifest;
   if (!file.empty()) configuration.file = "/" + file;
   // The tag of an image that wraps etcd is not etcd's version.
@@ -160,7 +197,10 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
   struct statvfs space{};
   access.lacks_inodes = target.volume == nullptr && ::statvfs(target.name.c_str(), &space) == 0 &&
                         space.f_files > 0 && space.f_favail == 0;
+  access.is_sqlite_recent = !access.sqlite.empty() && IsSqliteRecent(target, node);
+  access.refusals = FindRefusals(target);
   access.unfinished_rejoin = datadir::HasUnfinishedRejoin(*target.data);
+  if (access.unfinished_rejoin && target.volume == nullptr) access.old_data = FindOldData(target);
   if (const Status finished = datadir::RefuseUnfinished(target);
       !finished && finished.error().code == "unfinished-journal") {
     access.unfinished_apply = finished.error();

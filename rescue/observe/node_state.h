@@ -31,6 +31,9 @@ struct LocalProcess {
   pid_t id = 0;  // of etcd; 0 if it is not running, or cannot be seen from here
 };
 LocalProcess FindProcess(const datadir::Target& target);
+// `findings` may be null.
+Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
+                         const etcd::Findings* findings);
 
 // `self` is this member as its data has it.
 causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,

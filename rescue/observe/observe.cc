@@ -3,16 +3,19 @@
 #include <filesystem>
 #include <thread>
 
-#include "rescue/base/side_by_side.h"
 #include "rescue/base/text_encoding.h"
 #include "rescue/host/processes.h"
+#include "rescue/host/sockets.h"
 #include "rescue/live/certificate_checks.h"
 #include "rescue/live/peer_probe.h"
+#include "rescue/live/rejoin_site.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/commands.h"
 #include "rescue/observe/etcd_log.h"
 #include "rescue/observe/member_data.h"
+#include "rescue/observe/members.h"
 #include "rescue/observe/node_state.h"
+#include "rescue/observe/repair.h"
 #include "rescue/observe/tls_files.h"
 
 namespace rescue::observe {
@@ -21,31 +24,6 @@ namespace {
 using causes::Reach;
 
 constexpr int kMaxProbesWhenStarved = 3;
-
-Reach ReachOf(const live::Peer& peer) {
-  if (peer.has_leader) return *peer.has_leader ? Reach::kHasLeader : Reach::kNoLeader;
-  switch (peer.contact) {
-    case live::Contact::kUnknown:
-      return Reach::kUnreachable;
-    case live::Contact::kRefused:
-      return Reach::kDown;
-    case live::Contact::kNoAnswer:
-      return Reach::kNoAnswer;
-    case live::Contact::kRejected:
-    case live::Contact::kAnswered:
-      break;
-  }
-  return Reach::kAlive;
-}
-
-causes::MemberState StateOf(const live::Peer& peer) {
-  causes::MemberState state{peer.member, ReachOf(peer), peer.problem, peer.cluster_id,
-                            peer.members};
-  if (state.reason.empty()) state.reason = peer.unchecked;
-  if (state.reason.empty() && state.reach == Reach::kAlive)
-    state.reason = "did not confirm a leader in time";
-  return state;
-}
 
 // Whether far more threads are waiting to run than there are processors. The number is the fourth
 // field of /proc/loadavg, or the average of the last minute in the first.
@@ -100,73 +78,86 @@ class Observer {
   }
 
   Observed Finish() {
-    EtcdLog log;
-    SideBySide(2, [&](std::size_t task) {
-      if (task == 0) ProbeUntilCertain();
-      if (task == 1) log = ReadEtcdLog(target_, node_, process_);
-    });
+    EtcdLog log = options_.is_for_apply ? EtcdLog() : ReadEtcdLog(target_, node_, process_);
     seen().log = std::move(log.log);
-    seen().configuration = ReadConfiguration(target_, survey_.self, process_.observed.is_running);
+    // This comes first, because the probe's own connections would count.
+    seen().process.is_connected = IsConnectedToMember(target_, process_, findings_);
+    ProbeUntilCertain();
+    seen().configuration = ReadConfiguration(target_, survey().self, process_.observed.is_running);
     if (seen().configuration.version == 0) seen().configuration.version = log.version;
-    if (seen().data.alarms.no_space)
-      AddUsage(target_, *findings_, seen().configuration.quota, seen().data);
     const node::CertificateFaults faults = live::FindCertificateFaults(target_);
-    seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey_);
+    seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
     seen().commands = MakeCommands(target_, seen(), findings_, faults);
-    NoteCoverage();
-    result_.diagnosis = causes::Diagnose(seen());
-    if (result_.diagnosis.first().cure == causes::Cure::kApply) CompleteApply();
+    if (!options_.is_for_apply) Diagnose();
     return std::move(result_);
   }
 
  private:
   causes::Observations& seen() { return result_.observations; }
+  live::MemberSurvey& survey() { return result_.survey; }
+  bool has_data() { return seen().data.state == causes::DataState::kPresent; }
 
   void TakeFindings(const etcd::Findings& findings, bool is_settled, bool is_database_checked) {
     if (const Error* const unknown = findings.Unknown()) return TakeError(*unknown);
     findings_ = &findings;
-    is_database_checked_ = is_database_checked;
     seen().data = DescribeData(findings, is_settled);
+    seen().data.is_database_checked = is_database_checked;
+    if (options_.is_for_apply || !has_data()) return;
+    seen().data.summary = SummarizeData(target_, findings);
+    // What a running etcd writes while it is read resembles damage.
+    if (!is_settled) seen().data.summary.damage.clear();
   }
 
   // On a starved machine this program's own delays look like timeouts of healthy members. In a
   // cluster that works, a longer wait is better than a false alarm.
   void ProbeUntilCertain() {
     for (int round = 0; round < kMaxProbesWhenStarved; ++round) {
-      seen().others.clear();
       Probe();
       const bool serves = seen().self.reach == Reach::kHasLeader || seen().process.commits;
-      if (!serves || !HasTimeout(survey_) || !IsCpuStarved()) return;
+      if (!serves || !HasTimeout(survey()) || !IsCpuStarved()) return;
     }
   }
 
   void Probe() {
     const bool is_running = process_.observed.is_running;
-    const bool has_data = seen().data.state == causes::DataState::kPresent;
-    survey_ = options_.survey != nullptr && !is_running
-                  ? *options_.survey
-                  : live::SurveyMembers(target_, has_data ? findings_ : nullptr,
-                                        {.why_not = options_.probe ? "" : "probing is disabled",
-                                         .includes_local = is_running});
-    if (has_data) {
-      seen().data.cluster_id = survey_.cluster_id;
-      seen().data.is_removed = survey_.is_removed;
+    const bool asks_local = is_running && !options_.is_for_apply;
+    survey() = options_.survey != nullptr && !is_running
+                   ? *options_.survey
+                   : live::SurveyMembers(target_, has_data() ? findings_ : nullptr,
+                                         {.name = options_.name,
+                                          .why_not = options_.probe ? "" : "probing is disabled",
+                                          .includes_local = asks_local,
+                                          .logged_urls = FindLoggedPeerUrls(seen().log)});
+    if (has_data()) {
+      seen().data.cluster_id = survey().cluster_id;
+      seen().data.is_removed = survey().is_removed;
     }
-    if (survey_.local) {
-      seen().self = StateOf(*survey_.local);
-    } else if (is_running) {
+    TakeSurvey(survey(), process_.id != 0 && !host::SharesNetworkWith(process_.id), seen());
+    if (!survey().local && is_running) {
       seen().self.reason = options_.probe
                                ? "etcd's peer port cannot be probed from where etcd-rescue runs"
                                : "it was not probed";
     }
-    seen().self.member = survey_.self;
-    for (const live::Peer& peer : survey_.others) seen().others.push_back(StateOf(peer));
-    for (const live::Peer& peer : survey_.skipped) {
-      seen().others.push_back({peer.member, Reach::kNotProbed, peer.unchecked});
-    }
-    if (is_running && has_data && seen().self.reach != Reach::kHasLeader) {
+    if (asks_local && has_data() && seen().self.reach != Reach::kHasLeader) {
       seen().process.commits = HasCommittedSince(target_, *findings_);
     }
+  }
+
+  void Diagnose() {
+    CheckService(target_, survey(), seen());
+    if (has_data() && options_.check_database) CompareHashes(target_, *findings_, survey(), seen());
+    if (seen().data.alarms.no_space) {
+      AddUsage(target_, *findings_, seen().configuration.quota, seen().data);
+    }
+    if (std::ranges::contains(seen().others, Reach::kHasLeader, &causes::MemberState::reach)) {
+      seen().site = live::ObserveRejoinSite(target_, survey().self.peer_urls);
+    }
+    NoteCoverage();
+    result_.diagnosis = causes::Diagnose(seen());
+    // Assessing a repair is as much work as a plan, so it is done only if the diagnosis states it.
+    if (result_.diagnosis.data.empty()) return;
+    CompleteRepair();
+    result_.diagnosis = causes::Diagnose(seen());
   }
 
   void NoteCoverage() {
@@ -174,30 +165,42 @@ class Observer {
       (is_checked ? seen().checked : seen().unchecked).emplace_back(what);
     };
     const bool has_configuration = target_.manifest() != nullptr;
-    note("database", is_database_checked_);
+    note("database", seen().data.is_database_checked);
     note("WAL", findings_ != nullptr);
     note("alarms", findings_ != nullptr);
     note("free space", target_.data != nullptr);
     note("configuration", has_configuration);
     note("certificates", has_configuration);
-    if (!seen().others.empty()) note("other members", survey_.skipped.empty());
+    if (!seen().others.empty()) {
+      note("other members", std::ranges::none_of(seen().others, [](const auto& other) {
+             return other.reach <= Reach::kUnresolved;
+           }));
+    }
+    if (seen().self.reach == Reach::kHasLeader || seen().process.commits) {
+      note("reads", !seen().self.reads.is_unknown());
+      const auto is_compared = [&](const causes::MemberState& other) {
+        return other.member.id == 0 || other.member.is_learner ||
+               !causes::HaveSameData(seen().self, other).is_unknown();
+      };
+      const bool has_others = std::ranges::any_of(
+          seen().others, [](const causes::MemberState& other) { return other.member.id != 0; });
+      if (has_others) note("hashes", std::ranges::all_of(seen().others, is_compared));
+    }
     note("etcd's log", !seen().log.command.empty());
   }
 
-  // Finding the options of apply is as much work as a plan, so it is done only for that cure.
-  void CompleteApply() {
-    if (findings_ == nullptr || seen().data.state != causes::DataState::kPresent) return;
+  void CompleteRepair() {
+    causes::Data& data = seen().data;
     MemberData full;
     const bool needs_full_check =
-        seen().data.corruption.any() && !findings_->check && options_.advice == nullptr;
+        data.corruption.any() && !findings_->check && options_.advice == nullptr;
     if (needs_full_check) {
       full = InspectUntilSettled(target_, /*check_database=*/true);
       if (!full.findings || !full.is_settled) return;
+      data.summary = SummarizeData(target_, *full.findings);
     }
-    seen().commands.apply_options =
-        FindApplyOptions(target_, needs_full_check ? *full.findings : *findings_, options_.advice,
-                         seen().data.alarms);
-    result_.diagnosis = causes::Diagnose(seen());
+    data.repair = AssessRepair(target_, needs_full_check ? *full.findings : *findings_,
+                               options_.advice, data.alarms, data.summary);
   }
 
   const datadir::Target& target_;
@@ -206,8 +209,6 @@ class Observer {
   const LocalProcess process_;
   Observed result_;
   const etcd::Findings* findings_ = nullptr;
-  bool is_database_checked_ = false;
-  live::MemberSurvey survey_;
 };
 
 }  // namespace
@@ -236,7 +237,7 @@ Result<Observed> ObserveUnopened(const std::string& directory, const Error& erro
   if (is_missing && !is_of_node) return Fail(error);
   datadir::Target target;
   target.name = directory;
-  target.words = ShellWord(directory);
+  target.words = target.words_without_journal = ShellWord(directory);
   target.places.kind = layout.kind;
   if (is_of_node) target.node.emplace().layout = std::move(layout);
   Observer observer(target, options);
@@ -257,11 +258,11 @@ std::string FindMissingDirectory() {
   return place ? "/" + place->data_directory : "";
 }
 
-std::optional<causes::Diagnosis> DiagnoseMissingDirectory() {
+std::optional<Observed> ObserveMissingDirectory() {
   const std::string directory = FindMissingDirectory();
   if (directory.empty()) return std::nullopt;
   auto observed = ObserveDirectory(directory, {}, {});
-  return observed ? std::optional(std::move(observed->diagnosis)) : std::nullopt;
+  return observed ? std::optional(*std::move(observed)) : std::nullopt;
 }
 
 }  // namespace rescue::observe

@@ -9,7 +9,10 @@ namespace rescue::observe {
 
 struct Options {
   bool probe = true;           // connect to the members, including the local one
-  bool check_database = true;  // read every page
+  bool check_database = true;  // read every page, and compare the members' hashes
+  // Observe only what causes::MayApply needs, and make no diagnosis.
+  bool is_for_apply = false;
+  std::string name = {};  // of this member, for data without a WAL
   // If it is set, the data is read on a thread of its own, which calls this first.
   std::function<void()> before_reading = {};
 
@@ -22,6 +25,7 @@ struct Options {
 struct Observed {
   causes::Observations observations;
   causes::Diagnosis diagnosis;
+  live::MemberSurvey survey;
   // Absent if there is no member/ or it cannot be read, and if Options::findings was given.
   std::optional<etcd::Findings> findings;
   std::optional<Error> error;  // why it could not be read
@@ -42,7 +46,7 @@ Result<Observed> ObserveDirectory(const std::string& directory, const std::strin
 // Returns the data directory that this node's etcd is configured to use, on a node that has no
 // data. It is empty if the node has data, or no etcd.
 std::string FindMissingDirectory();
-// Returns the diagnosis for that directory, if there is one.
-std::optional<causes::Diagnosis> DiagnoseMissingDirectory();
+// Observes that directory, if there is one.
+std::optional<Observed> ObserveMissingDirectory();
 
 }  // namespace rescue::observe

@@ -23,12 +23,12 @@ struct TlsFlags {
   bool is_for_peers;
   const char* certificate;
   const char* key;
-  const char* ca;
+  const char* ca;  // empty if an earlier row has it
 };
-constexpr TlsFlags kTlsFlags[] = {
-    {true, "peer-cert-file", "peer-key-file", "peer-trusted-ca-file"},
-    {true, "peer-client-cert-file", "peer-client-key-file", "peer-trusted-ca-file"},
-    {false, "cert-file", "key-file", "trusted-ca-file"}};
+constexpr TlsFlags kTlsFlags[] = {{true, "peer-cert-file", "peer-key-file", "peer-trusted-ca-file"},
+                                  {true, "peer-client-cert-file", "peer-client-key-file", ""},
+                                  {false, "cert-file", "key-file", "trusted-ca-file"},
+                                  {false, "client-cert-file", "client-key-file", ""}};
 
 std::string ShownPath(const node::Layout& layout, const char* flag) {
   return Printable(layout.etcd->tls.at(flag), 200);
@@ -146,7 +146,7 @@ Problems CheckTlsFiles(const datadir::Target& target, const FileView& view,
     for (const TlsFlags& flags : kTlsFlags) CheckFiles(view, layout, flags, problems);
   }
   if (std::ranges::contains(problems, true, &CertificateProblem::is_for_peers)) return problems;
-  const bool lacks_leader = survey.local && survey.local->has_leader != true;
+  const bool lacks_leader = survey.local && !survey.local->has_leader.is_yes();
   if (const std::string ca = lacks_leader ? live::CaChangedSinceStart(target) : ""; !ca.empty()) {
     problems.push_back({Kind::kNotReloaded, true, ca + " was replaced after etcd started"});
   }
@@ -154,7 +154,8 @@ Problems CheckTlsFiles(const datadir::Target& target, const FileView& view,
     problems.push_back({Kind::kUntrusted, fault.is_for_peers, fault.problem});
   }
   // The probe may be rejected where etcd is not, for instance because of its source address.
-  if (!survey.local || survey.local->has_leader != true) CheckHandshakes(layout, survey, problems);
+  if (!survey.local || !survey.local->has_leader.is_yes())
+    CheckHandshakes(layout, survey, problems);
   return problems;
 }
 

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/live_members.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/live/rejoin_site.h"
 #include "rescue/node/machine.h"
@@ -15,8 +16,6 @@ namespace rescue::rejoin {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::size_t kMaxConfiguredMembers = 32;
 
 Result<std::string> FindDirectory() {
   const auto found = datadir::LocalDataDirectories();
@@ -115,22 +114,15 @@ Status ReadData(Machine& machine) {
 
 // Returns the entries of --initial-cluster that are not this member's and not in its data.
 std::vector<raftlog::Member> ConfiguredOthers(const Machine& machine) {
-  std::vector<raftlog::Member> others;
   const node::Manifest* const etcd = machine.target.manifest();
-  if (etcd == nullptr) return others;
-  for (const std::string& entry : etcd->initial_cluster) {
-    const std::size_t equals = entry.find('=');
-    if (equals == std::string::npos || others.size() == kMaxConfiguredMembers) continue;
-    raftlog::Member member;
-    member.name = entry.substr(0, equals);
-    member.peer_urls = {entry.substr(equals + 1)};
-    const auto is_it = [&](const raftlog::Member& other) {
-      return SharesUrl(other.peer_urls, member.peer_urls);
-    };
-    if (member.name != machine.local.name && std::ranges::none_of(machine.local.others, is_it)) {
-      others.push_back(std::move(member));
-    }
-  }
+  if (etcd == nullptr) return {};
+  std::vector<raftlog::Member> others = live::ConfiguredMembers(*etcd).others;
+  std::erase_if(others, [&](const raftlog::Member& member) {
+    return member.name == machine.local.name ||
+           std::ranges::any_of(machine.local.others, [&](const raftlog::Member& other) {
+             return SharesUrl(other.peer_urls, member.peer_urls);
+           });
+  });
   return others;
 }
 
@@ -202,7 +194,7 @@ void ProbePeerPorts(const Machine& machine, Cluster& cluster) {
   }
   // A busy member may miss one probe.
   for (int attempt = 0; attempt < 2 && !serving.empty(); ++attempt) {
-    for (const live::Peer& peer : live::ProbePeers(target, {}, 0, std::vector(serving))) {
+    for (const live::Peer& peer : live::ProbePeers(target, {}, std::vector(serving))) {
       const auto probed = std::ranges::find(cluster.members, peer.member.id,
                                             [](const auto& each) { return each.member.id; });
       if (probed == cluster.members.end()) continue;
@@ -229,7 +221,7 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   if (!why_not.empty()) return NoEndpoints("the other members were not contacted: " + why_not);
   // The configuration has only peer URLs. The peer port lists the client URLs.
   std::vector<std::string> problems;
-  for (const live::Peer& peer : live::ProbePeers(machine.target, {}, 0, others)) {
+  for (const live::Peer& peer : live::ProbePeers(machine.target, {}, others)) {
     const auto listed = std::ranges::find_if(peer.members, [&](const raftlog::Member& member) {
       return SharesUrl(member.peer_urls, peer.member.peer_urls);
     });

@@ -110,7 +110,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   } else if (layout != nullptr && layout->stays_stopped) {
     say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
-    say("apply kills it with SIGKILL, and its supervisor restarts it");
+    say("apply kills it, and its supervisor restarts it");
     lines.push_back({"",
                      stop.empty() ? "to keep undo possible, stop it first"
                                   : "to keep undo possible, stop it first: " + stop,
@@ -124,26 +124,33 @@ void SayCause(const Outcome& outcome, Lines& lines) {
       {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
 }
 
-// Whether the diagnosis has found trouble that this plan does not cure.
-bool HasAnotherCure(const Outcome& outcome) {
-  if (!outcome.diagnosis) return false;
+// Whether a member that needs no rescue has other trouble. After a rescue etcd is stopped, and the
+// steps of that rescue say how to go on.
+bool HasOtherTrouble(const Outcome& outcome) {
+  if (!outcome.diagnosis || !outcome.plan->nothing_to_do()) return false;
   const causes::Cause& cause = outcome.diagnosis->first();
-  if (!outcome.plan->nothing_to_do()) return cause.cure == causes::Cure::kRejoin;
-  // After a rescue etcd is stopped, and the steps of that rescue say how to go on.
   return cause.severity < causes::Severity::kWarning && cause.code != "stopped" &&
-         !cause.next.contains("etcd-rescue plan");
+         !cause.Does(Action::kPlan);
+}
+
+// What only the operator can know about the other members. apply asks it at its prompt.
+void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
+  if (!members.caution.empty()) lines.push_back({"caution", members.caution});
+  if (members.question.empty()) return;
+  const bool were_asked = members.were_all_asked && !members.not_responding.empty();
+  lines.push_back(
+      {"question", members.question + (were_asked ? " No response is no proof: a network "
+                                                    "partition looks the same"
+                                                  : "")});
 }
 
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   const std::string survivor = SurvivorOf(outcome);
-  if (HasAnotherCure(outcome)) {
+  if (HasOtherTrouble(outcome)) {
     lines = CauseLines(*outcome.diagnosis);
     lines.push_back(
-        {"plan",
-         plan.nothing_to_do()
-             ? survivor + " is already a single-member cluster, so a rescue has nothing to do"
-             : "a rescue would create a second cluster, although the existing one has a leader"});
+        {"plan", survivor + " is already a single-member cluster, so a rescue has nothing to do"});
     Say(lines, "warning", plan.warnings);
     return SayCure(outcome.diagnosis->first(), lines);
   }
@@ -160,24 +167,31 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
                                    plan.compaction ? "compacted and run" : "recovered",
                                    plan.loss.none() ? "" : ", but some data is lost")});
   std::vector<std::string> warnings = plan.warnings;
-  if (std::erase(warnings, outcome.members_warning) > 0) {
-    lines.push_back({"warning", outcome.members_warning});
+  // The question covers members that were asked and did not respond.
+  const causes::ApplyPermit& members = outcome.members;
+  const bool is_urgent = members.is_member_running || !members.were_all_asked;
+  if (std::erase(warnings, members.warning) > 0 && is_urgent) {
+    lines.push_back({"warning", members.warning});
   }
   SayCause(outcome, lines);
   SayRefusal(outcome, lines);
   SaySteps("WARNING", outcome.full_disk, lines);
   SayBackup(outcome, lines);
-  std::ranges::move(PlanSummary(outcome, survivor), std::back_inserter(lines));
+  std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
   Say(lines, "warning", warnings);
   SayBoot(outcome, lines);
+  SayDoubts(members, lines);
   SayWhoUndoesIt(outcome, lines);
   SayRunning(outcome, lines);
   if (outcome.disk && outcome.disk->found.unwritable) {
     lines.push_back({"WARNING", outcome.disk->found.unwritable->message});
     lines.push_back({"first", outcome.disk->found.unwritable->hint});
   }
-  if (command == Command::kPlan && !next.apply.empty()) {
-    lines.push_back({"next", next.apply + AddedFlags(outcome), true});
+  if (const auto& refusal = outcome.apply_refusal) {
+    lines.push_back(
+        {"note", fmt::format("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
+  } else if (command == Command::kPlan && !next.apply.empty()) {
+    lines.push_back({NextLabel(outcome.options), next.apply + AddedFlags(outcome), true});
   }
 }
 
@@ -238,6 +252,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   }
   what += ", " + findings.Release();
   if (outcome.diagnosis) lines = CauseLines(*outcome.diagnosis);
+  std::erase_if(lines, [](const AnswerLine& line) { return line.label == "data"; });
   lines.push_back(
       {lines.empty() ? "" : "data",
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
@@ -252,8 +267,8 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   }
   // Whether the members of a copy or a disk are lost is for the operator to say.
   const bool is_for_plan =
-      !outcome.diagnosis || (outcome.diagnosis->first().code == "stopped" &&
-                             std::ranges::contains(outcome.diagnosis->unchecked, "other members"));
+      !outcome.diagnosis ||
+      std::ranges::contains(outcome.diagnosis->first().if_yes, Action::kPlan, &Step::action);
   if (!is_for_plan) {
     SayCure(outcome.diagnosis->first(), lines);
   } else if (!next.plan.empty()) {
@@ -346,6 +361,11 @@ Status CheckUndo(const Outcome& outcome) {
   return Fail(ErrorKind::kRefused, "changed-since",
               "undo: etcd has used the data since the rescue, and its new writes would be lost",
               "keep the recovered data, and run `etcd-rescue next` to see the remaining steps");
+}
+
+const char* NextLabel(const etcd::PlanOptions& options) {
+  const bool accepts = options.accept_loss || options.accept_cut_tail || !options.accepted.empty();
+  return accepts ? "override" : "next";
 }
 
 std::string AddedFlags(const Outcome& outcome) {

@@ -48,6 +48,10 @@ const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& jour
 // After an inspection: whether undo would find something to take back.
 Status CheckUndo(const Outcome& outcome);
 
+// Returns "next", or "override" for a command with these options if one of them accepts a loss or a
+// risk. Scripts run the command behind `next`.
+const char* NextLabel(const etcd::PlanOptions& options);
+
 // What the plan has beside the options that were given, to be added to the command for it: "
 // --flags".
 std::string AddedFlags(const Outcome& outcome);

@@ -209,11 +209,24 @@ TEST_CASE("MembersThatWereNotCheckedComeFirstInAPlan") {
   outcome.applied.reset();
   outcome.plan->edits.emplace_back(edit::Remove{"file"});
   outcome.plan->lost = {"nothing"};
-  outcome.members_warning = "m2 was not checked";
-  outcome.plan->warnings = {"another warning", outcome.members_warning};
+  outcome.members = {
+      .warning = "m2 was not checked", .were_all_asked = false, .question = "is m2 switched off?"};
+  outcome.plan->warnings = {"another warning", outcome.members.warning};
   const auto lines = Answer(Command::kPlan, outcome);
-  CHECK(lines.at(1).text == outcome.members_warning);
+  CHECK(lines.at(1).text == outcome.members.warning);
   CHECK(std::ranges::count(lines, "warning", &AnswerLine::label) == 2);
+  CHECK(lines.back().label == "question");
+}
+
+TEST_CASE("ACommandThatAcceptsALossIsNeverNext") {
+  Outcome outcome = Applied();
+  outcome.applied.reset();
+  outcome.plan->edits.emplace_back(edit::Remove{"file"});
+  NextCommands next;
+  next.apply = "etcd-rescue apply /data";
+  CHECK(Answer(Command::kPlan, outcome, next).back().label == "next");
+  outcome.options.accept_loss = true;
+  CHECK(Answer(Command::kPlan, outcome, next).back().label == "override");
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
   std::vector<AnswerLine> lines = {{"", diagnosis.first().summary}};
   SayEvidence(diagnosis.first(), lines);
   if (!diagnosis.cluster.empty()) lines.push_back({"cluster", diagnosis.cluster});
+  if (!diagnosis.data.empty()) lines.push_back({"data", diagnosis.data});
   for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
     lines.push_back({"also", cause.summary});
   }
@@ -41,12 +42,10 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
 }
 
 void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
-  // A line with a command stays whole, so that it can be pasted.
-  SaySteps("note", FromStoredText(cause.note), lines);
-  const std::size_t first = lines.size();
-  SaySteps("next", FromStoredText(cause.next), lines);
-  const std::string& text = lines[first].text;
-  lines[first].to_type = !text.ends_with(':') && !text.contains("; then ");
+  SaySteps("note", cause.note, lines);
+  if (!cause.question.empty()) lines.push_back({"question", cause.question});
+  SaySteps("if yes", cause.if_yes, lines);
+  SaySteps("next", cause.steps, lines);
 }
 
 std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::string& next_command,
@@ -57,7 +56,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
       lines.push_back({"also", cause.summary});
       SayEvidence(cause, lines);
-      SaySteps("fix", FromStoredText(cause.next), lines);
+      SaySteps("fix", cause.steps, lines);
     }
   }
   if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);
@@ -78,20 +77,6 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     lines.push_back({"next", next_command, true});
   }
   return ToText(lines);
-}
-
-void NameDisk(const NextCommands& commands, causes::Diagnosis& diagnosis) {
-  const std::pair<std::string_view, const std::string&> replacements[] = {
-      {"etcd-rescue plan ...", commands.plan},
-      {"etcd-rescue apply ...", commands.apply},
-      {"etcd-rescue undo ...", commands.undo}};
-  for (causes::Cause& cause : diagnosis.causes) {
-    for (const auto& [placeholder, command] : replacements) {
-      const std::size_t at = cause.next.find(placeholder);
-      if (at != std::string::npos && !command.empty())
-        cause.next.replace(at, placeholder.size(), command);
-    }
-  }
 }
 
 }  // namespace rescue::report

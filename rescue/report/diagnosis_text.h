@@ -16,7 +16,4 @@ void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines);
 std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::string& next_command,
                                 bool everything);
 
-// A cure for a disk has "..." in the place of its arguments. This puts in those of `commands`.
-void NameDisk(const NextCommands& commands, causes::Diagnosis& diagnosis);
-
 }  // namespace rescue::report

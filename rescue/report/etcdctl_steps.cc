@@ -28,7 +28,7 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
   std::vector<std::string> urls;
   Steps elsewhere;
   for (const raftlog::Member& other : others) {
-    const std::string url = RemoteClientUrl(other);
+    const std::string url = causes::ClientUrlOf(other);
     if (accepts_endpoints && !url.empty() && seen.insert(url).second) {
       urls.push_back(url);
     } else {

@@ -4,6 +4,7 @@
 #include "rescue/backup/restore_builder.h"
 #include "rescue/base/base.h"
 #include "rescue/causes/diagnosis.h"
+#include "rescue/causes/may_apply.h"
 #include "rescue/disk/volume.h"
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/inspect/compare_members.h"
@@ -98,15 +99,13 @@ struct Outcome {
   std::optional<etcd::Findings> findings;        // as found
   std::optional<causes::Diagnosis> diagnosis;    // of kDiagnose, and where it was asked for
   std::optional<etcd::Findings> restored;        // what comes from a backup, as far as it was read
-  std::optional<etcd::SurvivorSummary> summary;  // of kInspect
+  std::optional<etcd::SurvivorSummary> summary;  // of kInspect, and with a diagnosis
   std::optional<etcd::Advice> advice;  // when it was asked for, or the plan could not be made
   std::optional<etcd::Plan> plan;
-  // Two selections from the plan's warnings: the one about other members that are or may be alive,
-  // which is shown first, and those that still need attention after an apply.
-  std::string members_warning;
-  std::vector<std::string> lasting_warnings;
-  // Members that were probed, and at whose address no etcd of this cluster is running.
-  std::vector<raftlog::Member> not_responding;
+  causes::ApplyPermit members;                // what is unknown about the other members
+  std::vector<std::string> lasting_warnings;  // those that still need attention after an apply
+  // Of a plan that examines a backup: why apply would refuse to restore it now.
+  std::optional<Error> apply_refusal;
   etcd::PlanOptions options;         // those of the plan: said again, they lead to it
   std::optional<KeptReport> former;  // of the rescue before, when there is nothing to do any more
   // Whom rescues before this one have removed, and who were to come back.

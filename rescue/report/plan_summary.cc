@@ -40,47 +40,25 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
   const std::string removes =
       plan.removed.empty() ? "" : fmt::format("removes {}; ", NamesOf(plan.removed, " and "));
   // An etcd that is restarted at once writes to the data, which rules out an undo.
-  lines.push_back(
-      {"changes", fmt::format("{}writes {}{}", removes, FormatSize(bytes),
-                              outcome.running.empty() ? ", which undo can roll back" : "")});
-  if (!plan.lists_again || plan.revision_after <= plan.revision_before) {
-    if (plan.compaction) {
-      lines.push_back(
-          {"", "the plan compacts history, so earlier revisions can no longer be read"});
-    }
-    return;
+  std::string text = fmt::format("{}writes {}{}", removes, FormatSize(bytes),
+                                 outcome.running.empty() ? ", which undo can roll back" : "");
+  if (plan.lists_again && plan.revision_after > plan.revision_before) {
+    const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
+    text +=
+        fmt::format("; bumps the revision to {}{} and compacts history, so that watchers relist",
+                    plan.revision_after, replays_writes ? " or more" : "");
+  } else if (plan.compaction) {
+    text += "; compacts history, so earlier revisions can no longer be read";
   }
-  const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
-  lines.push_back(
-      {"", fmt::format("bumps the revision to {}{} and compacts history, so that "
-                       "watchers relist (disable with --bump-revision 0)",
-                       plan.revision_after, replays_writes ? " (plus replayed writes)" : "")});
-}
-
-void AddChecks(const Outcome& outcome, std::string_view survivor, Lines& lines) {
-  std::string label = "checked";
-  if (const auto& members = outcome.not_responding; !members.empty()) {
-    lines.push_back(
-        {std::exchange(label, ""), fmt::format("{} {} not respond", NamesOf(members, " and "),
-                                               members.size() == 1 ? "does" : "do")});
-  }
-  if (outcome.verdict && outcome.findings) {
-    lines.push_back({label, fmt::format("a simulated start of {} elects {}",
-                                        outcome.findings->StartingRelease(), survivor)});
-  }
-  // A single other member cannot have quorum without the survivor.
-  if (outcome.plan->removed.size() > 1) {
-    lines.push_back({"caution", "a majority behind a network partition cannot be seen from here"});
-  }
+  lines.push_back({"changes", std::move(text)});
 }
 
 }  // namespace
 
-std::vector<AnswerLine> PlanSummary(const Outcome& outcome, std::string_view survivor) {
+std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
   Lines lines;
   AddKeptAndLost(outcome, lines);
   AddChanges(outcome, lines);
-  AddChecks(outcome, survivor, lines);
   return lines;
 }
 

@@ -15,7 +15,6 @@ Outcome Planned() {
   plan.lists_again = true;
   plan.revision_before = 81;
   plan.revision_after = 1081;
-  outcome.not_responding = plan.removed;
   outcome.findings.emplace().backend.emplace().cluster_version = "3.5.0";
   outcome.findings->last_written = 1'766'000'000;
   outcome.verdict.emplace();
@@ -23,20 +22,16 @@ Outcome Planned() {
 }
 
 std::string Screen(const Outcome& outcome) {
-  return fmt::format("{}\n", fmt::join(ToText(PlanSummary(outcome, "cp-0")), "\n"));
+  return fmt::format("{}\n", fmt::join(ToText(PlanSummary(outcome)), "\n"));
 }
 
-TEST_CASE("APlanShowsWhatIsKeptAtRiskChangedAndChecked") {
+TEST_CASE("APlanShowsWhatIsKeptAtRiskAndChanged") {
   CHECK(Screen(Planned()) ==
         "kept      every acknowledged write on this disk\n"
         "          last change 2025-12-17 19:33 UTC (file time; copying can reset it)\n"
         "at risk   writes that reached only cp-1 and cp-2\n"
-        "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back\n"
-        "          bumps the revision to 1081 and compacts history, so that watchers\n"
-        "          relist (disable with --bump-revision 0)\n"
-        "checked   cp-1 and cp-2 do not respond\n"
-        "          a simulated start of etcd 3.5 elects cp-0\n"
-        "caution   a majority behind a network partition cannot be seen from here\n");
+        "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back; bumps the\n"
+        "          revision to 1081 and compacts history, so that watchers relist\n");
 }
 
 TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
@@ -44,15 +39,7 @@ TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
   outcome.plan->loss.writes = 3;
   outcome.plan->lost = {"up to 3 writes"};
   CHECK(Screen(outcome).starts_with("lost      up to 3 writes\nchanges "));
-  CHECK(PlanSummary(outcome, "cp-0").front().weight == AnswerLine::Weight::kBad);
-}
-
-TEST_CASE("OnlyProbedMembersAreReportedAsNotResponding") {
-  Outcome outcome = Planned();
-  outcome.not_responding.pop_back();
-  CHECK(Screen(outcome).contains("checked   cp-1 does not respond\n"));
-  outcome.not_responding.clear();
-  CHECK(Screen(outcome).contains("checked   a simulated start"));
+  CHECK(PlanSummary(outcome).front().weight == AnswerLine::Weight::kBad);
 }
 
 TEST_CASE("ALeaseRenewalIsPreferredToFileTimes") {
@@ -66,7 +53,8 @@ TEST_CASE("ACompactionWithoutABumpWarnsThatHistoryIsLost") {
   outcome.plan->revision_after = outcome.plan->revision_before;
   CHECK_FALSE(Screen(outcome).contains("compacts history"));
   outcome.plan->compaction.emplace();
-  CHECK(Screen(outcome).contains("compacts history, so earlier revisions can no longer be read"));
+  CHECK(PlanSummary(outcome).back().text.contains(
+      "compacts history, so earlier revisions can no longer be read"));
 }
 
 }  // namespace

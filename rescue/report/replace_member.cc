@@ -32,7 +32,7 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
   // After a rescue, the other pods of a StatefulSet do not exist until it is scaled up.
   if (!Rejoins(kind) || kind.supervisor == node::Supervisor::kStatefulSet) return {};
   const bool has_configuration = !kind.manifest.empty() || !kind.unit.empty();
-  const std::string endpoint = RemoteClientUrl(survivor);
+  const std::string endpoint = causes::ClientUrlOf(survivor);
   Steps steps;
   for (const raftlog::Member& member :
        others.empty() ? std::vector(1, raftlog::Member()) : others) {

@@ -85,17 +85,6 @@ std::string UrlsOf(const Member& member) {
   return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
 }
 
-std::string RemoteClientUrl(const Member& member) {
-  const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
-  for (const std::string& url : member.client_urls) {
-    const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
-    if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
-      return Printable(url, 200);
-    }
-  }
-  return {};
-}
-
 std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
   return node::EtcdctlFor(kind, member.client_urls.empty() ? "" : member.client_urls.front());
 }

@@ -27,8 +27,6 @@ bool IsSame(const raftlog::Member& former, const raftlog::Member& now);
 std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
                                          const std::vector<raftlog::Member>& before);
 
-// Returns a client URL at which other members' machines reach this member, or an empty string.
-std::string RemoteClientUrl(const raftlog::Member& member);
 // Returns the etcdctl command, up to the verb, that is typed on this member's node.
 std::string EtcdctlOn(const node::NodeKind& kind, const raftlog::Member& member);
 

@@ -9,6 +9,7 @@
 namespace rescue::report {
 namespace {
 
+using causes::Reach;
 using raftlog::Member;
 
 std::vector<Member> Where(const WayBack& way, const std::function<bool(const MemberNow&)>& is) {
@@ -20,10 +21,10 @@ std::vector<Member> Where(const WayBack& way, const std::function<bool(const Mem
 }
 
 bool IsSilent(const MemberNow& each) {
-  return !each.here && each.presence && *each.presence < Presence::kAnswers;
+  return !each.here && each.reach != Reach::kNotProbed && each.reach < Reach::kAlive;
 }
-bool Hangs(const MemberNow& each) { return !each.here && each.presence == Presence::kAccepts; }
-bool Serves(const MemberNow& each) { return each.presence == Presence::kServes; }
+bool Hangs(const MemberNow& each) { return !each.here && each.reach == Reach::kNoAnswer; }
+bool Serves(const MemberNow& each) { return each.reach == Reach::kHasLeader; }
 
 Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
               const Member& member) {
@@ -76,7 +77,7 @@ bool FollowsDiagnosis(const WayBack& way) {
 Steps NextStep(const WayBack& way) {
   const auto here = Where(way, [](const auto& each) { return each.here; });
   const Member survivor = here.empty() ? Member() : here.front();
-  if (FollowsDiagnosis(way)) return FromStoredText(way.diagnosis.first().next);
+  if (FollowsDiagnosis(way)) return way.diagnosis.first().steps;
   if (way.diagnosis.serves && !way.api_server.empty()) return way.api_server;
   if (const MemberNow* const joining = FindJoining(way)) return FinishJoin(way, survivor, *joining);
   const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
@@ -155,7 +156,8 @@ nlohmann::json ToJson(const WayBack& way) {
   for (const MemberNow& each : way.members) {
     nlohmann::json member = etcd::ToJson(each.member);
     member["here"] = each.here;
-    if (each.presence && !each.here) member["answers"] = *each.presence >= Presence::kAnswers;
+    if (each.reach != Reach::kNotProbed && !each.here)
+      member["answers"] = each.reach >= Reach::kAlive;
     members.push_back(std::move(member));
   }
   nlohmann::json missing = nlohmann::json::array();

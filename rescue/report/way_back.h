@@ -10,20 +10,12 @@
 
 namespace rescue::report {
 
-// What is at the address of a member.
-enum class Presence {
-  kNobody,   // or an etcd of another cluster
-  kAccepts,  // somebody who takes a connection, and does not answer: a member that hangs, perhaps
-  kAnswers,  // a member of this cluster
-  kServes,   // one that follows a leader, or is it: writes get through
-};
-
 // A member of the cluster, as it stands now.
 struct MemberNow {
   raftlog::Member member;
   bool started = true;  // false: it was added, and its name is that of before the rescue
   bool here = false;    // on this machine
-  std::optional<Presence> presence;  // nothing: nobody may ask from here
+  causes::Reach reach = causes::Reach::kNotProbed;  // kDown if it is in another cluster
   // Of one that was added at an address that nobody had: whose place it takes, as far as can be seen.
   std::string stands_for = {};
   bool other_cluster = false;  // an etcd answers there that is of another one

@@ -70,19 +70,19 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
       "next      bring m2 back:\n"
       "          on m2: etcd-rescue rejoin DIR --peer-url=http://10.0.0.2:2380"));
   way.missing.erase(way.missing.begin());
-  MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, Presence::kNobody);
+  MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, causes::Reach::kDown);
   m2.member.is_learner = true;
   CHECK(TextOf(NextStep(way))
             .starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
   m2.started = true;
-  m2.presence = Presence::kServes;
+  m2.reach = causes::Reach::kHasLeader;
   CHECK(TextOf(NextStep(way)) ==
         "promote m2 to a voting member:\nhere:  etcdctl member promote a2");
   m2.member.is_learner = false;
   CHECK_THAT(Said(way), ContainsSubstring("2 of 3 voting members.\n") &&
                             ContainsSubstring("on m3: etcd-rescue rejoin "));
   way.missing.clear();
-  way.members.push_back({Numbered(3), true, false, Presence::kServes});
+  way.members.push_back({Numbered(3), true, false, causes::Reach::kHasLeader});
   CHECK(Said(way) ==
         "The cluster has 3 voting members: nothing is left to do.\nvoters    m1 (here), m2, m3");
 }
@@ -95,7 +95,7 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
       "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
   CHECK(!step.contains("etcdctl"));
   WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was
-  back.members.push_back({Numbered(2), true, false, Presence::kServes});
+  back.members.push_back({Numbered(2), true, false, causes::Reach::kHasLeader});
   back.missing = {{}};
   CHECK_THAT(Said(back), ContainsSubstring("next      bring another member back:\n"));
 }
@@ -125,10 +125,10 @@ TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
 
 TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {
   WayBack way = Rescued();
-  way.members.push_back({Numbered(2), true, false, Presence::kAccepts});
+  way.members.push_back({Numbered(2), true, false, causes::Reach::kNoAnswer});
   way.missing = {Numbered(3)};
   way.diagnosis.causes = {
-      {.code = "quorum-lost", .summary = "Quorum is lost.", .next = "restart m2"}};
+      {.code = "quorum-lost", .summary = "Quorum is lost.", .steps = {{"restart m2"}}}};
   way.diagnosis.serves = false;
   CHECK(Said(way) ==
         "Quorum is lost.\n"
@@ -231,7 +231,7 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
     check("\n" + HoldBack(*way.kind, way.missing));
     check("\n" + TextOf(StartStep(*way.kind, false, "")));
     check("\n" + TextOf(CompactionStep(*way.kind, way.members.front().member, way.missing, 81)));
-    way.members.push_back({way.missing.front(), false, false, Presence::kNobody});
+    way.members.push_back({way.missing.front(), false, false, causes::Reach::kDown});
     check(TextOf(NextStep(way)));
     way.members.back().started = true;
     check(TextOf(NextStep(way)));

@@ -1,7 +1,6 @@
 #include "rescue/session/compaction_checks.h"
 
 #include "rescue/etcd/plan/compaction.h"
-#include "rescue/live/live_members.h"
 #include "rescue/node/quota.h"
 
 namespace rescue::session {
@@ -48,18 +47,6 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
                 HowToMakeRoom(target));
   }
   return {};
-}
-
-Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Findings* findings,
-                                  const etcd::PlanOptions& options) {
-  if (!options.compact) return {};
-  const live::MemberSurvey survey = live::SurveyMembers(target, findings, {.name = options.name});
-  if (!std::ranges::contains(survey.others, live::Presence::kServes, &live::Peer::presence))
-    return {};
-  return Fail(ErrorKind::kRefused, "members-answer",
-              "cannot compact this member offline: its cluster has a leader, so it must be "
-              "compacted online",
-              fmt::format("run `etcd-rescue diagnose {}` to see the commands", target.words));
 }
 
 }  // namespace rescue::session

@@ -1,5 +1,4 @@
-// What a compaction needs from its surroundings: the quota, free space, and no leader. Private to
-// this library.
+// What a compaction needs from its surroundings: the quota and free space. Private to this library.
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
@@ -11,10 +10,5 @@ void NoteQuota(const datadir::Target& target, etcd::Plan& plan);
 
 // Error kRefused "no-space", with the amount that is missing for the new database and the journal.
 Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& plan);
-
-// Error kRefused "members-answer" if other members have a leader. No option overrides this: the
-// member would leave a cluster that can compact by itself. `findings` may be null.
-Status RefuseCompactionWithLeader(const datadir::Target& target, const etcd::Findings* findings,
-                                  const etcd::PlanOptions& options);
 
 }  // namespace rescue::session

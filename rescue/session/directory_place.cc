@@ -10,7 +10,6 @@
 
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/live/changing_files.h"
-#include "rescue/live/live_members.h"
 #include "rescue/live/local_etcd.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/raftlog/log.h"
@@ -136,20 +135,10 @@ class Directory final : public Place {
 Status Directory::OpenToLook() {
   const Request& request = context_.request;
   if (RestoresBackup(request)) RETURN_IF_ERROR(made_.Make(request.data_directory));
-  auto opened = datadir::OpenDirectory(request.data_directory, request.journal_directory,
-                                       request.log_directory);
-  std::error_code error;
-  if (!opened && NeedsPlan(request.command) &&
-      !std::filesystem::exists(request.data_directory, error)) {
-    RETURN_IF_ERROR(
-        live::RefuseLiveMembersWithoutData(request.data_directory, request.change.options));
-  }
-  ASSIGN_OR_RETURN(target_, std::move(opened));
+  ASSIGN_OR_RETURN(target_,
+                   datadir::OpenDirectory(request.data_directory, request.journal_directory,
+                                          request.log_directory));
   if (!local_) local_.emplace(target_);
-  // Before an etcd that runs is looked at: without certificates it waits, too.
-  if (NeedsPlan(request.command)) {
-    RETURN_IF_ERROR(live::RefuseEndedCertificates(target_, request.change.options));
-  }
   is_open_ = true;
   return Lock();
 }

@@ -308,6 +308,7 @@ Status Disk::SwitchTo(const Context& context) {
                                 volume_->files(), volume_->mount_point(), request.data_directory,
                                 request.journal_directory, request.log_directory, beside_));
   target_.name = found_.path;
+  if (!request.disk_words.empty()) target_.words = request.disk_words;
   context.outcome.disk = facts();
   if (access_ != disk::Access::kReadWrite) return {};
   ASSIGN_OR_RETURN(lock_,

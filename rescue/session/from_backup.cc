@@ -182,7 +182,6 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);
   const auto& findings = context.outcome.findings;
-  RETURN_IF_ERROR(RefuseCompactionWithLeader(target, findings ? &*findings : nullptr, member));
   const auto first = finish ? finish->edits : edit::EditList();
   ASSIGN_OR_RETURN(const auto finished, edit::MakeOverlay(*target.data, first));
   const ChangeRequest& change = context.request.change;

@@ -161,7 +161,6 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   options_ = CompleteOptions(context, target, findings);
-  RETURN_IF_ERROR(RefuseCompactionWithLeader(target, &findings, options_));
   ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
   auto& advice = context.outcome.advice;
   etcd::PlanOptions& said = context.outcome.options = context.request.change.options;

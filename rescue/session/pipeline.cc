@@ -12,15 +12,15 @@
 #include "rescue/base/exception.h"
 #include "rescue/datadir/interrupted_apply.h"
 #include "rescue/datadir/renamed_segments.h"
+#include "rescue/live/certificate_checks.h"
 #include "rescue/live/changing_files.h"
-#include "rescue/live/live_members.h"
 #include "rescue/live/local_etcd.h"
-#include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/answer.h"
 #include "rescue/report/etcdctl_steps.h"
 #include "rescue/report/report.h"
+#include "rescue/session/apply_gate.h"
 #include "rescue/session/change.h"
 #include "rescue/session/open_backups.h"
 #include "rescue/session/place.h"
@@ -149,45 +149,48 @@ observe::Options OptionsOf(const Request& request) {
           .check_database = !request.quick};
 }
 
+void TakeDiagnosis(observe::Observed observed, Outcome& outcome) {
+  if (!outcome.summary && observed.observations.data.summary.usable()) {
+    outcome.summary = std::move(observed.observations.data.summary);
+  }
+  outcome.diagnosis = std::move(observed.diagnosis);
+}
+
 Status DiagnoseStage(const Context& context,
                      const std::function<Result<observe::Observed>()>& observe) {
   return context.Do(Stage::kInspect, [&]() -> Result<std::string> {
     ASSIGN_OR_RETURN(observe::Observed observed, observe());
-    return context.outcome.diagnosis.emplace(std::move(observed.diagnosis)).first().summary;
+    TakeDiagnosis(std::move(observed), context.outcome);
+    return context.outcome.diagnosis->first().summary;
   });
 }
 
-// An apply needs a diagnosis only if the state of the cluster is the reason for its refusal.
-bool WantsDiagnosis(const Context& context, const Status& done) {
+// Adds the diagnosis to the outcome of inspect, of plan, and of an apply that the gate has refused.
+void AddDiagnosis(const Context& context, const datadir::Target& target, const ApplyGate& gate,
+                  Status& done) {
   const Request& request = context.request;
-  const std::string code = done ? "" : done.error().code;
-  if (!request.diagnose || RestoresBackup(request) || code == "cancelled") return false;
-  if (request.command == Command::kInspect) return !request.before_undo;
-  const bool is_about_cluster =
-      code == "members-answer" || code == "in-use" || code == "certificates-ended";
-  return request.command == Command::kPlan ||
-         (request.command == Command::kApply && is_about_cluster);
-}
-
-// Adds the diagnosis to the outcome of another command. `survey` is null if nobody was probed.
-void AddDiagnosis(const Context& context, const datadir::Target& target,
-                  const live::MemberSurvey* survey, Status& done) {
-  if (!WantsDiagnosis(context, done)) return;
   Outcome& outcome = context.outcome;
-  observe::Options options = OptionsOf(context.request);
+  const bool is_in_use = !done && done.error().code == "in-use";
+  const bool only_reads =
+      !RestoresBackup(request) && !request.before_undo &&
+      (request.command == Command::kInspect || request.command == Command::kPlan);
+  const bool is_refused = gate.has_refused() || (is_in_use && !RestoresBackup(request) &&
+                                                 request.command == Command::kApply);
+  if (!request.diagnose || (!only_reads && !is_refused)) return;
+  if (!done && done.error().code == "cancelled") return;
+
+  observe::Options options = OptionsOf(request);
   if (outcome.findings) options.findings = &*outcome.findings;
   if (outcome.advice) options.advice = &*outcome.advice;
-  options.survey = survey;
+  options.survey = gate.survey();
   if (target.data) {
-    outcome.diagnosis = observe::Observe(target, options).diagnosis;
-  } else if (!done && !context.request.disk) {
-    const Request& request = context.request;
+    TakeDiagnosis(observe::Observe(target, options), outcome);
+  } else if (!done && !request.disk) {
     auto observed = observe::ObserveDirectory(request.data_directory, request.journal_directory,
                                               request.log_directory, options);
-    if (observed) outcome.diagnosis = std::move(observed->diagnosis);
+    if (observed) TakeDiagnosis(*std::move(observed), outcome);
   }
-  if (done || done.error().code != "in-use" || !outcome.diagnosis || !outcome.diagnosis->serves)
-    return;
+  if (!is_in_use || !outcome.diagnosis || !outcome.diagnosis->serves) return;
   done = Fail(ErrorKind::kRefused, "in-use",
               outcome.diagnosis->is_healthy() ? "the cluster is healthy and needs no rescue"
                                               : "the cluster has a leader and needs no rescue");
@@ -195,10 +198,20 @@ void AddDiagnosis(const Context& context, const datadir::Target& target,
 
 // ---- the way ----
 
-// Of what stands around the data, and so is in no plan that is made of them. `alive` is what came
-// of asking the other members.
-void AddWarnings(const Context& context, const datadir::Target& target,
-                 const std::optional<live::LiveMembers>& alive) {
+// Shows what is unknown about the other members. A script cannot be asked, so it is warned.
+void AddDoubts(const Context& context, const causes::ApplyPermit& permit) {
+  Outcome& outcome = context.outcome;
+  const bool writes = !outcome.plan->nothing_to_do();
+  outcome.members = writes || permit.is_member_running ? permit : causes::ApplyPermit();
+  const std::string& warning = outcome.members.warning;
+  if (warning.empty()) return;
+  outcome.plan->warnings.insert(outcome.plan->warnings.begin(), warning);
+  const bool is_asked = context.request.confirm || !context.request.change.confirmed_plan.empty();
+  if (permit.is_member_running || !is_asked) outcome.lasting_warnings.push_back(warning);
+}
+
+// Adds the warnings about the node, which a plan that is made from the data alone does not have.
+void AddWarnings(const Context& context, const datadir::Target& target) {
   Outcome& outcome = context.outcome;
   std::vector<std::string>& warnings = outcome.plan->warnings;
   if (auto move = UnfinishedMove(target, outcome); !move.empty()) {
@@ -208,67 +221,18 @@ void AddWarnings(const Context& context, const datadir::Target& target,
       live::CertificateAddressWarnings(target, outcome.plan->survivor.peer_urls);
   std::ranges::copy(outcome.lasting_warnings, std::back_inserter(warnings));
   std::ranges::copy(outcome.plan->lasting_warnings, std::back_inserter(outcome.lasting_warnings));
-  outcome.members_warning.clear();
-  if (alive) outcome.not_responding = alive->not_responding;
-  if (alive && !alive->refusal) {
-    outcome.members_warning = alive->refusal.error().message;
-    outcome.lasting_warnings.push_back(outcome.members_warning);
-  } else if (alive && !outcome.plan->nothing_to_do()) {
-    outcome.members_warning = alive->unchecked;
-  }
-  if (!outcome.members_warning.empty()) warnings.insert(warnings.begin(), outcome.members_warning);
   if (!target.node) return;
   // It might have said something else.
   std::ranges::copy(target.node->layout.unread, std::back_inserter(warnings));
   std::ranges::copy(live::CertificateWarnings(target), std::back_inserter(warnings));
 }
 
-// Probes the other members, unless `alive` has the result already.
-Status AskMembers(const Context& context, const datadir::Target& target,
-                  std::optional<live::LiveMembers>& alive) {
-  const Outcome& outcome = context.outcome;
-  if (!alive) {
-    alive = live::FindLiveMembers(target, outcome.findings ? &*outcome.findings : nullptr,
-                                  context.request.change.options);
-  }
-  // A backup makes another cluster, which the others do not hear of.
-  if (RestoresBackup(context.request)) return {};
-  const bool writes = outcome.plan && !outcome.plan->nothing_to_do();
-  return alive->is_alone && !writes ? Status() : alive->refusal;
-}
-
-// Inspect, plan, rehearse: all that can fail fails here, before anything is written.
-Status Prepare(const Context& context, const Place& place, Change& change,
-               std::optional<live::LiveMembers>& alive) {
+Status Rehearse(const Context& context, const Place& place, Change& change) {
   const Command command = context.request.command;
   const datadir::Target& target = place.target();
-  Status inspected = context.Do(Stage::kInspect, [&] { return change.Inspect(context, target); });
-  if (command == Command::kInspect) return inspected;
-  // The usual advice for an emptied directory, a restore, is wrong while the cluster is alive.
-  if (!inspected && inspected.error().code == "no-data-directory") {
-    RETURN_IF_ERROR(AskMembers(context, target, alive));
-  }
-  RETURN_IF_ERROR(inspected);
-  RETURN_IF_ERROR(CheckNotCancelled(context));
-  RETURN_IF_ERROR(datadir::RefuseUnused(target, context.request.change.options));
-  RETURN_IF_ERROR(AskMembers(context, target, alive));
-  if (context.outcome.findings) {
-    RETURN_IF_ERROR(datadir::RefuseRenamedSegments(target, *context.outcome.findings));
-  }
-  RETURN_IF_ERROR(context.Do(Stage::kPlan, [&] { return change.Plan(context, target); }));
-  // For a single member, the result depends on whether the plan writes.
-  RETURN_IF_ERROR(AskMembers(context, target, alive));
-  AddWarnings(context, target, alive);
-  if (!change.IsRehearsed(context.request)) return {};
   return context.Do(Stage::kRehearse, [&]() -> Result<std::string> {
     ASSIGN_OR_RETURN(std::string text, change.Rehearse(context, target));
-    etcd::Plan& plan = *context.outcome.plan;
-    // The members of a backup are known only now that it has been read.
-    if (RestoresBackup(context.request) && !alive->knows_members && !plan.removed.empty()) {
-      context.outcome.members_warning = live::DescribeMembersOfBackup(plan.removed);
-      plan.warnings.insert(plan.warnings.begin(), context.outcome.members_warning);
-    }
-    const edit::EditList& edits = plan.edits;
+    const edit::EditList& edits = context.outcome.plan->edits;
     // What is built has no room in memory: it is proven where it is built, beside the old.
     const bool builds = std::ranges::any_of(edits, [](const edit::Edit& edit) {
       return std::holds_alternative<edit::BuildDirectory>(edit);
@@ -277,6 +241,30 @@ Status Prepare(const Context& context, const Place& place, Change& change,
     RETURN_IF_ERROR(TryOut(context, target, edits));
     return text + "; the plan was applied and rolled back on a copy-on-write overlay";
   });
+}
+
+// Inspect, plan, rehearse: all that can fail fails here, before anything is written.
+Status Prepare(const Context& context, const Place& place, Change& change, ApplyGate& gate) {
+  const datadir::Target& target = place.target();
+  Status inspected = context.Do(Stage::kInspect, [&] { return change.Inspect(context, target); });
+  if (context.request.command == Command::kInspect) return inspected;
+  if (!inspected && inspected.error().code == "no-data-directory") {
+    return gate.Explain(context, target, std::move(inspected));
+  }
+  RETURN_IF_ERROR(inspected);
+  RETURN_IF_ERROR(CheckNotCancelled(context));
+  RETURN_IF_ERROR(gate.Check(context, target));
+  if (context.outcome.findings) {
+    RETURN_IF_ERROR(datadir::RefuseRenamedSegments(target, *context.outcome.findings));
+  }
+  RETURN_IF_ERROR(context.Do(Stage::kPlan, [&] { return change.Plan(context, target); }));
+  // For a single member, the result depends on whether the plan writes.
+  RETURN_IF_ERROR(gate.Check(context, target));
+  AddWarnings(context, target);
+  if (change.IsRehearsed(context.request)) RETURN_IF_ERROR(Rehearse(context, place, change));
+  if (RestoresBackup(context.request)) gate.AddMembersOfBackup(context.outcome.plan->removed);
+  AddDoubts(context, gate.permit());
+  return {};
 }
 
 // Main and events: each goes the same way in the same run, with an outcome of its own.
@@ -313,8 +301,8 @@ class Others {
 
   Status Prepare() {
     return ForEach([&](const Context& other, Change& change) -> Status {
-      std::optional<live::LiveMembers> alive;
-      RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, alive));
+      ApplyGate gate;
+      RETURN_IF_ERROR(rescue::session::Prepare(other, place_, change, gate));
       if (ClusterOf(other.outcome) != ClusterOf(context_.outcome)) return {};
       return Fail(ErrorKind::kRefused, "one-cluster",
                   "both data directories belong to the same cluster, so only one of them can be "
@@ -332,13 +320,13 @@ class Others {
   std::vector<std::unique_ptr<Change>> changes_;
 };
 
-Status Apply(const Context& context, Place& place, Change& change, bool anew,
-             const std::optional<live::LiveMembers>& alive = {}) {
+Status Apply(const Context& context, Place& place, Change& change, bool anew) {
   if (context.outcome.plan->nothing_to_do()) return {};
   RETURN_IF_ERROR(context.Do(Stage::kApply, [&]() -> Result<std::string> {
     if (anew) {
       RETURN_IF_ERROR(change.PlanAgain(context, place.target()));
-      AddWarnings(context, place.target(), alive);
+      AddWarnings(context, place.target());
+      AddDoubts(context, causes::ApplyPermit(context.outcome.members));
     }
     return change.Apply(context, place.target());
   }));
@@ -392,10 +380,13 @@ Status TakeBack(const Context& context, Place& place) {
 }
 
 // The disk's first etcd last, so that its report has all of them.
-Status PlanAndApply(const Context& context, Place& place, Change& change,
-                    std::optional<live::LiveMembers>& alive) {
+Status PlanAndApply(const Context& context, Place& place, Change& change, ApplyGate& gate) {
+  // A cluster that works is refused before its data is read, which etcd keeps changing.
+  if (NeedsPlan(context.request.command) && !context.outcome.running.empty()) {
+    RETURN_IF_ERROR(gate.Check(context, place.target()));
+  }
   RETURN_IF_ERROR(
-      place.Read([&](const Context& reading) { return Prepare(reading, place, change, alive); }));
+      place.Read([&](const Context& reading) { return Prepare(reading, place, change, gate); }));
   Others others(context, place);
   RETURN_IF_ERROR(others.Prepare());
   Outcome& outcome = context.outcome;
@@ -416,20 +407,23 @@ Status PlanAndApply(const Context& context, Place& place, Change& change,
     place.LetGo();
     RETURN_IF_ERROR(context.request.confirm());
     // Others may have come back meanwhile.
-    alive.reset();
-    RETURN_IF_ERROR(AskMembers(context, place.target(), alive));
+    gate.Forget();
+    RETURN_IF_ERROR(gate.Check(context, place.target()));
   }
   ASSIGN_OR_RETURN(const bool anew, place.OpenToWrite());
   RETURN_IF_ERROR(others.ForEach(
       [&](const Context& other, Change& another) { return Apply(other, place, another, anew); }));
-  return Apply(context, place, change, anew, alive);
+  return Apply(context, place, change, anew);
 }
 
-Status Rescue(const Context& context, Place& place, Change& change,
-              std::optional<live::LiveMembers>& alive) {
+Status Rescue(const Context& context, Place& place, Change& change, ApplyGate& gate) {
   const Request& request = context.request;
   if (request.command == Command::kUndo) return TakeBack(context, place);
-  RETURN_IF_ERROR(place.OpenToLook());
+  if (Status opened = place.OpenToLook(); !opened) {
+    const bool is_explained = NeedsPlan(request.command) && !request.disk &&
+                              (IsNotFound(opened.error()) || opened.error().code == "in-use");
+    return is_explained ? gate.Explain(context, place.target(), std::move(opened)) : opened;
+  }
   place.Describe(context);
   RETURN_IF_ERROR(CheckNotCancelled(context));
   const auto verify = [&](const Context& one) -> Status {
@@ -448,7 +442,7 @@ Status Rescue(const Context& context, Place& place, Change& change,
         return verify(other);
       });
     default:
-      return PlanAndApply(context, place, change, alive);
+      return PlanAndApply(context, place, change, gate);
   }
 }
 
@@ -481,9 +475,9 @@ Status Run(const Request& request, Observer& observer, Outcome& outcome) {
     }
     ASSIGN_OR_RETURN(const auto place, request.disk ? DiskPlace(context) : DirectoryPlace(context));
     auto change = RestoresBackup(request) ? FromBackup() : FromSurvivor();
-    std::optional<live::LiveMembers> alive;
-    Status done = Rescue(context, *place, *change, alive);
-    AddDiagnosis(context, place->target(), alive ? &alive->survey : nullptr, done);
+    ApplyGate gate;
+    Status done = Rescue(context, *place, *change, gate);
+    AddDiagnosis(context, place->target(), gate, done);
     change = nullptr;  // with the files that it has open
     done = place->Close(std::move(done));
     const bool proven = std::ranges::any_of(outcome.stages, [](const StageTime& stage) {

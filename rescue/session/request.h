@@ -88,7 +88,8 @@ struct Request {
   std::string log_directory;
   std::string journal_directory;  // on this machine; empty: beside the data directory
   std::optional<DiskRequest> disk;
-  bool quick = false;  // do not look at every page of the backend
+  std::string disk_words;  // the arguments that name the disk, for printed commands; may be empty
+  bool quick = false;      // do not look at every page of the backend
 
   bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
   // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.

@@ -3,6 +3,7 @@
 #include "rescue/base/watched_view.h"
 #include "rescue/bolt/database.h"
 #include "rescue/edit/overlay.h"
+#include "rescue/observe/repair.h"
 
 namespace rescue::session {
 namespace {
@@ -88,8 +89,11 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
 }  // namespace
 
 etcd::SurvivorSummary SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
-  auto summary = etcd::Summarize(findings, target.name);
-  if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
+  etcd::SurvivorSummary summary = observe::SummarizeData(target, findings);
+  // What a repair loses is known only if every page was checked.
+  if (!summary.damage.empty() && findings.check && findings.Unknown() == nullptr) {
+    (void)observe::AssessRepair(target, findings, nullptr, {}, summary);
+  }
   return summary;
 }
 

@@ -137,6 +137,11 @@ def certificates(lab):
                  "peer-trusted-ca-file": lab.path("pki", "ca.crt"), "peer-client-cert-auth": "true"}
     member, other = lab.cluster(2)
     expect(lab, "healthy", "none")
+
+    # etcd keeps its open connections, but would not start again.
+    os.rename(lab.path("pki", "ca.crt"), lab.path("ca.crt"))
+    expect(lab, "certificate-missing", names="ca.crt", is_silent=True)
+    os.rename(lab.path("ca.crt"), lab.path("pki", "ca.crt"))
     member.stop()
 
     for code, flag, name in (("certificate-missing", "peer-key-file", "gone.key"), ("certificate-mismatch", "peer-key-file", "other.key")):

@@ -74,7 +74,7 @@ def running_and_stopped(lab):
     expect(lab, "files-deleted", names="kill -STOP")
     member.kill()
     shutil.rmtree(member.data)
-    expect(lab, "no-data", "apply", names="--from")
+    expect(lab, "no-data", names="--from")
 
 
 @scene("data-locked", "data-unreadable", "unknown", "address-changed", "unfinished-repair", only=since("3.5"))

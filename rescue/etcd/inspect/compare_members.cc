@@ -58,7 +58,7 @@ Health HealthOf(const SurvivorSummary& survivor, const Survivors& all) {
   if (survivor.removed) return Health::kRemoved;
   if (IsOutvoted(survivor, all)) return Health::kOutvoted;
   if (HasCorruptAlarm(survivor, all)) return Health::kCorruptAlarm;
-  return survivor.damage.empty() ? Health::kHealthy : Health::kDamaged;
+  return survivor.damage.empty() || survivor.repair_loss ? Health::kHealthy : Health::kDamaged;
 }
 
 bool LogAhead(const SurvivorSummary& a, const SurvivorSummary& b) {
@@ -95,13 +95,56 @@ TermRun EndOf(const SurvivorSummary& survivor, const std::vector<SurvivorSummary
   return end;
 }
 
+// The first index at which both logs hold an entry, of different terms.
+std::optional<std::uint64_t> FirstConflict(const SurvivorSummary& a, const SurvivorSummary& b) {
+  auto left = a.terms.begin();
+  auto right = b.terms.begin();
+  while (left != a.terms.end() && right != b.terms.end()) {
+    const std::uint64_t from = std::max(left->first, right->first);
+    const std::uint64_t to = std::min(left->last, right->last);
+    if (from <= to && left->term != right->term) return from;
+    (left->last < right->last ? left : right)++;
+  }
+  return std::nullopt;
+}
+
+std::uint64_t PositionOf(const Comparison& comparison, std::size_t number) {
+  const auto reached = [&](std::size_t i) {
+    const SurvivorSummary& survivor = comparison.survivors[i];
+    const std::uint64_t end = comparison.ends[i].last;
+    return end < survivor.last_index ? end : std::max(end, survivor.consistent_index);
+  };
+  const SurvivorSummary& survivor = comparison.survivors[number];
+  // The term is unknown for a database that is ahead of its WAL, and for one of etcd 3.4.
+  const std::uint64_t term = comparison.ends[number].term;
+  std::uint64_t position = reached(number);
+  if (term == 0 || position > survivor.last_index) return position;
+  for (std::size_t i = 0; i < comparison.survivors.size(); ++i) {
+    if (comparison.ends[i].term <= term || reached(i) == 0) continue;
+    const auto conflict = FirstConflict(survivor, comparison.survivors[i]);
+    position = std::min(position, std::min(conflict.value_or(reached(i)), reached(i)) - 1);
+  }
+  return position;
+}
+
+// The number of entries that a rescue of this survivor keeps.
+std::uint64_t KeptBy(const Comparison& comparison, std::size_t number) {
+  const std::uint64_t position = comparison.positions[number];
+  return position - std::min(position, comparison.survivors[number].repair_loss.value_or(0));
+}
+
 bool Better(const Comparison& comparison, std::size_t left, std::size_t right) {
   const SurvivorSummary& a = comparison.survivors[left];
   const SurvivorSummary& b = comparison.survivors[right];
   const auto health = [&](const SurvivorSummary& survivor) {
-    return std::pair(HealthOf(survivor, comparison.survivors), !survivor.damage.empty());
+    return std::pair(HealthOf(survivor, comparison.survivors),
+                     !survivor.damage.empty() && !survivor.repair_loss);
   };
   if (health(a) != health(b)) return health(a) < health(b);
+  if (KeptBy(comparison, left) != KeptBy(comparison, right)) {
+    return KeptBy(comparison, left) > KeptBy(comparison, right);
+  }
+  if (a.damage.empty() != b.damage.empty()) return a.damage.empty();
   const TermRun& a_end = comparison.ends[left];
   const TermRun& b_end = comparison.ends[right];
   if (a_end != b_end) return std::tie(a_end.term, a_end.last) > std::tie(b_end.term, b_end.last);
@@ -132,6 +175,9 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
                        HasCorruptAlarm(worse, all) ? ", and the member has a CORRUPT alarm" : "");
   }
   if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
+  if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
+    return fmt::format("its repair would lose up to {} writes", *worse.repair_loss);
+  }
   if (end.last < worse.last_index && end != comparison.ends[first]) {
     return fmt::format(
         "it was forced to become a single-member cluster at entry {}, and is missing writes that "
@@ -269,19 +315,6 @@ void WarnAboutPairs(Comparison& comparison) {
   }
 }
 
-// The first index at which both logs hold an entry, of different terms.
-std::optional<std::uint64_t> FirstConflict(const SurvivorSummary& a, const SurvivorSummary& b) {
-  auto left = a.terms.begin();
-  auto right = b.terms.begin();
-  while (left != a.terms.end() && right != b.terms.end()) {
-    const std::uint64_t from = std::max(left->first, right->first);
-    const std::uint64_t to = std::min(left->last, right->last);
-    if (from <= to && left->term != right->term) return from;
-    (left->last < right->last ? left : right)++;
-  }
-  return std::nullopt;
-}
-
 void CompareLogs(Comparison& comparison) {
   const auto& survivors = comparison.survivors;
   for (std::size_t i = 0; i < survivors.size(); ++i) {
@@ -290,8 +323,16 @@ void CompareLogs(Comparison& comparison) {
       const auto& b = survivors[j];
       if (a.cluster_id != b.cluster_id) continue;
       const auto conflict = FirstConflict(a, b);
+      const bool is_committed = conflict && *conflict <= std::min(a.commit, b.commit);
+      // Hashes cover all records, so they need no help from the samples.
+      const auto differs =
+          HasSameData(a, b).has_value() ? std::nullopt : FirstDifference(a.samples, b.samples);
+      if (differs && !is_committed) {
+        comparison.divergence.push_back(fmt::format("{} and {} have different data at revision {}",
+                                                    a.label, b.label, *differs));
+      }
       if (!conflict) continue;
-      if (*conflict <= a.commit && *conflict <= b.commit) {
+      if (is_committed) {
         comparison.divergence.push_back(
             fmt::format("{} and {} have committed different entries from index {} on", a.label,
                         b.label, *conflict));
@@ -425,6 +466,12 @@ std::optional<CommonRevision> FindCommonRevision(const std::vector<SurvivorSumma
   return common;
 }
 
+bool HaveDiverged(const SurvivorSummary& a, const SurvivorSummary& b) {
+  const auto conflict = a.cluster_id == b.cluster_id ? FirstConflict(a, b) : std::nullopt;
+  return (conflict && *conflict <= std::min(a.commit, b.commit)) ||
+         FirstDifference(a.samples, b.samples).has_value();
+}
+
 Comparison Compare(std::vector<SurvivorSummary> survivors) {
   Comparison comparison;
   comparison.survivors = std::move(survivors);
@@ -432,6 +479,9 @@ Comparison Compare(std::vector<SurvivorSummary> survivors) {
   if (all.empty()) return comparison;
   comparison.common = FindCommonRevision(all);
   for (const auto& survivor : all) comparison.ends.push_back(EndOf(survivor, all));
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    comparison.positions.push_back(PositionOf(comparison, i));
+  }
   comparison.ranking.resize(all.size());
   std::iota(comparison.ranking.begin(), comparison.ranking.end(), std::size_t{0});
   std::stable_sort(comparison.ranking.begin(), comparison.ranking.end(),
@@ -473,6 +523,7 @@ SurvivorSummary Summarize(const Findings& findings, std::string label) {
   SurvivorSummary summary;
   summary.label = std::move(label);
   summary.cluster_version = findings.ClusterVersion();
+  summary.unapplied_writes = findings.tail.may_write;
   TakeLog(findings, summary);
   TakeBackend(findings, summary);
   TakeCorruptAlarms(findings, summary);

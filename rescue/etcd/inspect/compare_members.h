@@ -4,9 +4,10 @@
 // The order is raft's own (Raft paper 5.4.1, raft's log.isUpToDate): the higher term of the last
 // log entry wins, then the higher index. Whatever was acknowledged is in a prefix that the winner
 // of a majority shares; among survivors that are less than a majority the one that is ahead by this
-// rule lacks the least. The state of the data takes precedence over that order: healthy survivors
-// come first, then damaged ones, those that etcd marked CORRUPT, those whose hash differs from the
-// majority's, and removed ones.
+// rule lacks the least. The state of the data takes precedence over that order: usable survivors
+// come first, then corrupt ones whose repair is impossible or unknown, those that etcd marked
+// CORRUPT, those whose hash differs from the majority's, and removed ones. A corrupt survivor that
+// can be repaired counts as usable, less the writes that the repair loses.
 //
 // A member that was made to lead alone goes on in terms of its own: they prove nothing. Beside those
 // that were not with it then, its log counts up to there.
@@ -14,6 +15,7 @@
 
 #include "rescue/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/history_samples.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::etcd {
@@ -48,6 +50,11 @@ struct SurvivorSummary {
   std::uint64_t revision = 0;
   std::uint64_t compact_revision = 0;
   std::optional<KeySpaceHash> hash;  // at the common revision
+  HistorySamples samples;
+  std::uint64_t unapplied_writes = 0;  // in the WAL, at most
+  // How many writes before its position a repair loses. Absent if that was not worked out, or if
+  // no strategy can repair this data.
+  std::optional<std::uint64_t> repair_loss;
 
   bool learner = false;
   bool removed = false;             // from the cluster, before it broke down
@@ -74,7 +81,9 @@ std::optional<CommonRevision> FindCommonRevision(const std::vector<SurvivorSumma
 struct Comparison {
   std::vector<SurvivorSummary> survivors;  // as given
   std::optional<CommonRevision> common;
-  std::vector<TermRun> ends;               // up to where each log counts: a term and its last entry
+  std::vector<TermRun> ends;  // up to where each log counts: a term and its last entry
+  // The last entry of each that no later leader has replaced. It may be in the database alone.
+  std::vector<std::uint64_t> positions;
   std::vector<std::size_t> ranking;        // positions in survivors, best first
   std::optional<std::size_t> recommended;  // position in survivors
   std::vector<std::string> reasons;        // why that one, or why none
@@ -83,6 +92,10 @@ struct Comparison {
   // committed log entries. Not to be decided by a program.
   std::vector<std::string> divergence;
 };
+
+// Returns whether the two have committed different Raft entries, or have different records at the
+// same revision. Starting both in one cluster would then mix two histories.
+bool HaveDiverged(const SurvivorSummary& a, const SurvivorSummary& b);
 
 // `survivors` carry their hashes at the common revision where those could be made.
 Comparison Compare(std::vector<SurvivorSummary> survivors);

@@ -324,6 +324,9 @@ json ToJson(const SurvivorSummary& survivor) {
   json document;
   ForEachField(survivor, FieldWriter{document});
   document["corrupt_members"] = Ids(survivor.corrupt_members);
+  document["samples"] = survivor.samples;
+  document["unapplied_writes"] = survivor.unapplied_writes;
+  if (survivor.repair_loss) document["repair_loss"] = *survivor.repair_loss;
   if (survivor.hash) {
     document["hash"] = survivor.hash->hash;
     document["hash_revision"] = survivor.hash->revision;
@@ -337,9 +340,14 @@ Result<SurvivorSummary> ReadSummary(const json& document) {
   const char* field = "";
   try {
     ForEachField(survivor, FieldReader{document, field});
-    // Earlier releases did not write this field.
+    // Earlier releases did not write these fields.
     for (const json& id : document.value(field = "corrupt_members", json::array())) {
       survivor.corrupt_members.push_back(ParseHex16(id.get<std::string>()).value_or(0));
+    }
+    survivor.samples = document.value(field = "samples", HistorySamples());
+    survivor.unapplied_writes = document.value(field = "unapplied_writes", std::uint64_t{0});
+    if (document.contains(field = "repair_loss")) {
+      survivor.repair_loss = document.at(field).get<std::uint64_t>();
     }
     if (document.contains("hash")) {
       KeySpaceHash& hash = survivor.hash.emplace();

@@ -285,8 +285,7 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
   } else {
     const auto others = OthersThatCouldGoOn(findings);
     const std::string names = others ? NamesOf(*others) : "other members";
-    plan.at_risk =
-        fmt::format("writes that reached only {}; their number cannot be known here", names);
+    plan.at_risk = fmt::format("an unknown number of writes that reached only {}", names);
     lost = fmt::format(
         "nothing on this disk is lost, but writes that reached only {} are at risk; their number "
         "cannot "

@@ -1,0 +1,331 @@
+#include "rescue/causes/cluster_plan.h"
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/base/step_list.h"
+#include "rescue/causes/cures.h"
+
+namespace rescue::causes {
+namespace {
+
+using Nodes = std::vector<const NodeReport*>;
+
+std::string NameOfNode(const NodeReport& node) { return NameOf(node.member.member); }
+
+Members MembersOf(const Nodes& nodes) {
+  Members members;
+  for (const NodeReport* node : nodes) members.push_back(node->member.member);
+  return members;
+}
+
+Nodes Select(const Nodes& nodes, const std::function<bool(const NodeReport&)>& matches) {
+  Nodes selected;
+  std::ranges::copy_if(nodes, std::back_inserter(selected),
+                       [&](const NodeReport* node) { return matches(*node); });
+  return selected;
+}
+
+bool AreRelated(const NodeReport& a, const NodeReport& b) {
+  return (a.data.cluster_id != 0 && a.data.cluster_id == b.data.cluster_id) ||
+         FindByAddress(a.member.others, b.member.member) != nullptr ||
+         FindByAddress(b.member.others, a.member.member) != nullptr;
+}
+
+// Whether there is one report for each node, and all of them are connected by AreRelated.
+bool AreOneCluster(const Nodes& nodes) {
+  Nodes reached = {nodes.front()};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for (const NodeReport* node : nodes) {
+      if (node != reached[i] && FindByAddress({node->member.member}, reached[i]->member.member)) {
+        return false;
+      }
+      if (!std::ranges::contains(reached, node) && AreRelated(*reached[i], *node)) {
+        reached.push_back(node);
+      }
+    }
+  }
+  return reached.size() == nodes.size();
+}
+
+bool ShareHistory(const NodeReport& a, const NodeReport& b) {
+  if (&a == &b) return true;
+  const bool have_ids = a.data.cluster_id != 0 && b.data.cluster_id != 0;
+  if ((have_ids && a.data.cluster_id != b.data.cluster_id) || etcd::HaveDiverged(a.data, b.data) ||
+      std::ranges::contains(a.member.differs_from, NameOfNode(b)) ||
+      std::ranges::contains(b.member.differs_from, NameOfNode(a))) {
+    return false;
+  }
+  // A member that was removed in the ordinary way is merely behind.
+  if (a.data.removed || b.data.removed) return true;
+  // The end of a log does not count if its member was forced to go on without the other one.
+  const etcd::Comparison pair = etcd::Compare({a.data, b.data});
+  return !a.data.alone && !b.data.alone && pair.ends[0].last == a.data.last_index &&
+         pair.ends[1].last == b.data.last_index;
+}
+
+// Histories that have diverged number their revisions alike, so this compares them.
+std::uint64_t WritesOf(const NodeReport& node) {
+  const std::uint64_t writes =
+      std::max<std::uint64_t>(node.data.revision, 1) - 1 + node.data.unapplied_writes;
+  return writes - std::min(writes, node.data.repair_loss.value_or(0));
+}
+
+// Returns the nodes that have the history with the most writes.
+Nodes ChooseHistory(const Nodes& usable) {
+  const auto history_of = [&](const NodeReport* node) {
+    return Select(usable, [&](const NodeReport& other) { return ShareHistory(*node, other); });
+  };
+  const auto weight = [&](const NodeReport* node) {
+    return std::tuple(!node->data.removed, WritesOf(*node), history_of(node).size());
+  };
+  return usable.empty() ? Nodes() : history_of(std::ranges::max(usable, {}, weight));
+}
+
+// Returns a node's commands, without the sentences that describe them.
+Steps On(const NodeReport& node, Steps steps) {
+  for (Step& step : steps) {
+    if (!step.command.empty()) step.sentence.clear();
+    if (step.place.name.empty()) step.place = StepPlace::On(NameOfNode(node));
+  }
+  return steps;
+}
+
+class Planner {
+ public:
+  explicit Planner(Nodes nodes)
+      : nodes_(std::move(nodes)),
+        history_(ChooseHistory(
+            Select(nodes_, [](const NodeReport& node) { return node.member.is_repairable; }))) {
+    std::vector<etcd::SurvivorSummary> summaries;
+    for (const NodeReport* node : history_) summaries.push_back(node->data);
+    plan_.comparison = etcd::Compare(std::move(summaries));
+    best_ = history_.empty() ? nodes_.front() : history_[plan_.comparison.ranking.front()];
+  }
+
+  ClusterPlan Make() && {
+    const Nodes intact = FindIntactMajority();
+    const Nodes needed = intact.empty() ? Nodes{best_} : intact;
+    const Nodes ready =
+        Select(needed, [](const NodeReport& node) { return node.member.obstacle.empty(); });
+    const Members unreported = FindUnreported();
+    if (intact.empty() && !unreported.empty()) {
+      AskForReports(unreported);
+    } else if (intact.empty() ? ready.empty() : !IsMajority(ready)) {
+      RemoveObstacle(**std::ranges::find_if(
+          needed, [](const NodeReport* node) { return !node->member.obstacle.empty(); }));
+    } else {
+      intact.empty() ? Recover() : Start(ready);
+      Add("check the result on any node",
+          {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
+    }
+    return std::move(plan_);
+  }
+
+ private:
+  // The voters, as the best copy has them.
+  Members Voters() const {
+    Members voters = Joined({{best_->member.member}, best_->member.others});
+    std::erase_if(voters, [&](const raftlog::Member& member) {
+      return member.is_learner || (member.id == 0 && best_->data.alone);
+    });
+    return voters;
+  }
+
+  bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > Voters().size(); }
+
+  std::uint64_t PositionOf(const NodeReport* node) const {
+    return plan_.comparison
+        .positions[static_cast<std::size_t>(std::ranges::find(history_, node) - history_.begin())];
+  }
+
+  // Raft keeps every acknowledged write if a majority starts, unless a disk has lost data. That
+  // shows as an entry that the best copy has committed and the majority lacks.
+  Nodes FindIntactMajority() const {
+    const Members voters = Voters();
+    Nodes intact = Select(history_, [&](const NodeReport& node) {
+      return node.member.is_intact &&
+             std::ranges::contains(voters, node.member.member.id, &raftlog::Member::id);
+    });
+    const std::uint64_t committed = std::max(best_->data.commit, best_->data.consistent_index);
+    const bool has_all = std::ranges::any_of(intact, [&](const NodeReport* node) {
+      return node == best_ || PositionOf(node) >= committed;
+    });
+    return IsMajority(intact) && has_all ? intact : Nodes();
+  }
+
+  Members Absent() const {
+    Members absent = best_->member.others;
+    std::erase_if(absent, [&](const raftlog::Member& member) {
+      return member.name.empty() || FindByAddress(MembersOf(nodes_), member) != nullptr;
+    });
+    return absent;
+  }
+
+  Members FindUnreported() const {
+    Members up = Absent();
+    std::erase_if(up, [&](const raftlog::Member& member) {
+      return std::ranges::none_of(nodes_, [&](const NodeReport* node) {
+        return std::ranges::contains(node->member.seen_up, NameOf(member));
+      });
+    });
+    return up;
+  }
+
+  void Add(std::string heading, Steps steps) {
+    if (steps.empty()) return;
+    steps.insert(steps.begin(), Heading(std::move(heading)));
+    plan_.steps.push_back(std::move(steps));
+  }
+
+  void AskForReports(const Members& members) {
+    plan_.summary = fmt::format("{} may have better data, and {} no report.", NamesOf(members),
+                                Verb(members, "has", "have"));
+    Steps steps;
+    std::vector<std::string> files;
+    for (const raftlog::Member& member : members) steps.push_back(SaveReportOn(member, files));
+    Add("make the missing reports, then compare all of them", std::move(steps));
+  }
+
+  void RemoveObstacle(const NodeReport& node) {
+    plan_.summary = node.member.obstacle;
+    Add("repair that first, then make new reports and compare them",
+        DiagnoseOn(node.member.member));
+  }
+
+  void Stop(const Nodes& nodes, std::string_view which) {
+    Steps steps;
+    for (const NodeReport* node : nodes) Append(steps, On(*node, node->member.stop));
+    Add(fmt::format("stop {}, and wait until etcd has exited", which), std::move(steps));
+  }
+
+  Steps Replace(const Nodes& nodes) const {
+    Steps steps;
+    for (const NodeReport* node : nodes) {
+      Append(steps, On(*node, RejoinSteps(node->member.rejoin, &best_->member.member)));
+    }
+    return steps;
+  }
+
+  void ReplaceLater(const Nodes& nodes) {
+    Steps steps = Replace(nodes);
+    for (const raftlog::Member& member : Absent()) Append(steps, DiagnoseOn(member));
+    if (steps.empty()) return;
+    steps.insert(steps.begin(), Heading("bring the other members back, one at a time"));
+    plan_.later.push_back(std::move(steps));
+  }
+
+  // The nodes whose data is outside the history that is kept.
+  Nodes Outsiders() const {
+    return Select(nodes_, [&](const NodeReport& node) {
+      return node.member.has_data && !std::ranges::contains(history_, &node) &&
+             (history_.empty() || !ShareHistory(*best_, node));
+    });
+  }
+
+  void StateLossOf(const Nodes& outsiders) {
+    const Nodes with_writes = Select(outsiders, [&](const NodeReport& node) {
+      const bool is_contained = node.data.unapplied_writes == 0 &&
+                                best_->data.samples.contains(node.data.revision) &&
+                                node.data.samples.contains(node.data.revision) &&
+                                !etcd::FirstDifference(best_->data.samples, node.data.samples) &&
+                                node.member.differs_from.empty();
+      return WritesOf(node) > 0 && !is_contained;
+    });
+    if (with_writes.empty()) return;
+    const Members members = MembersOf(with_writes);
+    plan_.lost.push_back(fmt::format("the writes that only {} {}; rejoin keeps the old files",
+                                     NamesOf(members), Verb(members, "has", "have")));
+  }
+
+  void Start(const Nodes& intact) {
+    const Members members = MembersOf(intact);
+    plan_.summary =
+        fmt::format("No rescue is needed: {} {} intact, and {} quorum.", NamesOf(members),
+                    Verb(members, "is", "are"), Verb(members, "has", "have"));
+    const Nodes outsiders = Outsiders();
+    StateLossOf(outsiders);
+    Stop(outsiders, "the members with other data");
+    Steps starts;
+    for (const NodeReport* node : intact) {
+      if (!node->member.responds) Append(starts, On(*node, node->member.start));
+    }
+    const bool is_running = starts.empty();
+    Add("start the intact members", std::move(starts));
+    if (is_running &&
+        std::ranges::none_of(intact, [](auto* node) { return node->member.serves; })) {
+      plan_.steps.push_back(Say("check the network between the members' peer ports"));
+      return;
+    }
+    // diagnose leads the way for the others, but it would send an outsider back to compare.
+    const auto is_due = [&](const NodeReport& node) {
+      return is_running || std::ranges::contains(outsiders, &node);
+    };
+    const Nodes others = Select(nodes_, [&](const NodeReport& node) {
+      return !std::ranges::contains(intact, &node) &&
+             (!node.member.is_intact || std::ranges::contains(outsiders, &node) ||
+              FindByAddress(best_->member.others, node.member.member) == nullptr);
+    });
+    Add("replace the members that cannot follow, one at a time", Replace(Select(others, is_due)));
+    ReplaceLater(Select(others, std::not_fn(is_due)));
+  }
+
+  void Recover() {
+    const MemberReport& best = best_->member;
+    plan_.summary = history_.empty() ? "No member has usable data, so a backup has to be restored."
+                                     : fmt::format("{} has the best copy, and has to be recovered.",
+                                                   NameOfNode(*best_));
+    if (!best.loss.empty()) plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
+    const std::size_t own_losses = plan_.lost.size();
+    const Nodes others = Select(nodes_, [&](const NodeReport& node) { return &node != best_; });
+    const Nodes outsiders = Outsiders();
+    StateLossOf(outsiders);
+    for (const NodeReport* node : others) {
+      const std::uint64_t end = std::ranges::contains(history_, node)
+                                    ? PositionOf(node)
+                                    : std::max(node->data.last_index, node->data.consistent_index);
+      if (history_.empty() || std::ranges::contains(outsiders, node) || end <= PositionOf(best_)) {
+        continue;
+      }
+      plan_.lost.push_back(fmt::format("up to {} WAL entries that only {} has",
+                                       end - PositionOf(best_), NameOfNode(*node)));
+    }
+    plan_.question = AskWhetherOff(Absent());
+    Stop(others, "the other members");
+
+    std::string consents = best.consents;
+    if (consents.empty() && plan_.lost.size() > own_losses) consents = "--accept-loss";
+    plan_.accepts_loss = !consents.empty();
+    Steps apply = On(*best_, best.apply);
+    if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
+    Add("make it a single-member cluster, and follow the steps that apply prints",
+        std::move(apply));
+    ReplaceLater(others);
+  }
+
+  const Nodes nodes_;
+  const Nodes history_;
+  const NodeReport* best_ = nullptr;
+  ClusterPlan plan_;
+};
+
+}  // namespace
+
+std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& nodes) {
+  Nodes all;
+  for (const NodeReport& node : nodes) all.push_back(&node);
+  if (all.empty() || !AreOneCluster(all)) return std::nullopt;
+  return Planner(std::move(all)).Make();
+}
+
+nlohmann::json ToJson(const ClusterPlan& plan) {
+  const auto flatten = [](const std::vector<Steps>& items) {
+    Steps steps;
+    for (const Steps& item : items) Append(steps, item);
+    return rescue::ToJson(steps);
+  };
+  return {{"summary", plan.summary},      {"lost", plan.lost},
+          {"question", plan.question},    {"accepts_loss", plan.accepts_loss},
+          {"steps", flatten(plan.steps)}, {"later", flatten(plan.later)}};
+}
+
+}  // namespace rescue::causes

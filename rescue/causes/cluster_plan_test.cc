@@ -1,0 +1,88 @@
+#include "rescue/causes/cluster_plan.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <nlohmann/json.hpp>
+
+#include "rescue/causes/world_testing.h"
+
+namespace rescue::causes::model {
+namespace {
+
+// The reports of the machines that are up, each passed through JSON.
+std::vector<NodeReport> ReportsOf(std::initializer_list<State> states) {
+  const World world = World::Of(states).value();
+  std::vector<NodeReport> reports;
+  for (std::size_t i = 0; i < world.size; ++i) {
+    if (!world.machines[i].is_up) continue;
+    const nlohmann::json document = ToJson(Diagnose(world.SeenFrom(i)).report.value());
+    reports.push_back({ReadMemberReport(document).value(), world.SummaryOf(i)});
+  }
+  return reports;
+}
+
+std::string StepsOfPlan(const ClusterPlan& plan) {
+  std::string text;
+  for (const Steps& steps : plan.steps) {
+    for (const Step& step : steps) {
+      if (!step.place.name.empty()) text += fmt::format("{}: {}; ", step.place.name, step.command);
+    }
+  }
+  return text;
+}
+
+TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
+  const auto plan = PlanCluster(ReportsOf({State::kStopped, State::kStale, State::kCorrupt}));
+  CHECK(plan->summary == "No rescue is needed: m0 and m1 are intact, and have quorum.");
+  CHECK(StepsOfPlan(*plan) == "m0: start; m1: start; ");
+  CHECK(TextOf(plan->later.at(0)).contains("on m2: etcd-rescue rejoin"));
+}
+
+TEST_CASE("ARepairableCopyWinsOverAStaleOne") {
+  const auto plan = PlanCluster(ReportsOf({State::kStale, State::kGone, State::kCorrupt}));
+  CHECK(StepsOfPlan(*plan) == "m0: stop; m2: etcd-rescue apply /data; ");
+  CHECK(plan->question == "is m1 switched off, or lost for good?");
+  CHECK((plan->lost.empty() && !plan->accepts_loss));
+}
+
+TEST_CASE("AStaleCopyWinsIfTheRepairLosesMoreAndTheLossIsStated") {
+  auto reports = ReportsOf({State::kStale, State::kGone, State::kCorrupt});
+  reports[1].data.repair_loss = kNewest - 1;
+  const auto plan = PlanCluster(reports);
+  CHECK(StepsOfPlan(*plan) == "m2: stop; m0: etcd-rescue apply /data --accept-loss; ");
+  CHECK(plan->lost == std::vector<std::string>{"up to 50 WAL entries that only m2 has"});
+  CHECK(plan->accepts_loss);
+}
+
+TEST_CASE("AMajorityThatWasBootstrappedAgainDoesNotOutvoteTheOldData") {
+  auto reports = ReportsOf({State::kStale, State::kStale, State::kStopped});
+  reports[0].data.samples = reports[1].data.samples = {{16, 1}};
+  reports[2].data.samples = {{16, 2}};
+  const auto plan = PlanCluster(reports);
+  CHECK(StepsOfPlan(*plan) == "m0: stop; m1: stop; m2: etcd-rescue apply /data --accept-loss; ");
+  CHECK(plan->lost.at(0).starts_with("the writes that only m0 and m1 have"));
+}
+
+TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {
+  auto reports = ReportsOf({State::kStale, State::kCorrupt, State::kCorrupt});
+  reports.pop_back();
+  CHECK(StepsOfPlan(*PlanCluster(reports)) == "m2: etcd-rescue diagnose --json > m2.json; ");
+}
+
+TEST_CASE("ReportsOfUnrelatedNodesGiveNoPlan") {
+  auto reports = ReportsOf({State::kStopped, State::kOtherCluster});
+  CHECK(PlanCluster(reports));
+  for (NodeReport& report : reports) report.member.others.clear();
+  CHECK(!PlanCluster(reports));
+  CHECK(!PlanCluster({reports[0], reports[0]}));
+}
+
+TEST_CASE("AReportIsUntrusted") {
+  nlohmann::json document = ToJson(ReportsOf({State::kStopped}).at(0).member);
+  document["start"][0]["command"] = "start\nnext      rm -r /\x1b[2J";
+  CHECK(TextOf(ReadMemberReport(document)->start).find_first_of("\n\x1b") == std::string::npos);
+  document["others"] = 7;
+  CHECK(ReadMemberReport(document).error().message == "others");
+}
+
+}  // namespace
+}  // namespace rescue::causes::model

@@ -1,0 +1,287 @@
+#include "rescue/causes/cures.h"
+
+#include <cctype>
+
+#include "rescue/base/step_list.h"
+#include "rescue/causes/may_apply.h"
+
+namespace rescue::causes {
+namespace {
+
+// A member that was added and never started has no disk to look at.
+Members WithDisks(Members members) {
+  std::erase_if(members, [](const raftlog::Member& member) { return member.name.empty(); });
+  return members;
+}
+
+// Names come from disk, so they may be equal, or look like a path or an option.
+std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
+  const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
+  std::ranges::replace_if(name, is_odd, '_');
+  name.erase(0, name.find_first_not_of('-'));
+  if (name.empty() || std::ranges::contains(taken, name + ".json")) {
+    name += std::to_string(taken.size() + 1);
+  }
+  return taken.emplace_back(name + ".json");
+}
+
+// Replaces the cure by the way past a refusal.
+Cause WithRefusal(Cause cause, const Error& refusal) {
+  cause.note = Say(refusal.message);
+  cause.steps = refusal.steps;
+  // The hint of a refusal that can be overridden offers the override, which is never the next step.
+  if (cause.steps.empty()) {
+    cause.steps = refusal.retry.empty() ? Say(refusal.hint) : std::exchange(cause.note, {});
+  }
+  return cause;
+}
+
+// Nobody else is known to be running, but some members could not be asked at all.
+Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
+  cause.question = std::move(question);
+  cause.if_yes = ApplySteps(s);
+  if (s.not_asked.empty()) {
+    cause.steps = {{.command = "etcd-rescue diagnose",
+                    .place = StepPlace::Other("on another member, if there is one"),
+                    .action = Action::kDiagnose}};
+    return cause;
+  }
+  const raftlog::Member& other = s.not_asked.front();
+  Steps rejoin = RejoinSteps(s.commands.rejoin, &other);
+  if (s.is_copy || s.responds() || ClientUrlOf(other).empty() ||
+      !std::ranges::contains(rejoin, Action::kRejoin, &Step::action)) {
+    cause.steps = DiagnoseOn(other);
+    return cause;
+  }
+  // From a pod of its own, this is the command that can reach the others.
+  cause.steps = {{.sentence = "find out whether the others have a leader",
+                  .command = rejoin.back().command + " --dry-run",
+                  .action = Action::kLook}};
+  return cause;
+}
+
+Cause WithApply(const Situation& s, Cause cause) {
+  const Repair& repair = s.data.repair;
+  const bool restores = !s.has_data() || repair.is_possible.is_no();
+  const auto permit =
+      MayApply(s, {.restores_backup = restores, .compacts = s.data.alarms.no_space});
+  if (!permit) return WithRefusal(std::move(cause), permit.error());
+  if (restores && s.has_data()) {
+    cause.note = Say("this data cannot be repaired: restore a backup, or recover another member");
+  }
+  if (!WithDisks(s.not_asked).empty() || !s.knows_members()) {
+    return WithInquiry(s, std::move(cause), permit->question);
+  }
+  cause.cure = Cure::kApply;
+  cause.question = permit->question;
+  cause.steps = ApplySteps(s);
+  cause.apply_options = repair.options;
+  const Members lost = WithDisks(s.unreachable);
+  if (cause.note.empty() && !lost.empty()) {
+    cause.note =
+        Say(fmt::format("if {} can be started, do that instead; if {} running, check the network",
+                        NamesOf(lost), Verb(lost, "it is", "they are")));
+  }
+  return cause;
+}
+
+ClusterPeer PeerAt(const Situation& s, const raftlog::Member& listed) {
+  ClusterPeer peer{.member = listed};
+  const auto state = std::ranges::find_if(s.others, [&](const MemberState& other) {
+    return FindByAddress({listed}, other.member) != nullptr;
+  });
+  if (s.serves) {
+    peer.has_corrupt_alarm = std::ranges::contains(s.data.alarms.corrupt, listed.id);
+    peer.is_raft_learner = Fact::Observed(std::ranges::contains(s.data.hidden_learners, listed.id));
+  }
+  if (state == s.others.end()) return peer;
+  peer.is_leader = state->is_leader;
+  peer.problem = state->reason;
+  if (state->is_peer_port_blocked) peer.peer_port_responds = Fact::No();
+  if (state->reach == Reach::kHasLeader) {
+    peer.follows_leader =
+        Fact::Observed(state->cluster_id == s.home->cluster_id &&
+                       (state->members.empty() || FindByAddress(state->members, s.home->member)));
+  } else if (state->reach == Reach::kNoLeader || Runs(*state).is_no()) {
+    peer.follows_leader = Fact::No();
+  }
+  return peer;
+}
+
+RejoinFacts FactsForRejoin(const Situation& s) {
+  RejoinFacts facts;
+  facts.name = s.configuration.name.empty() ? s.self.member.name : s.configuration.name;
+  facts.peer_urls =
+      s.site.advertised_peer_urls.empty() ? s.self.member.peer_urls : s.site.advertised_peer_urls;
+  Members list = s.home->members;
+  if (list.empty()) {
+    list = {s.self.member};
+    for (const MemberState& other : s.others) list.push_back(other.member);
+  }
+  const raftlog::Member* own = FindByAddress(list, {0, "", facts.peer_urls, {}});
+  if (own == nullptr && s.configuration.new_peer_urls.empty()) {
+    own = FindByAddress(list, s.self.member);
+  }
+  for (const raftlog::Member& listed : list) {
+    if (&listed == own) {
+      facts.listed = listed;
+    } else {
+      facts.others.push_back(PeerAt(s, listed));
+    }
+  }
+  facts.data_id = s.self.member.id;
+  if (s.has_data()) facts.data_member = s.self.member;
+  // The alarms in the data of a member that is down may have been disarmed since.
+  const bool is_current = s.serves && std::ranges::contains(s.leading, s.home->member);
+  facts.has_no_space_alarm =
+      is_current ? Fact::Observed(s.data.alarms.no_space) : s.home->has_no_space_alarm;
+  facts.is_raft_learner =
+      Fact::Observed(std::ranges::contains(s.data.hidden_learners, s.self.member.id));
+  facts.site = s.site;
+  facts.etcdctl = s.commands.etcdctl_of_others;
+  facts.etcdctl_on = NameOf(s.home->member);
+  return facts;
+}
+
+}  // namespace
+
+Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options) {
+  const bool restores = action == Action::kRestore;
+  std::string command = fmt::format("etcd-rescue {}", Name(restores ? Action::kApply : action));
+  for (const std::string& words :
+       {s.commands.target, FormatOptions(options), std::string(restores ? "--from BACKUP" : "")}) {
+    if (!words.empty()) command += " " + words;
+  }
+  return {.command = std::move(command), .action = action};
+}
+
+Steps DiagnoseOn(const raftlog::Member& member) {
+  return {{.command = "etcd-rescue diagnose",
+           .place = StepPlace::On(NameOf(member)),
+           .action = Action::kDiagnose}};
+}
+
+Steps IfAlreadyCorrected(const Situation& s) {
+  if (s.process.is_running) return {};
+  return Prefixed("if that is already corrected, ", s.commands.start);
+}
+
+Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files) {
+  return {.command = "etcd-rescue diagnose --json > " + ReportFileOf(NameOf(member), files),
+          .place = StepPlace::On(NameOf(member)),
+          .action = Action::kLook};
+}
+
+std::string AskWhetherOff(const Members& members) {
+  const Members named = WithDisks(members);
+  if (named.empty()) return {};
+  return fmt::format("{} {} switched off, or lost for good?", Verb(named, "is", "are"),
+                     NamesOf(named));
+}
+
+Members OnRunningMachines(const Situation& s) {
+  Members stopped = WithDisks(s.stopped);
+  std::erase_if(stopped, [](const raftlog::Member& member) { return member.is_learner; });
+  return Joined({s.leading, s.split, s.foreign, s.waiting, s.silent, stopped});
+}
+
+Steps ApplySteps(const Situation& s) {
+  const Repair& repair = s.data.repair;
+  const bool restores = !s.has_data() || repair.is_possible.is_no();
+  // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
+  const bool must_stop = s.responds() && (restores || repair.needs_stopped_etcd || s.voters == 1);
+  Steps steps = must_stop ? s.commands.stop : Steps();
+  steps.push_back(restores ? OwnCommand(s, Action::kRestore)
+                           : OwnCommand(s, Action::kApply, repair.options));
+  return steps;
+}
+
+Steps RenewCertificates(const Situation& s) {
+  Steps steps = {Heading("renew the certificates")};
+  Append(steps, s.commands.renew);
+  return steps;
+}
+
+Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
+  const std::string url = cluster == nullptr ? "" : ClientUrlOf(*cluster);
+  for (Step& step : rejoin) {
+    if (step.action == Action::kRejoin && !url.empty()) {
+      step.command += " --endpoints=" + ShellWord(url);
+    }
+  }
+  return rejoin;
+}
+
+Cause WithComparison(const Situation& s, Cause cause) {
+  const Members up = OnRunningMachines(s);
+  const Members lost = WithDisks(s.unreachable);
+  std::string condition = "quorum is";
+  if (!lost.empty()) {
+    condition = fmt::format("{} {}", NamesOf(lost), Verb(lost, "is", "are"));
+  } else if (s.home != nullptr && s.IsAheadOf(*s.home).is_yes()) {
+    condition = "their earlier data is";
+  } else if (s.serves || s.home != nullptr) {
+    condition = "a common state is";
+  }
+  cause.cure = Cure::kManual;
+  cause.note = Say(fmt::format("if {} lost for good, stop etcd on {} and recover the best copy",
+                               condition, NamesOf(up)));
+  cause.steps.clear();
+  std::vector<std::string> files;
+  for (const raftlog::Member& member : Joined({up, WithDisks(s.not_asked)})) {
+    cause.steps.push_back(SaveReportOn(member, files));
+  }
+  cause.steps.push_back(
+      {.command = fmt::format("{} --json > {}", OwnCommand(s, Action::kDiagnose).command,
+                              ReportFileOf(s.name, files)),
+       .place = StepPlace::Here(),
+       .action = Action::kLook});
+  cause.steps.push_back({.sentence = "copy the files to this machine, then compare them",
+                         .command = fmt::format("etcd-rescue compare {}", fmt::join(files, " ")),
+                         .place = StepPlace::Here(),
+                         .action = Action::kCompare});
+  return cause;
+}
+
+Cause WithRecovery(const Situation& s, Cause cause) {
+  if (!s.silent.empty()) {
+    cause.note = Say(fmt::format(
+        "a hung member may have newer data; restart etcd on {}, or power {} off if {} lost",
+        NamesOf(s.silent), Verb(s.silent, "it", "them"), Verb(s.silent, "it is", "they are")));
+    cause.steps = DiagnoseOn(s.silent.front());
+    return cause;
+  }
+  return OnRunningMachines(s).empty() ? WithApply(s, std::move(cause))
+                                      : WithComparison(s, std::move(cause));
+}
+
+Cause WithRejoin(const Situation& s, Cause cause) {
+  // A cluster with another ID was restored on purpose, possibly to an earlier state.
+  if (!std::ranges::contains(s.foreign, s.home->member) && s.IsAheadOf(*s.home).is_yes()) {
+    cause.details.push_back(fmt::format("this disk has writes that {} lacks, at revision {}",
+                                        NameOf(s.home->member), *s.home->revision));
+    return WithComparison(s, std::move(cause));
+  }
+  if (const Status allowed = MayRejoin(FactsForRejoin(s)); !allowed) {
+    // The others have quorum only together with this member, and no further voter can be started.
+    const bool is_needed = allowed.error().code == "no-quorum" && s.serves &&
+                           std::ranges::contains(s.leading, s.home->member) &&
+                           Joined({s.waiting, s.silent, WithDisks(s.stopped)}).empty();
+    if (!is_needed) return WithRefusal(std::move(cause), allowed.error());
+    cause.details.push_back(allowed.error().message);
+    return WithRecovery(s, std::move(cause));
+  }
+  // By itself, rejoin looks at the members that the data and the configuration list.
+  const bool is_unambiguous = s.split.empty() && (s.foreign.empty() || s.leading.empty()) &&
+                              (s.home->member.id != 0 || !s.has_data());
+  const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
+  cause.cure = Cure::kRejoin;
+  cause.steps = RejoinSteps(s.commands.rejoin, is_unambiguous ? nullptr : listed);
+  return cause;
+}
+
+Cause WithRepair(const Situation& s, Cause cause) {
+  return s.home != nullptr ? WithRejoin(s, std::move(cause)) : WithRecovery(s, std::move(cause));
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,163 @@
+// What remains when no specific cause fits, down to "healthy", which needs proof like any other.
+#include "rescue/base/step_list.h"
+#include "rescue/causes/detectors.h"
+
+namespace rescue::causes {
+namespace {
+
+constexpr std::chrono::seconds kStartupTime{10};
+
+std::set<std::uint64_t> IdsOf(const Members& members) {
+  std::set<std::uint64_t> ids;
+  for (const raftlog::Member& member : members) ids.insert(member.id);
+  return ids;
+}
+
+Steps CheckEndpoints(const Situation& s, std::string_view options) {
+  return {{.command = fmt::format("{} endpoint health{}", s.commands.etcdctl, options),
+           .action = Action::kLook}};
+}
+
+// Sets the note, if a rejoin is allowed.
+void OfferReplacement(const Situation& s, std::string condition, Cause& cause) {
+  if (s.home == nullptr) return;
+  const Cause replaced = WithRejoin(s, {});
+  if (!replaced.Does(Action::kRejoin) || replaced.cure != Cure::kRejoin) return;
+  cause.note = {Heading(std::move(condition))};
+  Append(cause.note, replaced.steps);
+}
+
+// For a member that serves: whether the others have shown that they are in the same cluster.
+Detected FindUnverifiedMember(const Situation& s) {
+  for (const MemberState& other : s.others) {
+    const std::string name = NameOf(other.member);
+    Cause cause{
+        .severity = Severity::kWarning,
+        .summary = fmt::format("etcd on {} works, but the state of {} is unknown.", s.name, name),
+        .evidence = other.reason,
+        .steps = CheckEndpoints(s, " --cluster")};
+    if (other.reach == Reach::kUnresolved) {
+      cause.severity = Severity::kDegraded;
+      cause.steps =
+          Say(fmt::format("correct DNS or /etc/hosts on this node; if the name of {} "
+                          "exists only while it runs, start that member",
+                          name));
+      return cause;
+    }
+    if (other.reach == Reach::kNotProbed) return cause;
+    if (!Runs(other).is_yes() || other.member.is_learner) continue;
+    if (other.reach == Reach::kAlive) {
+      cause.steps = DiagnoseOn(other.member);
+      return cause;
+    }
+    if (other.members.empty()) {
+      cause.evidence = "it did not tell its cluster ID and its member list";
+      return cause;
+    }
+    const bool is_related = !std::ranges::contains(Joined({s.foreign, s.split}), other.member);
+    if (is_related && !s.self.members.empty() && IdsOf(other.members) != IdsOf(s.self.members)) {
+      cause.summary = fmt::format("{} and {} have different member lists.", s.name, name);
+      cause.evidence =
+          fmt::format("{} against {}", NamesOf(s.self.members), NamesOf(other.members));
+      cause.note = Say("that is normal for a moment while a member is added or removed");
+      cause.steps = DiagnoseOn(other.member);
+      return cause;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Detected UnknownFailure(const Situation& s) {
+  if (s.responds() || s.log.last_fatal.empty()) return {};
+  // The disk has free space again, or there would be an outage already.
+  if (s.Logs("disk-full")) return {};
+  return Cause{.summary = fmt::format("etcd on {} has exited with an unrecognized error.", s.name),
+               .evidence = "its last fatal log line: " + s.log.last_fatal,
+               .note = IfAlreadyCorrected(s),
+               .steps = {{.sentence = s.log.command.empty() ? "read etcd's log" : "",
+                          .command = s.log.command,
+                          .action = Action::kLook}}};
+}
+
+Detected Stopped(const Situation& s) {
+  if (s.process.is_running) return {};
+  Cause cause{.summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd on this "
+                                                 "machine is using that data directory.",
+                                                 s.name)
+                                   : fmt::format("etcd on {} is not running.", s.name),
+              .evidence = "no problem was found that would prevent etcd from starting",
+              .steps = s.commands.start};
+  if (s.home != nullptr) {
+    OfferReplacement(s, "if etcd exits again, replace this member", cause);
+  } else if (!s.not_asked.empty()) {
+    cause.question =
+        fmt::format("{} {} lost for good?", Verb(s.not_asked, "is", "are"), NamesOf(s.not_asked));
+    cause.if_yes = {OwnCommand(s, Action::kPlan)};
+  }
+  return cause;
+}
+
+Detected NoAnswer(const Situation& s) {
+  const Steps check_then_restart =
+      Say("check the disk and the load; if etcd still does not respond, restart it");
+  if (s.self.reads.is_no()) {
+    Cause cause{.summary = fmt::format("etcd on {} {}, but does not serve.", s.name,
+                                       s.serves ? "has a leader" : "is running"),
+                .evidence = "a linearizable read timed out",
+                .note = Say("etcd may be catching up, or be stalled by a disk or a lack of CPU"),
+                .steps = check_then_restart};
+    OfferReplacement(s, "if a restart does not help, replace this member", cause);
+    return cause;
+  }
+  if (s.responds() || s.self.reach <= Reach::kUnresolved) return {};
+  const bool is_starting = s.process.age && *s.process.age < kStartupTime;
+  return Cause{
+      .summary = fmt::format("etcd on {} is {}, but does not respond.", s.name,
+                             is_starting ? "starting" : "running"),
+      .evidence = "its peer port: " + s.self.reason,
+      .note = Say("etcd may be replaying its WAL, or be stalled by its disk or by a lack of CPU"),
+      .steps = is_starting ? Say("wait a minute, and run this command again", Action::kWait)
+                           : check_then_restart};
+}
+
+Detected NoLeader(const Situation& s) {
+  if (s.serves || s.self.reach != Reach::kNoLeader) return {};
+  if (!s.leading.empty()) {
+    return Cause{.summary = fmt::format(
+                     "etcd on {} is cut off from its leader, and its data is stale.", s.name),
+                 .evidence = "this member has no leader, although other members have one",
+                 .steps = Say("check the network and the firewall between the members' peer "
+                              "ports; then restart etcd on this node")};
+  }
+  Cause cause{.summary = fmt::format("etcd on {} has no leader.", s.name)};
+  if (s.LacksQuorum().is_unknown()) {
+    cause.evidence = "the state of the other members is unknown";
+    return WithRecovery(s, std::move(cause));
+  }
+  cause.evidence = "enough members for quorum are running, but they have not elected a leader";
+  cause.steps = Say(
+      "wait a minute; if there is still no leader, check the disks of all members and the network "
+      "between them",
+      Action::kWait);
+  return cause;
+}
+
+Detected Undetermined(const Situation& s) {
+  if (s.serves && s.self.reads.is_yes()) return FindUnverifiedMember(s);
+  return Cause{.severity = Severity::kWarning,
+               .summary = fmt::format("etcd on {} is running; whether it {} is unknown.", s.name,
+                                      s.serves ? "serves reads" : "has a leader"),
+               .evidence = s.self.reason,
+               .steps = CheckEndpoints(s, "")};
+}
+
+Detected Healthy(const Situation& s) {
+  return Cause{.severity = Severity::kNone,
+               .summary = fmt::format("etcd on {} is healthy.", s.name),
+               .cure = Cure::kNone,
+               .steps = Say("nothing to do", Action::kNothing)};
+}
+
+}  // namespace rescue::causes

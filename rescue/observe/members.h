@@ -1,0 +1,25 @@
+// Turns what the members answer into observations, and asks them the follow-up questions. Private
+// to this library.
+#pragma once
+
+#include "rescue/causes/observations.h"
+#include "rescue/live/live_members.h"
+
+namespace rescue::observe {
+
+// Sets Observations::self and Observations::others. With `is_elsewhere`, etcd runs in another
+// network than this program, so that a member which does not respond has not really been asked.
+void TakeSurvey(const live::MemberSurvey& survey, bool is_elsewhere, causes::Observations& seen);
+
+// Finds out whether this member serves reads. If it does not, asks the others for their alarms.
+void CheckService(const datadir::Target& target, const live::MemberSurvey& survey,
+                  causes::Observations& seen);
+
+// Compares this member's keys with those of the members that have a leader.
+void CompareHashes(const datadir::Target& target, const etcd::Findings& findings,
+                   const live::MemberSurvey& survey, causes::Observations& seen);
+
+// Returns the peer URLs of unknown members that have contacted etcd, according to its log.
+std::vector<std::string> FindLoggedPeerUrls(const causes::Log& log);
+
+}  // namespace rescue::observe

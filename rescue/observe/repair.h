@@ -1,0 +1,17 @@
+// Works out what `apply` would do with a member's data, and what it would lose.
+#pragma once
+
+#include "rescue/causes/observations.h"
+#include "rescue/datadir/data_dir.h"
+
+namespace rescue::observe {
+
+// Returns the data's position and history, for `compare`. SurvivorSummary::repair_loss stays unset.
+etcd::SurvivorSummary SummarizeData(const datadir::Target& target, const etcd::Findings& findings);
+
+// Sets `summary.repair_loss` too. This plans every strategy, unless `advice` has the result.
+causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings& findings,
+                            const etcd::Advice* advice, const causes::Alarms& alarms,
+                            etcd::SurvivorSummary& summary);
+
+}  // namespace rescue::observe

@@ -1,0 +1,55 @@
+"""Scenes in which members that should share one history or one role do not."""
+
+import os
+import shutil
+
+from lab import check, wait_until
+from node_scenes import overwrite
+from scene import expect, follow, scene, since
+from etcdlab import folder
+
+
+def remove(leader, name):
+    listed = next(member for member in leader.client.members()[1] if member["name"] == name)
+    wait_until("the removal", lambda: leader.client.call("/v3/cluster/member/remove", {"ID": str(int(listed["id"], 16))}))
+
+
+@scene("members-diverged", "cloned-member", "cluster-split", only=since("3.5"))
+def histories_differ(lab):
+    member, leader, third = lab.cluster(3)
+    member.stop()
+    overwrite(member.file("snap/db"), lab.written[b"/first/20"], lambda _, at: (at, b"x"))
+    member.restart()
+    follow(lab, expect(lab, "members-diverged", "rejoin", others_lead=True))
+
+    member.stop()
+    os.rename(member.data, lab.path("own"))
+    third.stop()
+    folder.copy_folder(third.data, member.data)
+    third.restart()
+    expect(lab, "cloned-member", "rejoin", others_lead=True, names="must not be started")
+
+    shutil.rmtree(member.data)
+    os.rename(lab.path("own"), member.data)
+    remove(leader, "m1")
+    member.flags["force-new-cluster"] = "true"
+    member.restart()
+    member.flags.clear()
+    member.restart()
+    cause = expect(lab, "cluster-split", others_lead=True)
+    check("etcd-rescue compare" in cause["next"], "either cluster may be the one to keep: " + cause["next"])
+
+
+@scene("hidden-learner", only=lambda version: version.startswith("3.5."))
+def learner_is_listed_as_voter(lab):
+    member, leader, _ = lab.cluster(3)
+    member.kill()
+    remove(leader, "m1")
+    shutil.rmtree(member.data)
+    learner = wait_until("the addition", lambda: leader.client.member_add(member.peer_url, learner=True))
+    member.flags["initial-cluster-state"] = "existing"
+    member.start()
+    wait_until("the learner", lambda: "m1" in [listed["name"] for listed in leader.client.members()[1]])
+    leader.client.call("/v3/cluster/member/update", {"ID": learner, "peerURLs": [member.peer_url]})
+    member.wait_ready()
+    follow(lab, expect(lab, "hidden-learner", "rejoin", others_lead=True))
