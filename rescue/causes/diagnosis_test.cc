@@ -51,9 +51,9 @@ Observations Running(Reach own, std::initializer_list<Reach> others) {
   return seen;
 }
 
-constexpr Reach kAllReaches[] = {Reach::kNotProbed, Reach::kUnresolved, Reach::kUnreachable, Reach::kDown,
-                                 Reach::kNoAnswer,  Reach::kAlive,       Reach::kNoLeader,
-                                 Reach::kHasLeader};
+constexpr Reach kAllReaches[] = {Reach::kNotProbed, Reach::kUnresolved, Reach::kUnreachable,
+                                 Reach::kDown,      Reach::kNoAnswer,   Reach::kAlive,
+                                 Reach::kNoLeader,  Reach::kHasLeader};
 
 // Calls `check` for a cluster of three in every state of its members, with each kind of trouble.
 void ForEveryState(const std::function<void(const Observations&)>& check) {

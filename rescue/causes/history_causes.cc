@@ -32,7 +32,8 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
 Detected ClonedMember(const Situation& s) {
   if (!s.has_data() || s.self.member.id == 0) return {};
   // Members that have merely swapped their addresses keep their names.
-  const bool is_renamed = !s.configuration.name.empty() && s.configuration.name != s.self.member.name;
+  const bool is_renamed =
+      !s.configuration.name.empty() && s.configuration.name != s.self.member.name;
   const auto original = std::ranges::find_if(s.others, [&](const MemberState& other) {
     const raftlog::Member* const entry = FindByAddress(other.members, other.member);
     return other.member.id == s.self.member.id ||

@@ -67,7 +67,8 @@ std::vector<Row> MakeRows() {
         {"incompatible with current running cluster",
          "A joining member runs a different minor version than its cluster."}}},
       {"cloned-member", ClonedMember, "The data directory is another member's, or a copy of it",
-       "Never start etcd on it. If its owner is running, replace this member with `etcd-rescue rejoin`."},
+       "Never start etcd on it. If its owner is running, replace this member with `etcd-rescue "
+       "rejoin`."},
       {"cluster-split", ClusterSplit, "Two clusters have the same cluster ID",
        "A member was bootstrapped again on an empty directory, or was forced to go on alone. "
        "`diagnose` shows which cluster to keep, and how to replace the other members."},

@@ -32,9 +32,8 @@ class ThreeMembers {
     attempt.is_unreachable = contact == Contact::kUnknown;
   }
   Peer Of(std::size_t index) const {
-    return ConcludeProbe(
-        answers,
-        {.self_id = 1, .elapsed = std::chrono::milliseconds(2400)})[index];
+    return ConcludeProbe(answers,
+                         {.self_id = 1, .elapsed = std::chrono::milliseconds(2400)})[index];
   }
 
   std::vector<MemberAnswers> answers;

@@ -91,6 +91,14 @@ Result<KeyStates> ReadStatesBeforeTail(const FileView& data, const etcd::Finding
   return states;
 }
 
+// A request that an alarm has rejected stays in the WAL, but was never a write.
+bool IsRejected(const etcd::KeyRequest& request, const std::vector<etcd::Alarm>& alarms) {
+  return std::ranges::any_of(alarms, [&](const etcd::Alarm& alarm) {
+    return alarm.type == etcd::AlarmType::kCorrupt ||
+           (alarm.type == etcd::AlarmType::kNoSpace && request.kind == etcd::RequestKind::kPut);
+  });
+}
+
 // Returns the last write of each key after the entry `after`, newest first. A request whose outcome
 // the WAL does not determine is assumed to have succeeded. So is one above the commit index on
 // disk, because it may have been acknowledged.
@@ -99,7 +107,15 @@ Result<std::vector<LocalWrite>> ReplayEntries(const FileView& data, const etcd::
                                               std::uint64_t revision) {
   bool is_exact = true;
   std::map<std::string, LocalWrite> last;
+  std::vector<etcd::Alarm> alarms;
+  if (after > 0) alarms = findings.backend->alarms;
   const auto apply = [&](std::uint64_t index, const etcd::KeyRequest& request) {
+    if (const auto& change = request.alarm) {
+      if (change->activate || change->deactivate) std::erase(alarms, change->alarm);
+      if (change->activate) alarms.push_back(change->alarm);
+    } else if (IsRejected(request, alarms)) {
+      return true;
+    }
     const std::vector<etcd::Effect> possible = space.Possible(request, revision + 1);
     const auto writes = std::ranges::find_if(possible, &etcd::Effect::writes);
     const etcd::Effect& effect = writes != possible.end() ? *writes : possible.front();

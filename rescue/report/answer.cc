@@ -110,7 +110,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   } else if (layout != nullptr && layout->stays_stopped) {
     say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
-    say("apply kills it, and its supervisor restarts it");
+    say("apply kills it with SIGKILL, and it restarts");
     lines.push_back({"",
                      stop.empty() ? "to keep undo possible, stop it first"
                                   : "to keep undo possible, stop it first: " + stop,

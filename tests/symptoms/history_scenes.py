@@ -20,7 +20,11 @@ def histories_differ(lab):
     member.stop()
     overwrite(member.file("snap/db"), lab.written[b"/first/20"], lambda _, at: (at, b"x"))
     member.restart()
-    follow(lab, expect(lab, "members-diverged", "rejoin", others_lead=True))
+    # The commands that compare the database with the WAL name the corrupt record instead.
+    diagnosis = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]
+    check(diagnosis["cause"] == "members-diverged", "the hashes were not compared: %s" % diagnosis)
+    lab.shown.add("members-diverged")
+    follow(lab, diagnosis["causes"][0])
 
     member.stop()
     os.rename(member.data, lab.path("own"))
