@@ -251,7 +251,8 @@ class Planner {
     }
     const bool is_running = starts.empty();
     Add("start the intact members", std::move(starts));
-    if (is_running &&
+    // A majority that runs already and has no leader lacks something else than members.
+    if (IsMajority(Select(intact, [](const NodeReport& node) { return node.member.responds; })) &&
         std::ranges::none_of(intact, [](auto* node) { return node->member.serves; })) {
       plan_.steps.push_back(Say("check the network between the members' peer ports"));
       return;
