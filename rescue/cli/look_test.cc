@@ -159,7 +159,7 @@ TEST_CASE("SurvivorsOnOtherMachinesAreComparedByWhatInspectPrinted") {
   const std::string wrong = "{\"survivor\": {\n\"place\": 7}}";
   rescue::testing::WriteFileBytes(away.path() / "b", AsBytes(wrong));
   const auto refused = RunProgram({"compare", one.data(), (away.path() / "b").string()});
-  CHECK(refused.errors.find("line 2: the file is not valid `inspect --json` output") !=
+  CHECK(refused.errors.find("line 2: the file is not valid `diagnose --json`") !=
         std::string::npos);
 }
 

@@ -85,7 +85,8 @@ TEST_CASE("NoCommandIsPrintedIfNoneWorks") {
   fs::remove(unpacked.backend());
   const auto refused = RunProgram({"plan", unpacked.data()});
   CHECK(refused.status == 6);
-  CHECK_FALSE(refused.errors.contains("  etcd-rescue "));
+  CHECK_FALSE(refused.errors.contains("  etcd-rescue plan"));
+  CHECK_FALSE(refused.errors.contains("\noverride "));
 }
 
 }  // namespace

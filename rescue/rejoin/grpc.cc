@@ -168,9 +168,9 @@ class UnaryCall {
     std::vector<nghttp2_nv> headers;
     headers.reserve(fields.size());
     for (auto& [name, value] : fields) {
-      headers.push_back({static_cast<std::uint8_t*>(static_cast<void*>(name.data())),
-                         static_cast<std::uint8_t*>(static_cast<void*>(value.data())), name.size(),
-                         value.size(), NGHTTP2_NV_FLAG_NO_INDEX});
+      headers.push_back({reinterpret_cast<std::uint8_t*>(name.data()),
+                         reinterpret_cast<std::uint8_t*>(value.data()), name.size(), value.size(),
+                         NGHTTP2_NV_FLAG_NO_INDEX});
     }
     const ub32 length(static_cast<std::uint32_t>(request.message.size()));
     unsent_prefix_ = '\0' + std::string(AsText(BytesOf(length)));
@@ -197,8 +197,7 @@ class UnaryCall {
   Status Receive(std::span<const char> bytes) {
     const std::size_t before = response_.size();
     const nghttp2_ssize used = ::nghttp2_session_mem_recv2(
-        session_.get(), static_cast<const std::uint8_t*>(static_cast<const void*>(bytes.data())),
-        bytes.size());
+        session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
     if (outcome_) return {};
     if (used == NGHTTP2_ERR_CALLBACK_FAILURE || used == NGHTTP2_ERR_NOMEM) throw std::bad_alloc();
     if (used < 0) return NotGrpc();

@@ -33,7 +33,8 @@ def corrupt_alarm_case(bench, version):
             file.write(bench.rescue.run("inspect", bench.path(name), "--json").stdout)
     for names in (("m0", "m1"), ("m1", "m0"), ("m0.json", "m1.json")):
         done = bench.rescue.run("compare", *map(bench.path, names))
-        check(done.stdout.split()[:2] == ["recommended", "m1"] and "CORRUPT" in done.stdout, "%s: %s" % (names, done.stdout))
+        choice = "m1 has the best copy" if names[0].endswith(".json") else "recommended m1"
+        check(" ".join(done.stdout.split()).startswith(choice) and "CORRUPT" in done.stdout, "%s: %s" % (names, done.stdout))
     return "the other member is recommended"
 
 

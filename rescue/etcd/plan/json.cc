@@ -346,9 +346,8 @@ Result<SurvivorSummary> ReadSummary(const json& document) {
     }
     survivor.samples = document.value(field = "samples", HistorySamples());
     survivor.unapplied_writes = document.value(field = "unapplied_writes", std::uint64_t{0});
-    if (document.contains(field = "repair_loss")) {
-      survivor.repair_loss = document.at(field).get<std::uint64_t>();
-    }
+    field = "repair_loss";
+    if (document.contains(field)) survivor.repair_loss = document.at(field).get<std::uint64_t>();
     if (document.contains("hash")) {
       KeySpaceHash& hash = survivor.hash.emplace();
       document.at("hash").get_to(hash.hash);
