@@ -11,6 +11,7 @@ CODE = r'"([a-z][a-z0-9-]*)"'
 TABLES = [
     ("rescue/base/base.cc", r"\{E[A-Z]+, " + CODE),
     ("rescue/base/base.cc", r"return " + CODE),
+    ("rescue/causes/may_rejoin.cc", r"\{" + CODE + r", facts\.site"),
     ("rescue/disk/header.cc", r"push_back\(\s*\{" + CODE),
     ("rescue/disk/header_check.cc", r"push_back\(\s*\{" + CODE),
     ("rescue/disk/key_holders.cc", r'\{"[\w-]+",\s+' + CODE),
@@ -71,7 +72,7 @@ def find_codes(repository: str) -> dict[str, str]:
     """Returns each code with a file that reports it. A number in a code is written as N."""
     sources = read_sources(repository)
     # The codes of causes are not errors; troubleshooting.md is generated from their table.
-    sources = {name: text for name, text in sources.items() if not name.startswith("rescue/causes/")}
+    sources = {name: text for name, text in sources.items() if not re.match("rescue/causes/(?!may_)", name)}
     headers = "".join(text for name, text in sources.items() if name.endswith(".h"))
     shared_functions = set(functions_with_code(headers))
     constant = r"\b(k\w+)(?:\[\])? =\s+" + CODE

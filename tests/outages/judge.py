@@ -113,10 +113,15 @@ def _better_disks(arrival, record, earlier, kept):
     def is_usable(disk):
         return disk.has_database or arrival.backup <= disk.traces
 
+    def is_matched(disk):
+        """Another history has as many requests, so either choice loses as much."""
+        return any(len(other.traces) >= len(disk.traces) and not disk.traces <= other.traces
+                   for other in arrival.disks.values())
+
     if record.restored:
         return [name for name, disk in arrival.disks.items() if has_more(disk) and is_usable(disk)]
     return [name for name, disk in arrival.disks.items()
-            if has_more(disk) and name not in record.applied]
+            if has_more(disk) and name not in record.applied and not is_matched(disk)]
 
 
 def judge_loss(arrival, clients, record, served):
