@@ -300,7 +300,13 @@ class Planner {
     if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
     Add("make it a single-member cluster, and follow the steps that apply prints",
         std::move(apply));
-    ReplaceLater(others);
+    // On a node that does not know the survivor, diagnose would lead to a second cluster.
+    const auto is_stray = [&](const NodeReport& node) {
+      return std::ranges::contains(outsiders, &node) &&
+             (node.data.alone || FindByAddress(node.member.others, best.member) == nullptr);
+    };
+    Add("replace the members that have a cluster of their own", Replace(Select(others, is_stray)));
+    ReplaceLater(Select(others, std::not_fn(is_stray)));
   }
 
   const Nodes nodes_;
