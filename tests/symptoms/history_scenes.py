@@ -16,7 +16,7 @@ def remove(leader, name):
 
 @scene("members-diverged", "cloned-member", "cluster-split", only=since("3.5"))
 def histories_differ(lab):
-    member, leader, third = lab.cluster(3)
+    member, _, third = lab.cluster(3)
     member.stop()
     overwrite(member.file("snap/db"), lab.written[b"/first/20"], lambda _, at: (at, b"x"))
     member.restart()
@@ -35,13 +35,9 @@ def histories_differ(lab):
 
     shutil.rmtree(member.data)
     os.rename(lab.path("own"), member.data)
-    remove(leader, "m1")
-    member.flags["force-new-cluster"] = "true"
-    member.restart()
-    member.flags.clear()
-    member.restart()
-    cause = expect(lab, "cluster-split", others_lead=True)
-    check("etcd-rescue compare" in cause["next"], "either cluster may be the one to keep: " + cause["next"])
+    forced = lab.rescue.run("apply", member.data, "--yes", "--accept", "members-answer", "--bump-revision", "0")
+    check(forced.status == 0, forced.describe())
+    expect(lab, "cluster-split", "rejoin", others_lead=True)
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))
