@@ -434,7 +434,7 @@ TEST_CASE("OfThreeMembersNobodyKnowsWhatTheOthersDid") {
   REQUIRE_FALSE(plan.lost.empty());
   CHECK(plan.lost.front().starts_with("nothing on this disk is lost"));
   CHECK(plan.lost.front().contains("their number cannot be known here"));
-  CHECK(plan.at_risk.starts_with("writes that reached only "));
+  CHECK(plan.at_risk.starts_with("an unknown number of writes that reached only "));
 }
 
 }  // namespace
