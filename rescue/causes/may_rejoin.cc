@@ -217,7 +217,7 @@ Status CheckRoomForDatabase(const RejoinFacts& facts) {
     return RefuseRejoin(
         "no-space",
         *site.free_bytes == 0
-            ? std::string("the disk has no room for the new member's WAL beside the old data")
+            ? std::string("the disk lacks free space for a new WAL beside the old data")
             : fmt::format("the new member's database needs {}, but only {} is free for it",
                           FormatSize(size), FormatSize(*site.free_bytes)),
         "free some space, or stop etcd and move the old member directory to another disk",
