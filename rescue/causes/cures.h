@@ -24,7 +24,7 @@ inline Steps Say(std::string sentence, Action action = Action::kOther) {
 Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options = {});
 // For a problem that is best seen from another member's node.
 Steps DiagnoseOn(const raftlog::Member& member);
-// The note for a cause of which only the log tells, and which may therefore be over.
+// The note for a cause that only etcd's log shows, and which may therefore be over.
 Steps IfAlreadyCorrected(const Situation& s);
 // Returns the step that saves a member's report for `compare`, and adds the file's name to `files`.
 Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files);

@@ -144,7 +144,7 @@ Status CheckCreatedFiles(const FileView& data, const Journal& journal, std::size
 }
 
 // The first release's journals have no witnesses. Of an interrupted change, what no edit touches is
-// then older than the journal, unless somebody has used the data: each start of etcd that comes to
+// then older than the journal, unless a process has used the data: each start of etcd that comes to
 // its log makes the next segment ready, and writes to the backend.
 Status CheckUntouched(const FileView& data, const Journal& journal, std::size_t step) {
   const JournalPlan& plan = journal.plan;

@@ -30,7 +30,7 @@ class LocalEtcd {
   // open after it was replaced.
   explicit LocalEtcd(const datadir::Target& target, std::string_view database = etcd::kBackendPath);
 
-  // Finds the state and the process anew.
+  // Finds the state and the process again.
   State Look();
   State state() const { return state_; }
   // Its ID is 0 if no process was found.

@@ -24,7 +24,7 @@ class Membership {
         plan_(plan),
         waiter_(std::move(waiter)) {}
 
-  // Waits until etcd has room for a learner, and checks the preconditions once more. Errors
+  // Waits until etcd accepts a new learner, and checks the preconditions once more. Errors
   // (kRefused): "plan-stale", and those of causes::MayRejoin.
   Status WaitForTurn();
   // Also disarms the CORRUPT alarms of members that are no longer listed. They block all writes.

@@ -10,7 +10,7 @@ namespace rescue::rejoin {
 
 // What the cluster has of a write.
 enum class WriteFate : std::uint8_t {
-  kMissing,      // the key does not exist there, or was created anew
+  kMissing,      // the key does not exist there, or was re-created
   kOverwritten,  // the key has a later version there
   kDenied,       // at the write's revision, the cluster had something else
   kPresent,      // the cluster has, or had, the same content

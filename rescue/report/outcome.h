@@ -86,7 +86,7 @@ struct Outcome {
   std::string running;         // the etcd that runs on the data, or was ended for the apply; or ""
   bool starts_itself = false;  // what starts it here tries again and again, as kubelet does
   bool new_machine = false;    // nothing that would start etcd is there yet
-  Steps full_disk;             // make room for etcd; empty if there is enough
+  Steps full_disk;             // free space for etcd; empty if there is enough
   Steps api_server;            // end kube-apiserver's back-off; empty without one
   std::optional<bool> leads;   // whether an etcd was started again since, and leads
   // Between the two no etcd ran here; seconds since 1970, 0: not known.
