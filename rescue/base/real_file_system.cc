@@ -409,7 +409,10 @@ Status RealFileSystem::Exchange(std::string_view first, std::string_view second)
 Status RealFileSystem::SetAttributes(std::string_view path, const Attributes& attributes) {
   ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, kToAttributes));
   // Owner before mode: chown clears the set-id bits.
-  if (::fchown(fd.get(), attributes.uid, attributes.gid) != 0) {
+  // Only root can give a file to root, who can use it anyway. A volume that Kubernetes shares with a
+  // pod's fsGroup belongs to root.
+  const bool stays_ours = attributes.uid == 0 && attributes.gid != 0 && ::geteuid() != 0;
+  if (::fchown(fd.get(), stays_ours ? ::geteuid() : attributes.uid, attributes.gid) != 0) {
     return Errno("set owner of", path);
   }
   if (::fchmod(fd.get(), attributes.mode & kPermissionBits) != 0) {
@@ -423,10 +426,18 @@ Status RealFileSystem::SetModified(std::string_view path, TimeNs modified) {
   const std::int64_t seconds = SecondsOf(modified);
   const auto nanoseconds = static_cast<long>(modified - seconds * kNsPerSecond);
   const struct timespec times[2] = {{0, UTIME_OMIT}, {seconds, nanoseconds}};
-  if (::utimensat(fd.get(), "", times, AT_EMPTY_PATH) != 0) {
-    return Errno("set modification time of", path);
-  }
-  return {};
+  if (::utimensat(fd.get(), "", times, AT_EMPTY_PATH) == 0) return {};
+  const int error = errno;
+  // Only the owner may choose a time. In a volume of root's that our group may change, the time of
+  // a file stays that of its last change.
+  struct stat status{};
+  const bool is_shared = error == EPERM && ::fstat(fd.get(), &status) == 0 && status.st_uid == 0 &&
+                         status.st_gid != 0 && (status.st_mode & S_IWGRP) != 0 &&
+                         (status.st_gid == ::getegid() || ::group_member(status.st_gid) != 0) &&
+                         ::geteuid() != 0;
+  if (is_shared) return {};
+  errno = error;
+  return Errno("set modification time of", path);
 }
 
 Status RealFileSystem::SyncFile(std::string_view path) { return Sync(root_.get(), path, 0); }

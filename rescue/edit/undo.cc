@@ -1,5 +1,7 @@
 #include "rescue/edit/undo.h"
 
+#include <unistd.h>
+
 #include "rescue/edit/built_directory.h"
 #include "rescue/edit/draft.h"
 #include "rescue/edit/names.h"
@@ -161,7 +163,12 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
     return NotRestored(".", "a file or directory does not have its original name");
   for (std::size_t i = 0; i < plan.former.size(); ++i) {
     const Former& former = plan.former[i];
-    ASSIGN_OR_RETURN(const FileStatus now, data.Stat(former.path));
+    ASSIGN_OR_RETURN(FileStatus now, data.Stat(former.path));
+    // Another user cannot restore these for a file of root's, as on a pod's volume with fsGroup.
+    if (::geteuid() != 0 && former.status.attributes.uid == 0) {
+      now.attributes.uid = 0;
+      now.modified = former.status.modified;
+    }
     if (now != former.status) {
       return NotRestored(
           Shown(former.path),
