@@ -88,6 +88,13 @@ Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_t
         fmt::format("cannot replay the WAL: entries {} to {} are missing (it starts at entry {})",
                     start.index + 1, first - 1, first));
   }
+  // etcd chooses the first segment by its name alone. A guard's name keeps it from starting on purpose.
+  const raftlog::Segment& oldest = log.segments.front();
+  if (oldest.name.first_index > start.index && oldest.name.sequence != ~std::uint64_t{0}) {
+    return Damaged("log-hole",
+                   fmt::format("cannot replay the WAL: no segment before {} has entry {}",
+                               oldest.path, start.index));
+  }
   return {};
 }
 
