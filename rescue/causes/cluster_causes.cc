@@ -15,7 +15,7 @@ bool WaitsForAddedMembers(const Situation& s) {
 
 Step RemovalOf(const Situation& s, const raftlog::Member& member, std::string sentence) {
   return {.sentence = std::move(sentence),
-          .command = fmt::format("{} member remove {}", s.commands.etcdctl,
+          .command = fmt::format("{} {}", AdminCommand(s, Admin::kRemoveMember),
                                  raftlog::FormatMemberId(member.id)),
           .action = Action::kRemoveMember,
           .members = {NameOf(member)}};
@@ -94,6 +94,31 @@ Detected QuorumLost(const Situation& s) {
                         s.name),
           .evidence = fmt::format("{} of {} voting members {} available, and quorum requires {}",
                                   left, s.voters, left == 1 ? "is" : "are", s.voters / 2 + 1)});
+}
+
+Detected PeersUnresolved(const Situation& s) {
+  Members unresolved;
+  for (const MemberState& other : s.others) {
+    if (other.reach == Reach::kUnresolved) unresolved.push_back(other.member);
+  }
+  const std::string fix_names = "correct DNS or /etc/hosts for etcd on this node";
+  if (!s.responds() && s.DiedOf("peers-unresolved")) {
+    return Cause{.summary = s.Failing("") + ": it cannot resolve a member's host name.",
+                 .note = IfAlreadyCorrected(s),
+                 .steps = Say(fix_names + "; then start etcd")};
+  }
+  if (unresolved.empty() || !s.process.is_running || (!s.serves && s.home != nullptr)) return {};
+  Cause cause{
+      .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+      .summary = fmt::format("etcd on {} {} cannot resolve the host {} of {}.", s.name,
+                             s.serves ? "works, but" : "has no leader, and",
+                             Verb(unresolved, "name", "names"), NamesOf(unresolved)),
+      .evidence = Printable(unresolved.front().peer_urls.front(), 100) + " does not resolve",
+      .steps = Say(fix_names + "; if a name exists only while its member runs, start "
+                               "that member")};
+  if (s.serves) return cause;
+  cause.note = cause.steps;
+  return WithRecovery(s, std::move(cause));
 }
 
 Detected HiddenLearner(const Situation& s) {

@@ -44,6 +44,11 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
     cause.steps = {{.command = "etcd-rescue diagnose",
                     .place = StepPlace::Other("on another member, if there is one"),
                     .action = Action::kDiagnose}};
+    if (s.is_copy || !s.configuration.name.empty() || !s.commands.access.empty()) return cause;
+    Step ask = OwnCommand(s, Action::kDiagnose);
+    ask.sentence = "to ask a running member from here, add its client URL";
+    ask.command += " --endpoints=URL";
+    cause.note.push_back(std::move(ask));
     return cause;
   }
   const raftlog::Member& other = s.not_asked.front();
@@ -139,6 +144,7 @@ RejoinFacts FactsForRejoin(const Situation& s) {
       Fact::Observed(std::ranges::contains(s.data.hidden_learners, s.self.member.id));
   facts.site = s.site;
   facts.etcdctl = s.commands.etcdctl_of_others;
+  facts.has_etcdctl = s.commands.has_etcdctl;
   facts.etcdctl_on = NameOf(s.home->member);
   return facts;
 }
@@ -148,11 +154,28 @@ RejoinFacts FactsForRejoin(const Situation& s) {
 Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options) {
   const bool restores = action == Action::kRestore;
   std::string command = fmt::format("etcd-rescue {}", Name(restores ? Action::kApply : action));
-  for (const std::string& words :
-       {s.commands.target, FormatOptions(options), std::string(restores ? "--from BACKUP" : "")}) {
+  const std::string access = action == Action::kDiagnose ? s.commands.access : "";
+  for (const std::string& words : {s.commands.target, access, FormatOptions(options),
+                                   std::string(restores ? "--from BACKUP" : "")}) {
     if (!words.empty()) command += " " + words;
   }
   return {.command = std::move(command), .action = action};
+}
+
+std::string_view VerbOf(Admin task, bool has_etcdctl) {
+  return has_etcdctl
+             ? WordFor(task, {"member remove", "endpoint health", "endpoint health --cluster",
+                              "endpoint hashkv", "alarm disarm"})
+             : WordFor(task, {"remove-member", "status", "members", "status", "alarm disarm"});
+}
+
+std::string AdminCommand(const Situation& s, Admin task) {
+  return fmt::format("{} {}", s.commands.etcdctl, VerbOf(task, s.commands.has_etcdctl));
+}
+
+std::string InConfiguration(const Situation& s) {
+  return s.configuration.file.empty() ? "in etcd's configuration"
+                                      : "in " + Printable(s.configuration.file, 200);
 }
 
 Steps DiagnoseOn(const raftlog::Member& member) {
@@ -272,12 +295,26 @@ Cause WithRejoin(const Situation& s, Cause cause) {
     return WithRecovery(s, std::move(cause));
   }
   // By itself, rejoin looks at the members that the data and the configuration list.
-  const bool is_unambiguous = s.split.empty() && (s.foreign.empty() || s.leading.empty()) &&
-                              (s.home->member.id != 0 || !s.has_data());
+  const bool is_unambiguous =
+      s.split.empty() && (s.foreign.empty() || s.leading.empty()) &&
+      (s.home->member.id != 0 || (!s.has_data() && !s.configuration.name.empty()));
   const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
   cause.cure = Cure::kRejoin;
-  cause.steps = RejoinSteps(s.commands.rejoin, is_unambiguous ? nullptr : listed);
+  const bool finds_cluster = is_unambiguous || !s.commands.access.empty();
+  cause.steps = RejoinSteps(s.commands.rejoin, finds_cluster ? nullptr : listed);
+  if (!s.self.member.peer_urls.empty() || !cause.Does(Action::kRejoin)) return cause;
+  cause.cure = Cure::kManual;
+  cause.steps.back().sentence = "nothing here tells which member this is, so add etcd's own values";
+  cause.steps.back().command += s.self.member.name.empty() ? " --name=NAME" : " --peer-url=URL";
   return cause;
+}
+
+void OfferReplacement(const Situation& s, std::string condition, Cause& cause) {
+  if (s.home == nullptr) return;
+  const Cause replaced = WithRejoin(s, {});
+  if (!replaced.Does(Action::kRejoin) || replaced.cure != Cure::kRejoin) return;
+  cause.note = {Heading(std::move(condition))};
+  Append(cause.note, replaced.steps);
 }
 
 Cause WithRepair(const Situation& s, Cause cause) {

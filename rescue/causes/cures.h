@@ -15,6 +15,9 @@ Cause WithRecovery(const Situation& s, Cause cause);
 // Sends the operator to every machine that is up, so that `compare` can choose the best copy.
 Cause WithComparison(const Situation& s, Cause cause);
 
+// Sets the note to `condition` and the steps of WithRejoin, if a rejoin is allowed.
+void OfferReplacement(const Situation& s, std::string condition, Cause& cause);
+
 // Building blocks of the other cures.
 
 inline Steps Say(std::string sentence, Action action = Action::kOther) {
@@ -22,6 +25,14 @@ inline Steps Say(std::string sentence, Action action = Action::kOther) {
 }
 // "etcd-rescue plan /var/lib/etcd". The action must be a command of this program.
 Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options = {});
+// What etcd's own client can do.
+enum class Admin { kRemoveMember, kCheckMember, kCheckCluster, kShowHash, kDisarm };
+// Returns the verb for etcdctl, or for the client that the node has in its place.
+std::string_view VerbOf(Admin task, bool has_etcdctl);
+// Returns the command for this member, up to the verb's arguments.
+std::string AdminCommand(const Situation& s, Admin task);
+// "in /etc/default/etcd"
+std::string InConfiguration(const Situation& s);
 // For a problem that is best seen from another member's node.
 Steps DiagnoseOn(const raftlog::Member& member);
 // The note for a cause that only etcd's log shows, and which may therefore be over.

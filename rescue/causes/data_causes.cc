@@ -65,7 +65,7 @@ Detected UnfinishedRepair(const Situation& s) {
 }
 
 Detected MemberEmptied(const Situation& s) {
-  if (s.data.state != DataState::kEmpty || IsJoining(s)) return {};
+  if (s.data.state != DataState::kEmpty || IsJoining(s) || NoEtcd(s)) return {};
   if (Joined({s.leading, s.split, s.waiting, s.silent}).empty()) return {};
   return WithRepair(
       s, {.summary = s.Failing("") + ": its data directory is empty.",
@@ -74,7 +74,7 @@ Detected MemberEmptied(const Situation& s) {
 
 Detected NoData(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
-  if (!s.access.sqlite.empty()) return {};
+  if (!s.access.sqlite.empty() || NoEtcd(s)) return {};
   const bool has_asked = s.knows_members() && s.not_asked.empty();
   return WithRecovery(
       s, {.summary = fmt::format("etcd on {} has no data.", s.name),
@@ -198,13 +198,13 @@ Detected CorruptAlarm(const Situation& s) {
     cause.evidence =
         "the members' data differs, and etcd could not determine which member is corrupt";
     cause.note = Say("replace the member whose hash differs, then disarm the alarm");
-    cause.steps = {{.command = s.commands.etcdctl + " endpoint hashkv",
+    cause.steps = {{.command = AdminCommand(s, Admin::kShowHash),
                     .place = StepPlace::Other("on each member"),
                     .action = Action::kLook}};
   } else {
     cause.evidence = "the CORRUPT alarm does not refer to any other current member";
     if (!s.process.is_running) cause.note = Prefixed("first ", s.commands.start);
-    cause.steps = {{.command = s.commands.etcdctl + " alarm disarm"}};
+    cause.steps = {{.command = AdminCommand(s, Admin::kDisarm)}};
   }
   return cause;
 }
@@ -225,7 +225,12 @@ Detected QuotaExceeded(const Situation& s) {
   } else if (!s.process.is_running) {
     cause.steps = s.commands.start;
   }
-  if (!s.data.beyond_compaction.empty()) cause.details.push_back(s.data.beyond_compaction);
+  if (s.data.beyond_compaction.empty()) return cause;
+  if (cause.note.empty()) {
+    cause.note = Say(s.data.beyond_compaction);
+  } else {
+    cause.details.push_back(s.data.beyond_compaction);
+  }
   return cause;
 }
 

@@ -11,6 +11,7 @@ using Detected = std::optional<Cause>;
 // node_causes.cc: the node keeps etcd from its data, or from its peers.
 Detected DataUnreadable(const Situation& s);
 Detected FilesDeleted(const Situation& s);
+Detected NoEtcd(const Situation& s);
 Detected Sqlite(const Situation& s);
 Detected NoVolume(const Situation& s);
 Detected OtherDirectory(const Situation& s);
@@ -46,11 +47,19 @@ Detected MembersDiverged(const Situation& s);
 Detected MemberRemoved(const Situation& s);
 Detected MemberNeverStarted(const Situation& s);
 Detected QuorumLost(const Situation& s);
+Detected PeersUnresolved(const Situation& s);
 Detected HiddenLearner(const Situation& s);
 Detected MemberDown(const Situation& s);
 
-// health_causes.cc: what remains when nothing else fits.
+// start_causes.cc: etcd exits, or is not started, although its data is intact.
+Detected UnknownFlag(const Situation& s);
+Detected AddressInUse(const Situation& s);
 Detected UnknownFailure(const Situation& s);
+Detected PodNotStarted(const Situation& s);
+Detected CrashLoop(const Situation& s);
+
+// health_causes.cc: what remains when nothing else fits.
+Detected DiskStalls(const Situation& s);
 Detected Stopped(const Situation& s);
 Detected NoAnswer(const Situation& s);
 Detected NoLeader(const Situation& s);

@@ -32,19 +32,36 @@ void AddLogEvidence(const Row& row, const Log& log, Cause& cause) {
 
 // The node itself has to be put right before its member can be started, recovered or replaced.
 constexpr std::string_view kObstacles[] = {
-    "data-unreadable", "files-deleted", "no-volume",           "other-directory",
-    "data-locked",     "disk-full",     "wrong-version",       "certificate-missing",
-    "cloned-member",   "v2-data",       "certificate-expired", "certificate-mismatch"};
+    "data-unreadable",     "files-deleted", "no-volume",     "other-directory",
+    "data-locked",         "disk-full",     "wrong-version", "certificate-missing",
+    "cloned-member",       "unknown-flag",  "v2-data",       "certificate-expired",
+    "certificate-mismatch"};
+
+bool IsObstacle(const Situation& s, const Cause& cause) {
+  const bool is_in_node = std::ranges::contains(kObstacles, cause.code) ||
+                          (cause.code == "unfinished-repair" && s.access.unfinished_apply);
+  return is_in_node && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare);
+}
 
 std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes) {
-  for (const Cause& cause : causes) {
-    const bool is_obstacle = std::ranges::contains(kObstacles, cause.code) ||
-                             (cause.code == "unfinished-repair" && s.access.unfinished_apply);
-    if (is_obstacle && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare)) {
-      return cause.summary;
-    }
+  const auto found =
+      std::ranges::find_if(causes, [&](auto& cause) { return IsObstacle(s, cause); });
+  return found == causes.end() ? "" : found->summary;
+}
+
+// Returns how the first command of this program in the steps is typed on a node without a shell.
+std::string Launch(const Commands& commands, const Steps& steps) {
+  const auto own = std::ranges::find_if(steps, [](const Step& step) {
+    return step.action >= Action::kDiagnose && !step.command.empty();
+  });
+  if (commands.launcher.empty() || own == steps.end()) return {};
+  std::string arguments = own->command.substr(own->command.find(' '));
+  const bool is_local = own->place == StepPlace() || own->place == StepPlace::Here();
+  if (!is_local || own->action == Action::kCompare || arguments.contains('\'')) {
+    return commands.launcher + ",ARGUMENTS (with the address of the node in question)";
   }
-  return {};
+  std::ranges::replace(arguments, ' ', ',');
+  return commands.launcher + arguments;
 }
 
 MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
@@ -108,7 +125,13 @@ Diagnosis Diagnose(const Observations& observations) {
     diagnosis.causes.push_back(*std::move(cause));
   }
   std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
+  // compare would only send the operator back here.
+  if (diagnosis.first().Does(Action::kCompare)) {
+    std::ranges::stable_partition(diagnosis.causes,
+                                  [&](const Cause& cause) { return IsObstacle(situation, cause); });
+  }
   const Cause& first = diagnosis.first();
+  diagnosis.launch = Launch(situation.commands, first.steps);
   const bool is_data_safe = first.cure == Cure::kRejoin && IsDataSafe(situation);
   diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
   const bool lacks_leader = !situation.serves && situation.home == nullptr;
@@ -143,6 +166,7 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
       {"checked", diagnosis.checked},      {"unchecked", diagnosis.unchecked}};
   if (!first.question.empty()) document["question"] = first.question;
   if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
+  if (!diagnosis.launch.empty()) document["launch"] = diagnosis.launch;
   if (!diagnosis.data.empty()) document["data"] = diagnosis.data;
   if (diagnosis.report) document["member_data"] = ToJson(*diagnosis.report);
   return document;

@@ -44,6 +44,7 @@ struct Diagnosis {
   std::string member;   // its name
   std::string cluster;  // the state of the other members, in one line
   std::string data;     // this member's position, and what a repair would lose; may be empty
+  std::string launch;   // how this program is run for the first cause's steps, without a shell
   std::optional<MemberReport> report;  // for `compare`; absent for a copy or a disk
   bool serves = false;                 // it is proven that this member has a leader
   std::vector<std::string> checked;

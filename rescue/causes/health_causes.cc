@@ -1,5 +1,4 @@
 // What remains when no specific cause fits, down to "healthy", which needs proof like any other.
-#include "rescue/base/step_list.h"
 #include "rescue/causes/detectors.h"
 
 namespace rescue::causes {
@@ -13,18 +12,8 @@ std::set<std::uint64_t> IdsOf(const Members& members) {
   return ids;
 }
 
-Steps CheckEndpoints(const Situation& s, std::string_view options) {
-  return {{.command = fmt::format("{} endpoint health{}", s.commands.etcdctl, options),
-           .action = Action::kLook}};
-}
-
-// Sets the note, if a rejoin is allowed.
-void OfferReplacement(const Situation& s, std::string condition, Cause& cause) {
-  if (s.home == nullptr) return;
-  const Cause replaced = WithRejoin(s, {});
-  if (!replaced.Does(Action::kRejoin) || replaced.cure != Cure::kRejoin) return;
-  cause.note = {Heading(std::move(condition))};
-  Append(cause.note, replaced.steps);
+Steps CheckEndpoints(const Situation& s, Admin task) {
+  return {{.command = AdminCommand(s, task), .action = Action::kLook}};
 }
 
 // For a member that serves: whether the others have shown that they are in the same cluster.
@@ -35,15 +24,8 @@ Detected FindUnverifiedMember(const Situation& s) {
         .severity = Severity::kWarning,
         .summary = fmt::format("etcd on {} works, but the state of {} is unknown.", s.name, name),
         .evidence = other.reason,
-        .steps = CheckEndpoints(s, " --cluster")};
-    if (other.reach == Reach::kUnresolved) {
-      cause.severity = Severity::kDegraded;
-      cause.steps =
-          Say(fmt::format("correct DNS or /etc/hosts on this node; if the name of {} "
-                          "exists only while it runs, start that member",
-                          name));
-      return cause;
-    }
+        .steps = CheckEndpoints(s, Admin::kCheckCluster)};
+    if (other.reach == Reach::kUnresolved) continue;  // PeersUnresolved
     if (other.reach == Reach::kNotProbed) return cause;
     if (!Runs(other).is_yes() || other.member.is_learner) continue;
     if (other.reach == Reach::kAlive) {
@@ -69,16 +51,26 @@ Detected FindUnverifiedMember(const Situation& s) {
 
 }  // namespace
 
-Detected UnknownFailure(const Situation& s) {
-  if (s.responds() || s.log.last_fatal.empty()) return {};
-  // The disk has free space again, or there would be an outage already.
-  if (s.Logs("disk-full")) return {};
-  return Cause{.summary = fmt::format("etcd on {} has exited with an unrecognized error.", s.name),
-               .evidence = "its last fatal log line: " + s.log.last_fatal,
-               .note = IfAlreadyCorrected(s),
-               .steps = {{.sentence = s.log.command.empty() ? "read etcd's log" : "",
-                          .command = s.log.command,
-                          .action = Action::kLook}}};
+Detected DiskStalls(const Situation& s) {
+  // A single slow sync is common, and no failure as long as requests do not time out.
+  constexpr std::chrono::seconds kFailsRequests{5};
+  const bool works = s.self.reads.is_yes();
+  if (!s.process.is_running ||
+      s.log.longest_sync < (works ? kFailsRequests : std::chrono::seconds(1)) ||
+      (!works && !s.self.reads.is_no() && s.responds())) {
+    return {};
+  }
+  return Cause{
+      .severity = works ? Severity::kDegraded : Severity::kOutage,
+      .summary = fmt::format("The disk of etcd on {} stalls, so that requests time out.", s.name),
+      .evidence = fmt::format("in the last minute, a sync of the WAL took {} s; it should take "
+                              "milliseconds",
+                              s.log.longest_sync.count()),
+      .note = Say("the data is not at fault, and a restart does not help"),
+      .steps = {{.sentence = "look for disk errors, and take other load off this disk or move etcd "
+                             "to a faster one",
+                 .command = fmt::format("dmesg | tail -n 50; findmnt -T {}", s.commands.directory),
+                 .action = Action::kLook}}};
 }
 
 Detected Stopped(const Situation& s) {
@@ -87,7 +79,10 @@ Detected Stopped(const Situation& s) {
                                                  "machine is using that data directory.",
                                                  s.name)
                                    : fmt::format("etcd on {} is not running.", s.name),
-              .evidence = "no problem was found that would prevent etcd from starting",
+              .evidence = s.log.command.empty() && !s.is_copy
+                              ? "its data is intact, but its log was not found, so it is unknown "
+                                "whether it keeps exiting"
+                              : "no problem was found that would prevent etcd from starting",
               .steps = s.commands.start};
   if (s.home != nullptr) {
     OfferReplacement(s, "if etcd exits again, replace this member", cause);
@@ -150,7 +145,7 @@ Detected Undetermined(const Situation& s) {
                .summary = fmt::format("etcd on {} is running; whether it {} is unknown.", s.name,
                                       s.serves ? "serves reads" : "has a leader"),
                .evidence = s.self.reason,
-               .steps = CheckEndpoints(s, "")};
+               .steps = CheckEndpoints(s, Admin::kCheckMember)};
 }
 
 Detected Healthy(const Situation& s) {

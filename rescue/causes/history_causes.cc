@@ -27,6 +27,12 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   return cause;
 }
 
+// etcd has compared the hashes itself, when it started.
+Detected FailedCorruptionCheck(const Situation& s) {
+  if (s.responds() || !s.DiedOf("members-diverged")) return {};
+  return WithRepair(s, {.summary = s.Failing("") + ": its data differs from that of its peers."});
+}
+
 }  // namespace
 
 Detected ClonedMember(const Situation& s) {
@@ -107,8 +113,9 @@ Detected ClusterIdMismatch(const Situation& s) {
 }
 
 Detected MembersDiverged(const Situation& s) {
-  if (!s.has_data() || s.home == nullptr || !std::ranges::contains(s.leading, s.home->member)) {
-    return {};
+  if (!s.has_data()) return {};
+  if (s.home == nullptr || !std::ranges::contains(s.leading, s.home->member)) {
+    return FailedCorruptionCheck(s);
   }
   Members same;
   Members different;
@@ -122,7 +129,7 @@ Detected MembersDiverged(const Situation& s) {
         s, {.summary = fmt::format("{} has writes that its cluster lacks.", s.name),
             .evidence = "the other members were emptied or rolled back, and serve older data"});
   }
-  if (different.empty()) return {};
+  if (different.empty()) return FailedCorruptionCheck(s);
   Cause cause{.summary = fmt::format("The data of {} has diverged from that of {}.", s.name,
                                      NamesOf(different)),
               .evidence = fmt::format("their hashes differ at revision {}, so each may have writes "

@@ -1,6 +1,6 @@
 #include "rescue/causes/may_rejoin.h"
 
-#include "rescue/causes/names.h"
+#include "rescue/causes/cures.h"
 
 namespace rescue::causes {
 namespace {
@@ -322,9 +322,9 @@ const std::vector<std::string>& PeerUrlsToRejoinWith(const RejoinFacts& facts) {
 Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
                        std::string sentence) {
   return {.sentence = std::move(sentence),
-          .command =
-              fmt::format("{} member remove {}", facts.etcdctl.empty() ? "etcdctl" : facts.etcdctl,
-                          raftlog::FormatMemberId(member.id)),
+          .command = fmt::format("{} {} {}", facts.etcdctl.empty() ? "etcdctl" : facts.etcdctl,
+                                 VerbOf(Admin::kRemoveMember, facts.has_etcdctl),
+                                 raftlog::FormatMemberId(member.id)),
           .place = facts.etcdctl_on.empty() ? StepPlace() : StepPlace::On(facts.etcdctl_on),
           .action = Action::kRemoveMember,
           .members = {NameOf(member)}};

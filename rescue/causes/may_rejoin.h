@@ -78,6 +78,7 @@ struct RejoinFacts {
   // For the steps. Without `etcdctl` a plain "etcdctl" is printed, and without `rejoin` the steps
   // do not end with that command.
   std::string etcdctl = {};     // up to the verb, for a member that has a leader
+  bool has_etcdctl = true;      // as in Commands
   std::string etcdctl_on = {};  // the name of that member; empty: the command is typed here
   std::string rejoin = {};
 };

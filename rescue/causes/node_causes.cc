@@ -7,9 +7,18 @@ namespace {
 
 using Kind = CertificateProblem::Kind;
 
-std::string InConfiguration(const Situation& s) {
-  return s.configuration.file.empty() ? "in etcd's configuration"
-                                      : "in " + Printable(s.configuration.file, 200);
+Steps CorrectAddress(const Situation& s) {
+  const Configuration& configuration = s.configuration;
+  if (!configuration.checks_own_address || configuration.is_address_set) {
+    return Say(
+        fmt::format("give the machine its old address again, or set the new address {}; then "
+                    "run this command again",
+                    InConfiguration(s)));
+  }
+  Steps steps = {Heading("give the machine its old address again, or go on with the new one")};
+  Append(steps, s.commands.start);
+  steps.push_back(OwnCommand(s, Action::kDiagnose));
+  return steps;
 }
 
 // Returns the problem of one of these kinds that matters most: that of a peer certificate.
@@ -55,6 +64,17 @@ Detected FilesDeleted(const Situation& s) {
       .summary = fmt::format("The database of {} was deleted while etcd is running.", s.name),
       .evidence = s.access.deleted_files->message,
       .steps = s.access.deleted_files->steps};
+}
+
+Detected NoEtcd(const Situation& s) {
+  if (s.access.without_etcd.empty() || s.data.state != DataState::kEmpty || s.process.is_running) {
+    return {};
+  }
+  return Cause{.summary = "This node is not meant to run etcd.",
+               .evidence = s.access.without_etcd,
+               .steps = {{.command = "etcd-rescue diagnose",
+                          .place = StepPlace::Other("on a node that runs etcd, if there is one"),
+                          .action = Action::kDiagnose}}};
 }
 
 Detected Sqlite(const Situation& s) {
@@ -161,8 +181,11 @@ Detected WrongVersion(const Situation& s) {
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
   cause.note = Say(is_too_new ? "upgrade by one minor version at a time"
                               : "a downgrade has to be enabled first, with etcdctl downgrade");
-  cause.steps = Say(fmt::format("install {} again, or set that version {}; then start etcd",
-                                Release(s.data.version), InConfiguration(s)));
+  cause.steps =
+      Say(s.configuration.is_generated
+              ? "install a release of the distribution that has " + Release(s.data.version)
+              : fmt::format("install {} again, or set that version {}; then start etcd",
+                            Release(s.data.version), InConfiguration(s)));
   return cause;
 }
 
@@ -178,16 +201,15 @@ Detected AddressChanged(const Situation& s) {
                       "etcd is configured to listen on {}, which this machine does not have",
                       Printable(configuration.foreign_address)),
         .note = configuration.foreign_address.empty() ? IfAlreadyCorrected(s) : Steps(),
-        .steps = Say(fmt::format("give the machine its old address again, or set the new address "
-                                 "{}; then run this command again",
-                                 InConfiguration(s)))};
+        .steps = CorrectAddress(s)};
   }
   if (configuration.new_peer_urls.empty() || !s.has_data() || ClonedMember(s)) return {};
   const std::string now =
       Printable(fmt::format("{}", fmt::join(configuration.new_peer_urls, ",")), 400);
   // A member connects to the others by itself, so it may serve although they cannot reach it.
   const bool has_leader = s.serves || !s.leading.empty();
-  Cause cause{.severity = s.serves ? Severity::kDegraded : Severity::kOutage,
+  const bool is_up = s.serves && !configuration.checks_own_address;
+  Cause cause{.severity = is_up ? Severity::kDegraded : Severity::kOutage,
               .summary = fmt::format("The address of {} has changed, and its cluster still has the "
                                      "old one.",
                                      s.name),
@@ -195,6 +217,14 @@ Detected AddressChanged(const Situation& s) {
                   "etcd advertises {}, and the member list has {}", now,
                   Printable(fmt::format("{}", fmt::join(s.self.member.peer_urls, ",")), 400))};
   if (!has_leader) return WithRepair(s, std::move(cause));
+  if (configuration.checks_own_address) {
+    cause.details = {"Kubernetes does not start on this node until the two are equal"};
+  }
+  if (!s.commands.has_etcdctl) {
+    cause.steps = Say("wait for the node to update its member's address", Action::kWait);
+    return cause;
+  }
+  cause.note = WithPlaces(s.commands.get_etcdctl, {}, {});
   const std::string update = fmt::format("member update {} --peer-urls={}",
                                          raftlog::FormatMemberId(s.self.member.id), ShellWord(now));
   cause.steps = {s.serves ? Step{.command = fmt::format("{} {}", s.commands.etcdctl, update)}

@@ -109,7 +109,7 @@ struct Data {
   Alarms alarms;
   UpgradeObstacles upgrade;
   std::vector<std::string> usage;  // what fills the database, at most two lines
-  std::string beyond_compaction;   // what else it takes, if the live data alone exceed the quota
+  std::string beyond_compaction;   // what else it takes, if the live data nearly fill the quota
   etcd::SurvivorSummary summary;   // its position, as `compare` needs it
   Repair repair;
 };
@@ -135,6 +135,7 @@ struct Access {
   std::string no_volume;          // the path in the container
   std::string unmounted;          // the device that the node should have mounted over the directory
   std::string other_directory;    // the data directory that the node's etcd uses instead
+  std::string without_etcd;       // why this node is not meant to run etcd
   std::string sqlite;             // the file in which the distribution keeps its data instead
   bool is_sqlite_recent = false;  // it was written about as recently as etcd's data, or later
   bool lacks_inodes = false;
@@ -149,11 +150,17 @@ struct Process {
   int lock_holder_id = 0;
   Fact is_connected = {};  // to another member
   bool commits = false;    // its commit index advanced during the observation, which takes a quorum
+  // Set if kubelet should have started etcd by now: for how long nothing has happened.
+  std::optional<std::chrono::minutes> overdue = {};
 };
 
 struct Configuration {
-  std::string name;      // etcd's --name; empty if unknown
-  std::string file;      // that etcd's flags are in; empty if unknown
+  std::string name;           // etcd's --name; empty if unknown
+  std::string file;           // in which the operator sets etcd's flags; empty if unknown
+  bool is_generated = false;  // the distribution makes etcd's flags at each start
+  // As NodeKind::checks_own_address, and whether a setting fixes that address.
+  bool checks_own_address = false;
+  bool is_address_set = false;
   unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
   std::optional<std::uint64_t> quota;
   std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
@@ -172,6 +179,10 @@ struct Log {
   std::string command;  // that shows the log; empty if no log was found
   std::vector<std::string> lines;
   std::string last_fatal;
+  std::string foreign_fatal;      // of another component in the same process, such as K3s' kubelet
+  std::string last_before_exit;   // the last line, if etcd has failed without a fatal one
+  bool keeps_restarting = false;  // and ends soon after each start
+  std::chrono::seconds longest_sync{0};  // of the last minute
 };
 
 // Commands as they are typed on this node. Every value in them is quoted for a shell.
@@ -181,8 +192,12 @@ struct Commands {
   Steps start;
   Steps stop;  // empty if nothing would start etcd again
   Steps restart;
+  std::string access;             // the options with which this run has reached the cluster
+  std::string launcher;           // as NodeKind::launcher, if this program was started that way
+  bool has_etcdctl = true;        // otherwise the next two are talosctl, which has other verbs
   std::string etcdctl;            // up to the verb
   std::string etcdctl_of_others;  // the same for a member that has a leader
+  Steps get_etcdctl;              // if the node has none installed
   Steps renew;                    // the certificates
   Steps rejoin;                   // replaces this member in a cluster that has a leader
   Steps free_disk;

@@ -144,8 +144,13 @@ const MemberState& Situation::StateOf(const raftlog::Member& member) const {
 bool Situation::Logs(std::string_view code) const {
   // A member that learns of its removal logs some dozen lines while it shuts down, none of them fatal.
   constexpr std::size_t kLastLines = 80;
-  if (log.last_fatal.empty() && code != "member-removed") return false;
+  if (log.last_fatal.empty() && code != "member-removed") return DiedOf(code);
   const auto last = std::span(log.lines).last(std::min(log.lines.size(), kLastLines));
+  return !FindInLog(RowOf(code), last).empty();
+}
+
+bool Situation::DiedOf(std::string_view code) const {
+  const std::array last = {log.last_fatal, log.last_before_exit};
   return !FindInLog(RowOf(code), last).empty();
 }
 

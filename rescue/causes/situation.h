@@ -57,6 +57,9 @@ struct Situation : Observations {
   // Whether etcd has exited with one of the messages of the row with this code.
   bool Logs(std::string_view code) const;
 
+  // The same, if that message is what etcd has ended with.
+  bool DiedOf(std::string_view code) const;
+
   // "etcd on cp-1", followed by "cannot start" if it does not respond, and otherwise by `running`.
   std::string Failing(std::string_view running) const;
 

@@ -6,24 +6,17 @@ namespace rescue::causes {
 namespace {
 
 constexpr std::string_view kRepair =
-    "If the other members have a leader, `etcd-rescue rejoin` replaces this member. Otherwise "
-    "`etcd-rescue apply` repairs the member from its own data. Do not delete anything. To see "
-    "which command and options to use, run:\n"
-    "    etcd-rescue diagnose";
+    "Delete nothing. `rejoin` replaces this member if the others have a leader; otherwise `apply` "
+    "repairs it.";
 
-constexpr std::string_view kRejoin =
-    "Replace this member. The following command moves the member's old data aside, while the other "
-    "members keep serving:\n"
-    "    etcd-rescue rejoin";
+constexpr std::string_view kRejoin = "Replace this member with `etcd-rescue rejoin`.";
 
 std::vector<Row> MakeRows() {
   return {
       {"data-unreadable",
        DataUnreadable,
        "The data directory is not readable or not writable",
-       "Make etcd's user the owner of the files again, or remount the file system read-write. To "
-       "see which file is affected, run:\n"
-       "    etcd-rescue diagnose",
+       "Make etcd's user the owner of the files again, or remount the file system read-write.",
        {{"cannot access data directory: ... permission denied",
          "etcd's user may not write to the data directory, often after a restore as root."},
         {"failed to list data directory", "etcd's user may not read the data directory."},
@@ -32,6 +25,8 @@ std::vector<Row> MakeRows() {
          "The file system is mounted read-only, often by the kernel after a disk error."}}},
       {"files-deleted", FilesDeleted, "The database was deleted while etcd is running",
        "Do not stop etcd, because it holds the only remaining copy of the database open."},
+      {"no-etcd", NoEtcd, "This node is not meant to run etcd",
+       "It is a worker, or its distribution uses another datastore. Never restore a backup here."},
       {"sqlite", Sqlite, "K3s or k0s keeps its data in SQLite, or did not finish moving it to etcd",
        "etcd-rescue does not repair SQLite."},
       {"no-volume", NoVolume, "The data directory is not on a volume, or its volume is not mounted",
@@ -43,26 +38,22 @@ std::vector<Row> MakeRows() {
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
-       "Wait for the process that holds the lock to exit, or kill it. To identify the process, "
-       "run:\n"
-       "    etcd-rescue diagnose",
+       "Wait for the process that holds the lock to exit, or kill it.",
        {{"db file is flocked by another process",
          "A second etcd or a backup tool has the database open, and etcd waits for the lock."}}},
       {"disk-full",
        DiskFull,
        "The disk is full",
-       "Free at least 64 MB, but never delete anything in `member/`. To list files that can be "
-       "deleted, run:\n"
-       "    etcd-rescue diagnose",
+       "Free at least 64 MB, but never delete anything in `member/`. `diagnose` lists what can go.",
        {{"no space left on device", "etcd cannot extend its database or its WAL, and exits."}}},
       {"wrong-version",
        WrongVersion,
        "The etcd version is incompatible with the data or the cluster",
-       "Install the etcd version that wrote the data. To see which version wrote the data, run:\n"
-       "    etcd-rescue diagnose",
+       "Install the etcd version that wrote the data.",
        {{"invalid downgrade; server version is lower than determined cluster version",
          "An older etcd was started on the data of a newer one."},
         {"cluster cannot be downgraded", "etcd 3.4 was started on the data of a newer etcd."},
+        {"invalid downgrade; (current version: ...", "The same, in later releases of etcd 3.4."},
         {"version ... is not supported", "The database has the storage version of a newer etcd."},
         {"incompatible with current running cluster",
          "A joining member runs a different minor version than its cluster."}}},
@@ -82,9 +73,7 @@ std::vector<Row> MakeRows() {
       {"cluster-id-mismatch",
        ClusterIdMismatch,
        "The members belong to different clusters",
-       "Run the following command on each member. If a member has to be replaced, the output "
-       "suggests `etcd-rescue rejoin`:\n"
-       "    etcd-rescue diagnose",
+       "Run `diagnose` on each member; it names `rejoin` for those that have to be replaced.",
        {{"request cluster ID mismatch",
          "A member started a cluster of its own, or was restored separately."},
         {"cluster ID mismatch", "This member sent a request to a member of a different cluster."}}},
@@ -107,7 +96,8 @@ std::vector<Row> MakeRows() {
         {"slice bounds out of range [:8] with capacity 5",
          "The database is corrupt: a page of another bucket is linked into the `key` bucket."},
         {"invalid database", "Both meta pages at the start of the database are corrupt."},
-        {"cannot unmarshal event", "The record of a key is corrupt."}}},
+        {"failed to unmarshal mvccpb.KeyValue", "The record of a key is corrupt."},
+        {"cannot unmarshal event", "The same, in etcd 3.4."}}},
       {"database-behind-snapshot",
        DatabaseBehindSnapshot,
        "The database is older than the newest Raft snapshot",
@@ -122,7 +112,9 @@ std::vector<Row> MakeRows() {
        kRepair,
        {{"walpb: crc mismatch", "A record in the WAL does not match its checksum."},
         {"wal: max entry size limit exceeded",
-         "The length of a WAL record is corrupt, or the file was truncated."}}},
+         "The length of a WAL record is corrupt, or the file was truncated."},
+        {"wal: file not found",
+         "The WAL segment that continues the newest usable Raft snapshot is missing."}}},
       {"member-rolled-back",
        MemberRolledBack,
        "The data was rolled back to an older state",
@@ -131,38 +123,54 @@ std::vector<Row> MakeRows() {
          "lost?",
          "The member was started under its old ID with empty or older data, for example after a VM "
          "snapshot was restored."}}},
-      {"members-diverged", MembersDiverged, "Members of one cluster have different data",
+      {"members-diverged",
+       MembersDiverged,
+       "Members of one cluster have different data",
        "Keep one history, and replace the other members. `diagnose` names `rejoin` for a member "
-       "that is outvoted, and otherwise `compare`."},
+       "that is outvoted, and otherwise `compare`.",
+       {{"found data inconsistency with peers",
+         "The corruption check at etcd's start found that this member's hash differs."}}},
       {"address-changed",
        AddressChanged,
        "The address of the node has changed",
        "Give the machine its old address again, or set the new address in etcd's configuration. "
-       "Then, to get the command that updates the member list, run:\n"
-       "    etcd-rescue diagnose",
+       "`diagnose` then prints the command that updates the member list.",
        {{"bind: cannot assign requested address",
-         "etcd is configured to listen on an address that the machine does not have."}}},
+         "etcd is configured to listen on an address that the machine does not have."},
+        {"this server is ...not a member of the etcd cluster",
+         "K3s or RKE2 has a new address, and waits because the member list has the old one."}}},
+      {"unknown-flag",
+       UnknownFlag,
+       "etcd rejects one of its flags",
+       "Remove or correct the flag.",
+       {{"flag provided but not defined",
+         "The flag is misspelled, or this version lacks it: etcd 3.6 has no `--enable-v2`."},
+        {"conflicting environment variable",
+         "A setting is given both as a flag and as an `ETCD_` variable."},
+        {"invalid value ... for flag", "The value of a flag has the wrong form."}}},
+      {"address-in-use",
+       AddressInUse,
+       "Another process uses etcd's port",
+       "Find the process with `ss -ltnp`, and stop it.",
+       {{"bind: address already in use",
+         "Another program, often an earlier etcd, listens on etcd's client or peer port."}}},
       {"certificate-missing",
        CertificateMissing,
        "A certificate or key file is missing",
-       "Restore or reissue the file. To see which file is missing, run:\n"
-       "    etcd-rescue diagnose",
+       "Restore or reissue the file.",
        {{"open ...: no such file or directory",
          "If the missing file is a certificate or a key, etcd cannot set up TLS."}}},
       {"certificate-expired",
        CertificateExpired,
        "A certificate has expired, or the clock is wrong",
-       "Renew the certificates. No member has to be replaced. To see the expired certificate and "
-       "the renewal command for your distribution, run:\n"
-       "    etcd-rescue diagnose",
+       "Renew the certificates. No member has to be replaced. `diagnose` prints your "
+       "distribution's command.",
        {{"x509: certificate has expired or is not yet valid",
          "A certificate or its CA has expired, or the machine's clock is wrong."}}},
       {"certificate-mismatch",
        CertificateMismatch,
        "A certificate does not match its key, its CA or its address",
-       "Reissue the certificate from the cluster's CA, and restart etcd. To see which file is "
-       "affected, run:\n"
-       "    etcd-rescue diagnose",
+       "Reissue the certificate from the cluster's CA, and restart etcd.",
        {{"tls: private key does not match public key",
          "The certificate and the key file are from different pairs."},
         {"x509: certificate signed by unknown authority",
@@ -173,38 +181,32 @@ std::vector<Row> MakeRows() {
        V2Data,
        "Keys of the v2 API break the upgrade to etcd 3.6",
        "Start etcd 3.5 again with `--enable-v2`, delete the v2 keys, and upgrade after etcd's next "
-       "snapshot. If quorum is lost, the following command suggests a recovery that drops the v2 "
-       "keys:\n"
-       "    etcd-rescue diagnose",
+       "snapshot. If quorum is lost, `diagnose` suggests a recovery that drops them.",
        {{"detected disallowed custom content in v2store",
          "etcd 3.6 found keys of the v2 API in the newest snapshot."}}},
       {"stale-learners",
        StaleLearners,
        "Promoted members are recorded as learners, which breaks the upgrade to etcd 3.6",
-       "Run etcd 3.5.26 or a later 3.5 on every member. Upgrade only when the following command no "
-       "longer reports the problem:\n"
-       "    etcd-rescue check",
+       "Run etcd 3.5.26 or a later 3.5 on every member. Upgrade once `etcd-rescue check` no longer "
+       "reports the problem.",
        {{"too many learner members",
          "If etcd logs this message at startup, the database still lists promoted members as "
          "learners. Releases before 3.5.20 failed to record promotions in the database, which etcd "
-         "3.6 relies on. If `member add` prints "
-         "this message, another learner has to be promoted or removed first."}}},
+         "3.6 relies on. If `member add` prints this message, another learner has to be promoted "
+         "or removed first."}}},
       {"member-never-started",
        MemberNeverStarted,
        "A member was added and never started",
-       "Start the new member. If the new member cannot be started and quorum is lost, remove that "
-       "member with the following command:\n"
-       "    etcd-rescue apply",
+       "Start the new member. If that is impossible and quorum is lost, `etcd-rescue apply` "
+       "removes it.",
        {{"prober detected unhealthy status",
          "Another member does not respond. If the unresponsive member was just added to a "
          "single-member cluster, the cluster has no quorum until the new member starts."}}},
       {"quorum-lost",
        QuorumLost,
        "Quorum is lost",
-       "Start the other members. If the other members are lost for good, turn the surviving member "
-       "into a single-member cluster. The following command shows its plan and asks for "
-       "confirmation first:\n"
-       "    etcd-rescue apply",
+       "Start the other members. If they are lost for good, `etcd-rescue apply` turns the survivor "
+       "into a single-member cluster.",
        {{"... is starting a new election at term N",
          "If this message keeps repeating, the member cannot reach a quorum of the voting "
          "members."},
@@ -213,12 +215,17 @@ std::vector<Row> MakeRows() {
          "cluster, etcd has no quorum."},
         {"Cluster not responding!",
          "The start script of Bitnami's chart found that the cluster has no quorum."}}},
+      {"peers-unresolved",
+       PeersUnresolved,
+       "The host name of another member does not resolve",
+       "Correct DNS or the hosts file that etcd uses. The name of a pod exists only while that pod "
+       "does.",
+       {{"dial tcp: lookup ...", "etcd cannot resolve the name in another member's peer URL."},
+        {"failed to resolve ...", "At its first start, etcd cannot resolve a name in its flags."}}},
       {"corrupt-alarm",
        CorruptAlarm,
        "The CORRUPT alarm is set",
-       "Replace the corrupt member with `etcd-rescue rejoin`. To see which member is corrupt, "
-       "run:\n"
-       "    etcd-rescue diagnose",
+       "Replace the corrupt member with `etcd-rescue rejoin`.",
        {{"etcdserver: corrupt cluster",
          "etcd found that the members' data differs, and rejects all writes."}}},
       {"quota-exceeded",
@@ -226,9 +233,8 @@ std::vector<Row> MakeRows() {
        "The database has reached its quota (NOSPACE)",
        "If the cluster has a leader, compact the key space, defragment every member, and then "
        "disarm the alarm. If the cluster has no leader, `etcd-rescue apply --compact` compacts the "
-       "database [offline](compaction.md). To see what fills the database and which commands to "
-       "use, run:\n"
-       "    etcd-rescue diagnose",
+       "database [offline](compaction.md). `diagnose` shows what fills it, and says when the quota "
+       "has to be raised.",
        {{"etcdserver: mvcc: database space exceeded",
          "The database has reached `--quota-backend-bytes`, and etcd rejects all writes."}}},
       {"hidden-learner", HiddenLearner, "A learner is listed as a voter",
@@ -236,8 +242,7 @@ std::vector<Row> MakeRows() {
       {"member-down",
        MemberDown,
        "Another member is down, so the cluster has lost redundancy",
-       "Run the following command on the member that is down:\n"
-       "    etcd-rescue diagnose",
+       "Run `diagnose` on that member.",
        {{"lost TCP streaming connection with remote peer",
          "Another member has stopped, or the network to it has failed."}}},
       {"revived-members", RevivedMembers, "Removed members come back with the upgrade to etcd 3.6",
@@ -248,34 +253,48 @@ std::vector<Row> MakeRows() {
        "Read the line of etcd's log that `diagnose` shows.",
        {},
        Applies::kWithoutOutage},
+      {"pod-not-started",
+       PodNotStarted,
+       "kubelet does not start etcd's pod",
+       "Restart kubelet, and read its log.",
+       {},
+       Applies::kWithoutOutage},
+      {"crash-loop",
+       CrashLoop,
+       "etcd exits without naming an error",
+       "Read the end of its log. Look for a memory limit, a liveness probe, or a start script that "
+       "fails.",
+       {},
+       Applies::kWithoutOutage},
       {"stopped",
        Stopped,
        "etcd is not running, although nothing prevents it from starting",
-       "To find out why etcd is not running, run the following command on the etcd node:\n"
-       "    etcd-rescue diagnose",
-       {{"dial tcp ...:2379: connect: connection refused",
-         "No etcd listens at the address in the message. Any problem that stops etcd can cause "
-         "this error."},
+       "Start it. Clients print these messages whatever has stopped etcd.",
+       {{"dial tcp ...:2379: connect: connection refused", "No etcd listens at that address."},
         {"etcd cluster is unavailable or misconfigured",
          "A client of the v2 API could not connect to etcd."},
         {"The connection to the server ...:6443 was refused",
          "kube-apiserver is not running, often because etcd is down."}},
        Applies::kWithoutOutage},
+      {"disk-stalls",
+       DiskStalls,
+       "The disk stalls",
+       "Look for disk errors. Give etcd a disk of its own on which 99 % of the syncs take less "
+       "than 10 ms.",
+       {{"slow fdatasync", "A write to the WAL took more than a second to reach the disk."},
+        {"sync duration of ..., expected less than", "The same, in etcd 3.4."}},
+       Applies::kWithoutOutage},
       {"no-answer",
        NoAnswer,
        "etcd is running, but does not respond",
-       "To distinguish quorum loss from a hung member, run the following command on the etcd "
-       "node:\n"
-       "    etcd-rescue diagnose",
+       "Check the disk and the load, and restart etcd if it stays hung.",
        {{"context deadline exceeded",
          "A client's request timed out: etcd has no leader, is not running, or is too slow."}},
        Applies::kWithoutOutage},
       {"no-leader",
        NoLeader,
        "etcd has no leader, although enough members are running",
-       "Check the network between the members' peer ports, and the latency of their disks. This "
-       "shows which members respond:\n"
-       "    etcd-rescue diagnose",
+       "Check the network between the members' peer ports, and the latency of their disks.",
        {{"etcdserver: no leader", "The member has lost contact with its leader."},
         {"... lost leader ... at term N",
          "The member that logs this message has lost contact with its leader."}},
@@ -296,27 +315,29 @@ std::vector<Row> MakeRows() {
 }
 
 constexpr OtherMessage kOtherMessages[] = {
-    {{"apply request took too long",
+    {"Requests are slow",
+     {"apply request took too long",
       "The disk is slow, the CPU is starved, or a request was very large."},
      "etcd-rescue cannot help with this. Give etcd a disk of its own on which 99 % of the syncs "
      "take less than 10 ms; `etcd_disk_wal_fsync_duration_seconds` in etcd's metrics shows the "
      "sync latency."},
-    {{"waiting for ReadIndex response took too long",
+    {"Reads are slow",
+     {"waiting for ReadIndex response took too long",
       "The leader did not confirm a read in time: it is slow, or the cluster has no leader."},
-     "If the following command reports a healthy member, check the disks and the network of all "
-     "members:\n"
-     "    etcd-rescue diagnose"},
-    {{"failed to find remote peer in cluster",
+     "If `diagnose` reports a healthy member, check the disks and the network of all members."},
+    {"A member is unknown to another one",
+     {"failed to find remote peer in cluster",
       "This member was contacted by a member that is not in its member list. A few of these log "
       "messages are normal while a member joins."},
-     "If the messages continue, the two members have different member lists. Run the following "
-     "command on both members:\n"
-     "    etcd-rescue diagnose"},
-    {{"snapshot missing hash but --skip-hash-check=false",
+     "If the messages continue, the two members have different member lists. Run `diagnose` on "
+     "both."},
+    {"A snapshot cannot be restored",
+     {"snapshot missing hash but --skip-hash-check=false",
       "The file to restore is truncated or compressed, or is a copy of `member/snap/db`."},
-     "To see what is wrong with the file and whether it can be restored, run:\n"
-     "    etcd-rescue plan /var/lib/etcd --from FILE"},
-    {{"bootstrap data already found and encrypted with different token",
+     "To see what is wrong with the file and whether it can be restored, run:\n    etcd-rescue "
+     "plan /var/lib/etcd --from FILE"},
+    {"K3s or RKE2 has the wrong token",
+     {"bootstrap data already found and encrypted with different token",
       "K3s or RKE2 was started with a token that differs from the one that encrypted its bootstrap "
       "data."},
      "etcd is not at fault, and etcd-rescue cannot help. Set `token` in the server's `config.yaml` "

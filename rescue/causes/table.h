@@ -33,6 +33,7 @@ const Row& RowOf(std::string_view code);
 
 // A message that points to no cause in this table: a slow disk, or a client's fault.
 struct OtherMessage {
+  std::string_view title;
   Message message;
   std::string_view advice;  // as Row::cure
 };

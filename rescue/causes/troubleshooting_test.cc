@@ -11,14 +11,15 @@ namespace {
 
 constexpr std::size_t kPageWidth = 100;
 
-constexpr std::string_view kIntroduction = R"(# Troubleshooting by error message
+constexpr std::string_view kIntroduction = R"(# Troubleshooting
 
 Start with `etcd-rescue diagnose`, as root on the etcd node. It changes nothing, reports the cause,
 and prints the command to run next.
 
-Search this page for the message that etcd or its client printed. In the headings, `N`, `M` and
-`...` stand for any text. The [last section](#all-causes) lists the causes by their codes.
-For the errors of etcd-rescue itself, see [Error codes](errors.md).
+Search this page for the message that etcd or its client printed; `N`, `M` and `...` stand for any
+text. Each cause has a code, which is `diagnosis.cause` in the output of `--json`. Of several causes,
+`diagnose` reports the most severe first, and equally severe ones in the order of this page. The
+errors of etcd-rescue itself are in [Error codes](errors.md).
 )";
 
 // Wraps prose, and sets commands off as code blocks.
@@ -33,30 +34,23 @@ std::string Paragraphs(std::string_view text) {
   return page;
 }
 
-std::string Section(const Message& message, std::string_view code, std::string_view advice) {
-  const std::string cause = code.empty() ? "" : fmt::format(" Cause: `{}`.", code);
-  return fmt::format("\n## `{}`\n{}", message.text,
-                     Paragraphs(fmt::format("{}{}\n{}", message.meaning, cause, advice)));
+// The message has a line of its own, so that a search finds it whole.
+std::string Item(const Message& message) {
+  return fmt::format("- `{}`\n  {}\n", message.text,
+                     fmt::join(Wrapped(message.meaning, kPageWidth - 2), "\n  "));
 }
 
 std::string MakePage() {
   std::string page(kIntroduction);
   for (const Row& row : AllRows()) {
-    for (const Message& message : row.messages) page += Section(message, row.code, row.cure);
+    page += fmt::format("\n## {}\n{}", row.title,
+                        Paragraphs(fmt::format("Code `{}`. {}", row.code, row.cure)));
+    if (!row.messages.empty()) page += "\n";
+    for (const Message& message : row.messages) page += Item(message);
   }
-  for (const OtherMessage& other : OtherMessages())
-    page += Section(other.message, "", other.advice);
-  page += "\n## All causes\n";
-  page += Paragraphs(
-      "The code is `diagnosis.cause` in the output of `--json`. If there are several causes, "
-      "`diagnose` reports the most severe one first. Equally severe causes are reported in the "
-      "order of this list.");
-  page += "\n";
-  for (const Row& row : AllRows()) {
-    const std::string item =
-        fmt::format("`{}`: {}.{}{}", row.code, row.title, row.messages.empty() ? " " : "",
-                    row.messages.empty() ? row.cure : "");
-    page += fmt::format("- {}\n", fmt::join(Wrapped(item, kPageWidth - 2), "\n  "));
+  for (const OtherMessage& other : OtherMessages()) {
+    page +=
+        fmt::format("\n## {}\n{}\n{}", other.title, Paragraphs(other.advice), Item(other.message));
   }
   return page;
 }

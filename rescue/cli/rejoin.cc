@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "rescue/base/json.h"
+#include "rescue/cli/access_options.h"
 #include "rescue/cli/confirmation.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/words.h"
@@ -74,21 +75,14 @@ void RejoinCommand::Declare(CLI::App& command) {
   Group(command, "This member", /*for_experts=*/true);
   add("--wal-dir", request.wal_directory, "DIR",
       "etcd's --wal-dir; default: detected on this node");
+  AddAccessOptions(command, request.access);
   Group(command, "Cluster");
-  add_urls("--endpoints", request.endpoints, "client URLs of running members");
-  add("--cacert", request.tls.cacert, "FILE",
-      "CA certificate that signed the members' certificates");
-  CLI::Option* const cert = add("--cert", request.tls.cert, "FILE", "client certificate");
-  add("--key", request.tls.key, "FILE", "private key of the client certificate")->needs(cert);
-  cert->needs("--key");
   CLI::Option* const user =
       add("--user", request.user, "NAME", "etcd user with the root role; prompts for the password");
   Group(command, "Cluster", /*for_experts=*/true);
   add("--password-file", password_file, "FILE",
       "read the password from the first line of this file")
       ->needs(user);
-  command.add_flag("--insecure-skip-tls-verify", request.tls.insecure_skip_tls_verify,
-                   "accept any server certificate; at worst, an impostor gets the password");
   add("--timeout", timeout, "SECONDS",
       "time out after this many seconds without progress; default: 600");
   Group(command, "Changes");
@@ -143,12 +137,7 @@ int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Request complete = request;
   complete.command = Repeated(typed);
   complete.timeout = std::chrono::seconds(timeout);
-  // Like etcdctl, take HOST:PORT.
-  const bool has_tls = !request.tls.cacert.empty() || !request.tls.cert.empty() ||
-                       request.tls.insecure_skip_tls_verify;
-  for (std::string& url : complete.endpoints) {
-    if (!url.contains("://")) url.insert(0, has_tls ? "https://" : "http://");
-  }
+  complete.access = WithSchemes(request.access);
   rejoin::Outcome outcome;
   rejoin::Rejoin rejoin(std::move(complete), outcome);
   Console out(json ? -1 : STDOUT_FILENO);

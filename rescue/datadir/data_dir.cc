@@ -12,12 +12,12 @@
 #include "rescue/base/step_list.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/datadir/interrupted_apply.h"
+#include "rescue/datadir/kind_for_data.h"
 #include "rescue/datadir/unlinked_files.h"
 #include "rescue/datadir/wal_dir.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/host/process.h"
 #include "rescue/host/processes.h"
-#include "rescue/kubernetes/object.h"
 #include "rescue/node/machine.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/raftlog/snap.h"
@@ -131,6 +131,12 @@ NodeFacts ReadMachineFacts(const fs::path& directory, std::vector<std::string>& 
     path = other;  // the node may know it by a link
     return true;
   });
+  for (const std::string& in_pod : node::FindPodDataDirectories(*files)) {
+    std::error_code error;
+    if (!fs::equivalent("/" + in_pod, directory, error)) continue;
+    path = "/" + in_pod;  // the same volume, at the place that tells its pod
+    std::erase(others, path);
+  }
   NodeFacts facts;
   facts.layout = node::LayoutOnMachine(*files, path, running);
   facts.warnings = facts.layout.unread;
@@ -283,22 +289,6 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
   return {};
 }
 
-// Cluster API writes into each Node which Cluster it belongs to.
-const node::NodeKind* WithCluster(const node::NodeKind* kind, const FileView& data) {
-  if (!kind->has_cluster_object) return kind;
-  const auto backend = data.Open(etcd::kBackendPath);
-  if (!backend) return kind;
-  const auto node = kubernetes::DecodeObject(AsBytes(backup::NewestNode(**backend)));
-  const auto said = [&](std::string_view name) -> std::string {
-    const nlohmann::json::json_pointer place(
-        fmt::format("/metadata/annotations/cluster.x-k8s.io~1cluster-{}", name));
-    return node && node->contains(place) && node->at(place).is_string()
-               ? node->at(place).get<std::string>()
-               : "";
-  };
-  return &WithPath(WithPath(*kind, "NAMESPACE", said("namespace")), "CLUSTER", said("name"));
-}
-
 }  // namespace
 
 Result<Target> OpenDirectory(const std::string& data_directory,
@@ -322,7 +312,7 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   ASSIGN_OR_RETURN(LogPlace log,
                    FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
-  target.places.kind = WithCluster(node.layout.kind, *target.data);
+  target.places.kind = &KindForData(node.layout, *target.data);
   if (!node.layout.kind->data_directory.empty() || node.layout.etcd ||
       !node.layout.covered_by.empty()) {
     target.node = std::move(node);
@@ -357,7 +347,7 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
   ASSIGN_OR_RETURN(auto files, volume.OpenAsRoot(layout.data_directory));
   ASSIGN_OR_RETURN(LogPlace log, FindLogOnVolume(volume, *files, layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
-  target.places.kind = WithCluster(layout.kind, *target.data);
+  target.places.kind = &KindForData(layout, *target.data);
   if (!journal_directory.empty()) {
     ASSIGN_OR_RETURN(target.journal, PlaceOnMachine(journal_directory));
     RETURN_IF_ERROR(RefuseJournalInside(target));

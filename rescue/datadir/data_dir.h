@@ -63,6 +63,20 @@ Fact IsLocked(const DataPlaces& places, std::string_view database = etcd::kBacke
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
                              const node::NodeKind& kind = node::NodeKinds().back());
 
+// PEM files on this machine, named like etcdctl's options. Any of them may be empty.
+struct TlsFiles {
+  std::string cacert = {};
+  std::string cert = {};
+  std::string key = {};
+  bool insecure_skip_tls_verify = false;
+};
+
+// How the operator says that the cluster is reached. What is empty comes from the node.
+struct ClusterAccess {
+  std::vector<std::string> endpoints = {};  // client URLs
+  TlsFiles tls = {};
+};
+
 struct Target {
   std::string name;  // a path, or a disk's
   // Rooted at the data directory, with the log at member/wal wherever it lies.
@@ -76,6 +90,7 @@ struct Target {
   std::string words_without_journal = "...";  // for rejoin, which keeps none
   // Other data directories beside this one, each of an etcd of its own.
   std::vector<std::string> other_directories;
+  ClusterAccess access;
 
   // What its etcd is started with; null when that is not known.
   const node::Manifest* manifest() const {

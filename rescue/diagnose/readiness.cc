@@ -71,6 +71,9 @@ class LookAhead {
   void Praise(std::string text) { ready_.fine.push_back(std::move(text)); }
 
   std::string SaveStep() const {
+    if (!seen_.commands.has_etcdctl) {
+      return fmt::format("save a snapshot: {} snapshot snapshot.db", seen_.commands.etcdctl);
+    }
     // In a container, only the data directory outlives it.
     const node::Manifest* const manifest = target_.manifest();
     const std::string path =

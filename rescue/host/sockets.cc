@@ -4,7 +4,6 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 
-#include <filesystem>
 #include <fstream>
 
 #include "rescue/base/text_encoding.h"
@@ -107,7 +106,7 @@ std::vector<UnixSocket> UnixSocketsOf(pid_t process) {
 }
 
 bool IsListenedTo(unsigned port) {
-  return std::ranges::any_of(ReadSockets("self", nullptr), [&](const Socket& socket) {
+  return std::ranges::any_of(ReadSockets("thread-self", nullptr), [&](const Socket& socket) {
     return socket.state == Socket::State::kListens && socket.own_port == port;
   });
 }
@@ -115,7 +114,7 @@ bool IsListenedTo(unsigned port) {
 // Not by trying to bind to it: a node with a virtual address may bind to any (ip_nonlocal_bind).
 std::vector<std::string> RemoteHostsAt(unsigned port) {
   std::set<std::string> hosts;
-  for (const char* table : {"/proc/self/net/tcp", "/proc/self/net/tcp6"}) {
+  for (const char* table : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
     std::ifstream file(table);
     std::string line;
     std::getline(file, line);  // names of the columns
@@ -131,13 +130,6 @@ std::vector<std::string> RemoteHostsAt(unsigned port) {
     return !address || IsOfThisMachine(*address);
   });
   return {hosts.begin(), hosts.end()};
-}
-
-bool SharesNetworkWith(pid_t process) {
-  std::error_code error;
-  const auto own = std::filesystem::read_symlink("/proc/self/ns/net", error);
-  const auto its = std::filesystem::read_symlink(fmt::format("/proc/{}/ns/net", process), error);
-  return own.empty() || its.empty() || own == its;
 }
 
 bool IsOfThisMachine(const IpAddress& address) {

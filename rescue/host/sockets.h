@@ -30,9 +30,6 @@ bool IsListenedTo(unsigned port);
 // Returns the addresses of other machines that are connected to this port, or were a moment ago.
 std::vector<std::string> RemoteHostsAt(unsigned port);
 
-// Returns false if the process is known to be in another network namespace than this one.
-bool SharesNetworkWith(pid_t process);
-
 // On one of its network cards, or in the range of its loopback.
 bool IsOfThisMachine(const IpAddress& address);
 

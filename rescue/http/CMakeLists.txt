@@ -1,1 +1,1 @@
-rescue_library(http DEPENDS lib_base OpenSSL::SSL)
+rescue_library(http DEPENDS lib_host OpenSSL::SSL)

@@ -9,6 +9,8 @@
 #include <mutex>
 #include <thread>
 
+#include "rescue/host/network.h"
+
 namespace rescue::http {
 namespace {
 
@@ -40,6 +42,19 @@ Result<std::vector<Address>> LookUp(const Server& server, int flags) {
                         NI_NUMERICHOST);
     address.text = text.data();
   }
+  return addresses;
+}
+
+// In the network of a container, names mean what they mean there.
+Result<std::vector<Address>> LookUpName(const Server& server, const host::NameService* names) {
+  if (names == nullptr) return LookUp(server, 0);
+  std::vector<Address> addresses;
+  for (std::string& text : names->Resolve(server.host)) {
+    Server numeric = server;
+    numeric.host = std::move(text);
+    if (const auto found = LookUp(numeric, AI_NUMERICHOST)) addresses.push_back(found->front());
+  }
+  if (addresses.empty()) return NotReached(server, failure::kUnresolved, "the name is unknown");
   return addresses;
 }
 
@@ -144,9 +159,10 @@ Result<std::vector<Address>> Resolve(const Server& server, const Timer& timer) {
     static std::once_flag configured;
     std::call_once(configured, [] { (void)::__nss_configure_lookup("hosts", "files dns"); });
   }
-  if (!timer.limits().total) return LookUp(server, 0);
+  const auto names = host::EnteredNameService();
+  if (!timer.limits().total) return LookUpName(server, names.get());
   // getaddrinfo cannot be cancelled, and a name server that is down must not delay a rescue.
-  std::packaged_task task([server] { return LookUp(server, 0); });
+  std::packaged_task task([server, names] { return LookUpName(server, names.get()); });
   auto result = task.get_future();
   std::thread(std::move(task)).detach();
   while (result.wait_for(kBetweenTimerChecks) != std::future_status::ready) {

@@ -3,6 +3,7 @@
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/host/sockets.h"
 #include "rescue/http/message.h"
+#include "rescue/live/endpoints.h"
 #include "rescue/live/peer_probe.h"
 
 namespace rescue::live {
@@ -102,11 +103,37 @@ bool AddListedMembers(const std::vector<Peer>& peers, const std::vector<Member>&
   return members.size() > before;
 }
 
+// Asks the nodes that the distribution's settings name. Such an address may be a load balancer's, so
+// one that does not answer is no member.
+std::vector<Peer> AskNamedNodes(const datadir::Target& target, const SurveyOptions& options) {
+  const node::Layout& layout = target.node->layout;
+  std::vector<std::string> urls = layout.pod ? options.logged_cluster : std::vector<std::string>();
+  std::ranges::transform(layout.member_hosts, std::back_inserter(urls), node::UsualPeerUrl);
+  std::vector<Member> nodes;
+  for (const std::string& url : urls) {
+    if (nodes.size() < kMaxCallers) nodes.push_back({0, "", {url}, {}});
+  }
+  return ProbePeers(target, {}, nodes);
+}
+
+// Without data, this member is the one that the others list under its name, or at this machine.
+void TakeOwnEntry(const std::vector<Peer>& peers, Member& self) {
+  for (const Peer& peer : peers) {
+    for (const Member& listed : peer.members) {
+      if (!self.peer_urls.empty()) return;
+      const bool is_own = self.name.empty() ? std::ranges::any_of(listed.peer_urls, IsLocalUrl)
+                                            : listed.name == self.name;
+      if (is_own) self = {0, listed.name, listed.peer_urls, listed.client_urls};
+    }
+  }
+}
+
 // Probes the local etcd together with the members, so that the time limit applies once.
 void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool includes_local,
                MemberSurvey& survey) {
   const Member local = includes_local ? AtLocalUrls(target, survey.self) : Member();
-  const bool has_local = includes_local && WhyNotProbed(target, local.peer_urls).empty();
+  const bool has_local =
+      includes_local && !local.peer_urls.empty() && WhyNotProbed(target, local.peer_urls).empty();
   if (has_local) members.push_back(local);
   // Only the client port proves that a member whose peers hang has no leader.
   survey.others =
@@ -157,6 +184,7 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   MemberSurvey survey;
   survey.self = stored.self;
   if (survey.self.name.empty()) survey.self.name = configured.self.name;
+  if (survey.self.name.empty()) survey.self.name = options.name;
   if (survey.self.peer_urls.empty()) survey.self.peer_urls = configured.self.peer_urls;
   survey.cluster_id = stored.cluster_id;
   survey.is_removed = stored.self_removed;
@@ -167,9 +195,13 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   // The two sources are judged separately: the data may be a copy from another cluster, and the
   // node may have a new address.
   const bool is_others_data = TakeOwnerAsOther(configured, stored);
+  // K3s writes its configuration into the data directory, so that always belongs to this data.
+  const bool is_configured_here = is_others_data || (target.places.kind->checks_own_address &&
+                                                     !configured.self.peer_urls.empty());
   const std::string stored_skipped =
-      stored.others.empty() ? ""
-                            : why_not(is_others_data ? configured.self.peer_urls : OwnUrls(stored));
+      stored.others.empty()
+          ? ""
+          : why_not(is_configured_here ? configured.self.peer_urls : OwnUrls(stored));
   const std::string configured_skipped =
       configured.others.empty() ? "" : why_not(configured.self.peer_urls);
   std::vector<Member> members;
@@ -188,7 +220,19 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     survey.skipped.push_back({.member = member, .problem = stored_skipped});
   }
 
+  const bool may_ask = options.why_not.empty();
+  const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
+  std::vector<Peer> informants = endpoints;
+  if (may_ask && stored.others.empty() && target.node && !IsCopy(target)) {
+    std::ranges::move(AskNamedNodes(target, options), std::back_inserter(informants));
+  }
+  TakeOwnEntry(informants, survey.self);
   const std::vector<Member> own = {survey.self, configured.self};
+  AddListedMembers(informants, own, survey.cluster_id, members);
+  if (members.empty() && !endpoints.empty()) {
+    std::ranges::copy_if(endpoints, std::back_inserter(survey.skipped),
+                         [](const Peer& peer) { return peer.members.empty(); });
+  }
   if (stored.others.empty() && target.manifest() != nullptr) {
     const std::vector<Member> callers = FindCallers(survey.self, options.logged_urls);
     if (!callers.empty() && why_not(survey.self.peer_urls).empty()) {
@@ -197,12 +241,20 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
       AddListedMembers(peers, own, survey.cluster_id, members);
     }
   }
-  const bool includes_local = options.includes_local && options.why_not.empty();
+  const bool includes_local = options.includes_local && may_ask;
   ProbeInto(target, members, includes_local, survey);
   // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
   if (AddListedMembers(survey.others, own, survey.cluster_id, members)) {
     ProbeInto(target, members, includes_local, survey);
   }
+  const auto is_here = [&](const Member& member) {
+    return HasOwnAddress(target, member.peer_urls);
+  };
+  // Without a WAL, this machine may be any of the stored members.
+  survey.is_from_elsewhere =
+      !members.empty() && (IsCopy(target) || (std::ranges::none_of(own, is_here) &&
+                                              !HasOwnAddress(target, OwnUrls(stored))));
+  if (survey.is_from_elsewhere) CompleteFromClientPorts(target, endpoints, survey.others);
   return survey;
 }
 

@@ -16,6 +16,8 @@ struct MemberSurvey {
   std::optional<Peer> local;     // the local etcd, if it was probed
   // Members that the data does not list have the ID 0.
   std::vector<Peer> others;
+  // They were probed from another address than the member's, so a firewall may treat it differently.
+  bool is_from_elsewhere = false;
   std::vector<Peer> skipped;  // not probed, for the reason in Peer::problem
 };
 
@@ -25,6 +27,8 @@ struct SurveyOptions {
   bool includes_local = false;
   // Peer URLs that etcd has logged for members that it does not know.
   std::vector<std::string> logged_urls = {};
+  // Those of the --initial-cluster in its log. A pod's flags are in no file on its node.
+  std::vector<std::string> logged_cluster = {};
 };
 
 // `findings` is null if the data directory has no member/.

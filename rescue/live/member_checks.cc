@@ -18,9 +18,8 @@ constexpr std::chrono::milliseconds kBetweenHashRounds{300};
 
 http::Client MakeClient(const datadir::Target& target, bool is_peer_port,
                         std::chrono::milliseconds time) {
-  const node::Layout layout = target.node ? target.node->layout : node::Layout();
   return http::Client(
-      {.tls = LoadTlsForProbe(is_peer_port ? PeerTlsFiles(layout) : ClientTlsFiles(layout)),
+      {.tls = LoadTlsForProbe(is_peer_port ? PeerTlsFiles(target) : ClientTlsFiles(target)),
        .limits = {.connect = std::chrono::seconds(1), .total = time, .max_body = 64 * kKiB}});
 }
 

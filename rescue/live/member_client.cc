@@ -74,15 +74,13 @@ http::TlsContext NewMemberContext() {
   return context;
 }
 
-}  // namespace
-
-TlsFiles PeerTlsFiles(const node::Layout& layout) {
+TlsFiles PeerFilesOf(const node::Layout& layout) {
   const bool has_client_certificate = !FileOf(layout, "peer-client-cert-file").empty();
   return FilesWithPrefix(layout, has_client_certificate ? "peer-client-" : "peer-",
                          FileOf(layout, "peer-trusted-ca-file"));
 }
 
-TlsFiles ClientTlsFiles(const node::Layout& layout) {
+TlsFiles ClientFilesOf(const node::Layout& layout) {
   const std::string ca = FileOf(layout, "trusted-ca-file");
   // A server certificate may be restricted to server authentication. The peer certificate never
   // is, and often has the same CA.
@@ -91,6 +89,26 @@ TlsFiles ClientTlsFiles(const node::Layout& layout) {
     if (IsValidClientCertificate(files)) return files;
   }
   return FilesWithPrefix(layout, "", ca);
+}
+
+TlsFiles Completed(TlsFiles files, const TlsFiles& fallback) {
+  if (files.cacert.empty()) files.cacert = fallback.cacert;
+  if (files.cert.empty()) {
+    files.cert = fallback.cert;
+    files.key = fallback.key;
+  }
+  return files;
+}
+
+}  // namespace
+
+TlsFiles PeerTlsFiles(const datadir::Target& target) {
+  return Completed(target.node ? PeerFilesOf(target.node->layout) : TlsFiles(), target.access.tls);
+}
+
+TlsFiles ClientTlsFiles(const datadir::Target& target) {
+  return Completed(target.access.tls,
+                   target.node ? ClientFilesOf(target.node->layout) : TlsFiles());
 }
 
 Result<http::TlsContext> LoadTls(const TlsFiles& files) {

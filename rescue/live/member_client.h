@@ -1,23 +1,18 @@
 // TLS for connections to etcd members, from the node's configuration or from named files.
 #pragma once
 
+#include "rescue/datadir/data_dir.h"
 #include "rescue/http/client.h"
-#include "rescue/node/layout.h"
 
 namespace rescue::live {
 
-// PEM files on this machine, named like etcdctl's options. Any of them may be empty.
-struct TlsFiles {
-  std::string cacert = {};
-  std::string cert = {};
-  std::string key = {};
-  bool insecure_skip_tls_verify = false;
-};
+using datadir::TlsFiles;
 
-// Returns the certificate that this node's etcd presents when it connects to other members.
-TlsFiles PeerTlsFiles(const node::Layout& layout);
-// Returns a certificate from the node's configuration that etcd's client port should accept.
-TlsFiles ClientTlsFiles(const node::Layout& layout);
+// Returns the certificate that this node's etcd presents when it connects to other members, or
+// else the operator's.
+TlsFiles PeerTlsFiles(const datadir::Target& target);
+// Returns the operator's files, completed by those of the node that etcd's client port should accept.
+TlsFiles ClientTlsFiles(const datadir::Target& target);
 
 // Errors: kUsage "bad-certificate" names a file that cannot be loaded.
 Result<http::TlsContext> LoadTls(const TlsFiles& files);

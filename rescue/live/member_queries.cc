@@ -6,6 +6,7 @@
 #include "rescue/base/json.h"
 #include "rescue/host/sockets.h"
 #include "rescue/http/connect.h"
+#include "rescue/live/etcd_client.h"
 
 namespace rescue::live {
 namespace {
@@ -81,13 +82,23 @@ std::optional<bool> AskWhetherLeader(http::Client& client, const std::string& ur
   return std::nullopt;
 }
 
-// Unlike the status call, /metrics needs neither the JSON gateway nor a login.
-std::optional<bool> AskWhetherHasLeader(http::Client& client, const std::string& url,
-                                        std::uint64_t id) {
+// Unlike the status call, /metrics needs no login. But with --listen-client-http-urls, as most
+// distributions set it, the client port serves only gRPC.
+std::optional<bool> AskWhetherHasLeader(http::Client& client, const TlsFiles& tls,
+                                        const std::string& url, std::uint64_t id) {
+  namespace failure = http::failure;
   constexpr std::string_view kMetric = "\netcd_server_has_leader ";
+  constexpr std::string_view kNoServer[] = {failure::kRefused, failure::kUnresolved,
+                                            failure::kUnreachable, failure::kConnectTimeout,
+                                            failure::kTimeout};
   const auto metrics = client.Send({.origin = url, .path = "/metrics"});
+  if (!metrics && std::ranges::contains(kNoServer, metrics.error().code)) return std::nullopt;
   const std::size_t at = metrics ? metrics->body.find(kMetric) : std::string::npos;
-  if (at == std::string::npos) return std::nullopt;
+  if (at == std::string::npos) {
+    const auto status = EtcdClient({LoadTlsForProbe(tls), {}, {}}).GetStatus(url);
+    if (!status || (id != 0 && status->member_id != id)) return std::nullopt;
+    return status->leader != 0;
+  }
   if (id != 0 && !metrics->body.contains(fmt::format("{{server_id=\"{:x}\"}}", id))) {
     return std::nullopt;
   }
@@ -164,19 +175,19 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
 }
 
 void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
-                     const http::Options& options,
+                     const http::Options& options, const TlsFiles& tls,
                      const std::function<void(std::optional<bool>)>& publish) {
   http::Client client(options);
   std::optional<bool> has_leader;
   const auto url = std::ranges::find_if(urls, [&](const std::string& candidate) {
     if (!IsHttpUrl(candidate) || IsClosedLocalPort(candidate, options.limits)) return false;
-    has_leader = AskWhetherHasLeader(client, candidate, id);
+    has_leader = AskWhetherHasLeader(client, tls, candidate, id);
     return has_leader.has_value();
   });
   publish(has_leader);
   // A member goes on reporting its leader for an election timeout after losing it.
   while (has_leader && PauseBeforeNextQuery(options.limits.stop)) {
-    has_leader = AskWhetherHasLeader(client, *url, id);
+    has_leader = AskWhetherHasLeader(client, tls, *url, id);
     if (has_leader) publish(has_leader);
   }
 }

@@ -2,7 +2,7 @@
 // with etcd 3.4 to 3.7.
 #pragma once
 
-#include "rescue/http/client.h"
+#include "rescue/live/member_client.h"
 #include "rescue/live/peer.h"
 
 namespace rescue::live {
@@ -30,7 +30,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
 // Publishes whether the member reports a leader, or nullopt if its client port does not tell.
 // An answer counts only if it is from the member with the ID `id`, unless that is 0.
 void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
-                     const http::Options& options,
+                     const http::Options& options, const TlsFiles& tls,
                      const std::function<void(std::optional<bool>)>& publish);
 
 bool IsHttpUrl(std::string_view url);

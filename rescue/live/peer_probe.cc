@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "rescue/host/sockets.h"
+#include "rescue/http/connect.h"
 #include "rescue/live/member_client.h"
 #include "rescue/live/probe_result.h"
 
@@ -38,6 +39,23 @@ bool IsOwn(const std::string& url, const node::Manifest* etcd) {
     return true;
   }
   return IsLocalUrl(url);
+}
+
+// The name of a StatefulSet's pod resolves only inside its own Kubernetes cluster. It is enough if
+// its service does, because the pod itself may be gone.
+bool IsPodInThisCluster(const std::string& url) {
+  if (!IsHttpUrl(url)) return false;
+  http::Server server = http::Server::Of(url);
+  const auto set = node::ParseSetAddress(server.host);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+  const bool is_in_pod = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
+  if (!set || (set->name_space.empty() && !is_in_pod)) return false;
+  const auto resolves = [&] {
+    return http::Resolve(server, http::Timer({.total = kToResolveOwnName})).has_value();
+  };
+  if (resolves()) return true;
+  server.host.erase(0, server.host.find('.') + 1);
+  return resolves();
 }
 
 // An etcd that listens on all addresses is probed at its advertised address if possible, because it
@@ -108,8 +126,7 @@ class Probe {
     http::TlsContext& tls = is_peer_port ? peer_tls_ : client_tls_;
     const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
     if (!tls && std::ranges::any_of(urls, is_https)) {
-      const node::Layout layout = target_.node ? target_.node->layout : node::Layout();
-      tls = LoadTlsForProbe(is_peer_port ? PeerTlsFiles(layout) : ClientTlsFiles(layout));
+      tls = LoadTlsForProbe(is_peer_port ? PeerTlsFiles(target_) : ClientTlsFiles(target_));
     }
     return {.tls = tls,
             .limits = {.connect = kToConnectToPeer,
@@ -175,12 +192,13 @@ class Probe {
     const std::uint64_t id = peer.contact < Contact::kRejected ? peer.member.id : 0;
     threads_.emplace_back(
         [this, member, urls, id, options = OptionsFor(urls, /*is_peer_port=*/false)] {
-          QueryClientPort(urls, id, options, [&](std::optional<bool> has_leader) {
-            Update([&] {
-              answers_[member].reports_leader = has_leader;
-              progress_[member].client_answered = true;
-            });
-          });
+          QueryClientPort(urls, id, options, ClientTlsFiles(target_),
+                          [&](std::optional<bool> has_leader) {
+                            Update([&] {
+                              answers_[member].reports_leader = has_leader;
+                              progress_[member].client_answered = true;
+                            });
+                          });
         });
   }
 
@@ -263,10 +281,16 @@ Member AtLocalUrls(const datadir::Target& target, Member self) {
   return self;
 }
 
+bool HasOwnAddress(const datadir::Target& target, const std::vector<std::string>& own_urls) {
+  return std::ranges::any_of(own_urls,
+                             [&](const auto& url) { return IsOwn(url, target.manifest()); });
+}
+
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls) {
+  if (!target.access.endpoints.empty()) return {};
   if (IsCopy(target)) return "the data is on another node's disk";
-  const auto is_own = [&](const std::string& url) { return IsOwn(url, target.manifest()); };
-  if (std::ranges::any_of(own_urls, is_own)) return {};
+  if (std::ranges::any_of(own_urls, IsPodInThisCluster) || HasOwnAddress(target, own_urls))
+    return {};
   return "this machine does not have the member's peer address";
 }
 

@@ -1,8 +1,7 @@
 // Probes the members of an etcd cluster in parallel, within kProbeTime. Nothing is changed, and no
 // request goes through the Raft log.
 //
-// Only a machine that has the member's own peer address connects, so a copy or another node's disk
-// never causes a connection. If that address is a host name, the name is resolved to find out.
+// A copy or another node's disk never causes a connection by itself: WhyNotProbed has the rule.
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
@@ -29,8 +28,12 @@ bool IsLocalUrl(const std::string& url);
 // from its --listen flags, because other hosts may reach it through another address.
 raftlog::Member AtLocalUrls(const datadir::Target& target, raftlog::Member self);
 
+// Returns whether one of a member's peer URLs leads to this machine. A host name is resolved.
+bool HasOwnAddress(const datadir::Target& target, const std::vector<std::string>& own_urls);
+
 // Returns why this machine must not probe on behalf of a member with these peer URLs, or an empty
-// string if it may.
+// string if it may. It may if it has the member's address, if it is in the Kubernetes cluster of the
+// member's pod, or if the operator has named endpoints.
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls);
 
 // Probes the members. The caller has checked WhyNotProbed.

@@ -14,4 +14,14 @@ enum class Address {
 Address CompareAddress(const Manifest& etcd, std::string_view name,
                        const std::vector<std::string>& peer_urls);
 
+// For NodeKind::checks_own_address. The advertised URLs of such a node are missing or those of its
+// first start, so they are replaced by the ones that etcd listens on.
+void AdvertiseListenAddress(Manifest& etcd);
+
+// Two etcds on one host have a port each, and a copy of a manifest has the same one.
+std::string PeerPortOf(const Manifest& etcd);
+
+// "https://[fd00::1]:2380" -> "fd00::1". It also takes a bare host.
+std::string HostOfUrl(std::string_view url);
+
 }  // namespace rescue::node

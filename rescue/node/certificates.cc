@@ -81,7 +81,8 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     // "": on another volume.
     if (file == layout.tls.end() || file->second.empty()) continue;
     if (!seen.insert(file->second).second) continue;
-    const std::string shown = Printable(layout.etcd->tls.at(flag), 200);
+    const std::string shown =
+        Printable(layout.etcd ? layout.etcd->tls.at(flag) : "/" + file->second, 200);
     const bool is_ca = std::string_view(flag).ends_with("ca-file");
     const auto pem = ReadWhole(view, file->second, kMostBytes);
     auto periods = pem ? PeriodsOf(*pem) : std::vector<Period>();

@@ -2,6 +2,8 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/text_encoding.h"
+#include "rescue/node/address.h"
+#include "rescue/node/program_settings.h"
 #include "rescue/node/unit.h"
 
 namespace rescue::node {
@@ -23,47 +25,18 @@ constexpr std::string_view kMovedTo[] = {
     "/opt",
     "/srv"};
 
-Result<Manifest> Read(const NodeFiles& files, const std::string& node_path, ManifestForm form) {
-  const auto path = files.Find(node_path);
-  if (!path) return Fail(ErrorKind::kUsage, "not-found", "");
-  return ReadManifest(files.view(), *path, form, files.Shown(*path));
-}
-
 // What a file says, or why it cannot be read.
-void TakeFile(const NodeFiles& files, std::string_view node_path, ManifestForm form, Said& said) {
+void TakeFile(const NodeFiles& files, std::string_view node_path, const NodeKind& kind,
+              Said& said) {
   const auto path = files.Find(node_path);
   if (!path) return;
   said.path = *path;
-  auto manifest = ReadManifest(files.view(), *path, form, files.Shown(*path));
+  auto manifest = ReadManifest(files.view(), *path, kind.form, files.Shown(*path), kind.variables);
   if (manifest) {
     said.manifest = *std::move(manifest);
   } else {
     said.warnings.push_back(manifest.error().message);
   }
-}
-
-// The value of an option in a command, or in a file that has the same.
-std::string ValueOf(const std::vector<std::string>& command, std::string_view flag,
-                    std::string_view letter = {}) {
-  for (std::size_t i = 0; i < command.size(); ++i) {
-    const std::string& word = command[i];
-    if (word.starts_with(fmt::format("{}=", flag))) return word.substr(flag.size() + 1);
-    const bool is_it = word == flag || (word == letter && !word.empty());
-    if (is_it && i + 1 < command.size()) return command[i + 1];
-  }
-  return {};
-}
-
-// Of a YAML or JSON file of settings, as the option "--NAME"; "" where nothing says it.
-std::string SettingIn(const NodeFiles& files, const std::string& node_path, std::string_view flag) {
-  const auto settings = Read(files, node_path, ManifestForm::kYaml);
-  return settings ? ValueOf(settings->flags, flag) : "";
-}
-
-// Two etcds on one host have a port each; a copy of a manifest has the same one.
-std::string PortOf(const Manifest& etcd) {
-  const auto& urls = etcd.initial_advertise_peer_urls;
-  return urls.empty() ? "2380" : urls.front().substr(urls.front().rfind(':') + 1);
 }
 
 // kubelet starts a pod from every file of its folder, whatever it is called.
@@ -74,7 +47,7 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
     const bool is_called_so = name.find("etcd") != std::string::npos;
     if (name == usual || name.starts_with('.') || (said.manifest && !is_called_so)) continue;
     const std::string node_path = JoinPath(folder, name);
-    auto other = Read(files, node_path, kind.form);
+    auto other = ReadNodeFile(files, node_path, kind.form);
     if (!other && is_called_so && !said.manifest) said.warnings.push_back(other.error().message);
     if (!other) continue;
     if (!said.manifest) {
@@ -82,7 +55,7 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
       said.manifest = *std::move(other);
       const auto row = std::ranges::find(NodeKinds(), node_path, &NodeKind::manifest);
       said.kind = row != NodeKinds().end() ? &*row : &WithPath(kind, "/" + usual, "/" + name);
-    } else if (PortOf(*other) == PortOf(*said.manifest) &&
+    } else if (PeerPortOf(*other) == PeerPortOf(*said.manifest) &&
                (other->data_dir != said.manifest->data_dir ||
                 other->mounts != said.manifest->mounts)) {
       said.warnings.push_back(
@@ -183,12 +156,12 @@ void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
   const NodeKind& kind =
       WithPath(row, ParentPath(row.manifest), folder.empty() ? folder : NormalPath(folder));
   said.kind = &kind;
-  TakeFile(files, kind.manifest, kind.form, said);
+  TakeFile(files, kind.manifest, kind, said);
   ReadFolder(files, kind, said);
   for (const std::string_view other : kMovedTo) {
     if (!said.path.empty()) return;
     const std::string node_path = fmt::format("{}/{}", other, LastName(kind.manifest));
-    auto manifest = Read(files, node_path, kind.form);
+    auto manifest = ReadNodeFile(files, node_path, kind.form);
     if (!manifest) continue;
     said.stays_stopped = true;
     said.path = files.Find(node_path).value_or("");
@@ -215,7 +188,7 @@ void FollowConfigFile(const NodeFiles& files, Said& said) {
   Manifest& manifest = *said.manifest;
   if (manifest.config_file.empty()) return;
   const std::string path = HostPath(manifest, manifest.config_file).value_or(manifest.config_file);
-  auto config = Read(files, path, ManifestForm::kYaml);
+  auto config = ReadNodeFile(files, path, ManifestForm::kYaml);
   if (!config) {
     if (!IsNotFound(config.error())) said.warnings.push_back(config.error().message);
     return;
@@ -379,84 +352,13 @@ class Containers {
   std::vector<Said> found_;
 };
 
-// What the distribution's program was told: by its unit, its settings, or a variable, in this
-// order.
-class ToldProgram {
- public:
-  ToldProgram(const NodeFiles& files, const NodeKind& kind)
-      : files_(files), home_(kind.home), unit_(ReadUnit(files, kind.unit).value_or(Unit())) {}
-
-  std::string Find(std::string_view flag, std::string_view letter,
-                   std::string_view variable) const {
-    std::string found = ValueOf(unit_.command, flag, letter);
-    if (!found.empty()) return found;
-    for (const std::string& path : Settings()) {
-      if (const std::string said = SettingIn(files_, path, flag); !said.empty()) found = said;
-    }
-    return found.empty() ? Variable(std::string(variable)) : found;
-  }
-
-  // The file in which a switch is on; "" where it is off.
-  std::string PlaceOf(std::string_view flag) const {
-    const auto is_on = [&](const std::vector<std::string>& words) {
-      return std::ranges::contains(words, flag) ||
-             std::ranges::contains(words, fmt::format("{}=true", flag));
-    };
-    if (is_on(unit_.command)) return unit_.path;
-    for (const std::string& path : Settings()) {
-      const auto read = Read(files_, path, ManifestForm::kYaml);
-      if (read && is_on(read->flags)) return path;
-    }
-    return {};
-  }
-
-  // Of settings that cannot be read: the data may be elsewhere.
-  std::vector<std::string> Faults() const {
-    std::vector<std::string> faults;
-    for (const std::string& path : Settings()) {
-      const auto read = Read(files_, path, ManifestForm::kYaml);
-      if (!read && !IsNotFound(read.error())) faults.push_back(read.error().message);
-    }
-    return faults;
-  }
-
-  // "" where it has the usual one.
-  std::string Config() const {
-    const std::string named = ValueOf(unit_.command, "--config", "-c");
-    // K3S_DATA_DIR has K3S_CONFIG_FILE beside it.
-    const std::string_view program = home_.variable.substr(0, home_.variable.find('_'));
-    return named.empty() ? Variable(fmt::format("{}_CONFIG_FILE", program)) : named;
-  }
-
- private:
-  std::string Variable(const std::string& name) const {
-    return unit_.environment.contains(name) ? unit_.environment.at(name) : "";
-  }
-
-  std::vector<std::string> Settings() const {
-    if (home_.settings.empty()) return {};
-    const std::string named = Config();
-    std::vector<std::string> settings = {named.empty() ? std::string(home_.settings) : named};
-    const std::string more = fmt::format("{}.d", settings.front());
-    for (const std::string& name : files_.Names(more)) {
-      if (name.ends_with(".yaml") || name.ends_with(".yml"))
-        settings.push_back(JoinPath(more, name));
-    }
-    return settings;
-  }
-
-  const NodeFiles& files_;
-  const Home& home_;
-  Unit unit_;  // empty where there is none
-};
-
 // What the distribution's etcd gets beside its own configuration, which is written at each start.
-void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const ToldProgram& told,
+void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const ProgramSettings& told,
                         Said& said) {
   Manifest& manifest = *said.manifest;
   // RKE2 runs it as a pod: its mounts lead from the log's name to its place.
   const std::string home = ParentPath(ParentPath(ParentPath(kind.data_directory)));
-  if (auto pod = Read(files, home + "/agent/pod-manifests/etcd.yaml", ManifestForm::kPod)) {
+  if (auto pod = ReadNodeFile(files, home + "/agent/pod-manifests/etcd.yaml", ManifestForm::kPod)) {
     manifest.mounts = std::move(pod->mounts);
   }
   // What somebody tried before: it starts etcd with that flag, and ends.
@@ -464,6 +366,7 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Told
     manifest.force_new_cluster = true;
     manifest.where["force-new-cluster"] = {"--cluster-reset", reset};
   }
+  if (kind.checks_own_address) AdvertiseListenAddress(manifest);
   std::string address = kind.home.settings.empty() ? "" : told.Find("--node-ip", "-i", "");
   address = address.substr(0, address.find(','));
   if (address.empty()) return;
@@ -472,13 +375,32 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Told
   manifest.where["initial-advertise-peer-urls"] = {"node-ip"};
 }
 
+// The value is left out, because a datastore's address may contain its password.
+std::string FindSettingWithoutEtcd(const ProgramSettings& told, const NodeKind& kind) {
+  for (const std::string_view flag : kind.without_etcd.settings) {
+    if (!flag.empty() && told.IsSet(flag)) return fmt::format("{} is set", flag.substr(2));
+  }
+  return {};
+}
+
+// Returns the hosts in a list of URLs or addresses.
+std::vector<std::string> HostsIn(std::string_view list) {
+  std::vector<std::string> hosts;
+  for (const std::string& url : SplitList(list)) hosts.push_back(HostOfUrl(url));
+  return hosts;
+}
+
 }  // namespace
 
 Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   Said said;
   const bool is_distribution = !kind.home.usual.empty();
-  const ToldProgram told(files, kind);
+  const ProgramSettings told(files, kind);
   said.warnings = told.Faults();
+  if (!kind.log.flag.empty()) said.log_file = told.Find(kind.log.flag, "", "");
+  said.without_etcd = FindSettingWithoutEtcd(told, kind);
+  said.member_hosts =
+      HostsIn(told.Find(kind.members.flag, kind.members.letter, kind.members.variable));
   std::string manifest_path(kind.manifest);
   if (kind.form == ManifestForm::kK0s && !told.Config().empty()) manifest_path = told.Config();
   // Several kinds call their unit etcd; what it reads tells them apart.
@@ -497,9 +419,17 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   } else if (!said.manifest && kind.form == ManifestForm::kPod) {
     ReadPod(files, kind, said);
   } else if (!said.manifest) {
-    TakeFile(files, manifest_path, kind.form, said);
+    TakeFile(files, manifest_path, kind, said);
   }
   if (!said.manifest) return said;
+  const Variables& addresses = said.manifest->addresses;
+  if (const auto named = addresses.find(std::string(kind.members.variable));
+      named != addresses.end()) {
+    said.member_hosts = HostsIn(named->second);
+  }
+  if (!said.manifest->other_datastore.empty()) {
+    said.without_etcd = fmt::format("{} has {}", manifest_path, said.manifest->other_datastore);
+  }
   FollowConfigFile(files, said);
   if (is_distribution) FollowDistribution(files, kind, told, said);
   // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
@@ -522,8 +452,8 @@ std::vector<const NodeKind*> OtherPods(const NodeFiles& files, const NodeKind& k
   const std::string own = LastName(kind.manifest);
   for (const std::string& name : files.Names(folder)) {
     if (name == own || !name.starts_with("etcd")) continue;
-    const auto other = Read(files, fmt::format("{}/{}", folder, name), kind.form);
-    if (other && PortOf(*other) != PortOf(etcd)) {
+    const auto other = ReadNodeFile(files, fmt::format("{}/{}", folder, name), kind.form);
+    if (other && PeerPortOf(*other) != PeerPortOf(etcd)) {
       pods.push_back(&WithPath(kind, "/" + own, "/" + name));
     }
   }
@@ -570,7 +500,8 @@ std::string FindUnit(const NodeFiles& files, const NodeKind& kind) {
 std::string FindHome(const NodeFiles& files, const NodeKind& kind) {
   const Home& home = kind.home;
   if (home.usual.empty()) return {};
-  const std::string found = ToldProgram(files, kind).Find(home.flag, home.letter, home.variable);
+  const std::string found =
+      ProgramSettings(files, kind).Find(home.flag, home.letter, home.variable);
   const std::string directory = found.empty() ? found : NormalPath(found);
   return directory == home.usual ? "" : directory;
 }

@@ -15,6 +15,10 @@ struct Said {
   const NodeKind* kind = nullptr;  // where it is another one than was asked about
   bool stays_stopped = false;      // as in Layout
   bool is_started_first = false;   // a container's own files that are there only while it runs
+  // As in Layout.
+  std::string without_etcd;
+  std::vector<std::string> member_hosts;
+  std::string log_file;
 };
 Said ReadEtcd(const NodeFiles& files, const NodeKind& kind);
 

@@ -1,5 +1,8 @@
 #include "rescue/node/etcdctl.h"
 
+#include "rescue/base/command.h"
+#include "rescue/node/address.h"
+
 namespace rescue::node {
 namespace {
 
@@ -59,6 +62,11 @@ const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const 
 Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url) {
   Etcdctl etcdctl = kind.etcdctl;
   const bool is_unknown = etcdctl.program.empty();
+  if (!kind.compacts) {
+    const std::string host = Printable(HostOfUrl(client_url), 100);
+    const StandIn address[] = {{"ADDRESS", host}};
+    etcdctl.program = FillIn(etcdctl.program, address);
+  }
   if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
   if (is_unknown) {
     etcdctl.program = "etcdctl";

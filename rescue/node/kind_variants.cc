@@ -61,6 +61,9 @@ const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::stri
     for (std::string* const part : {&row.etcdctl.exec, &row.etcdctl.program, &row.etcdctl.tls}) {
       *part = FillIn(*part, words);
     }
+    for (auto& [flag, file] : row.tls) {
+      if (file.starts_with(usual)) file.replace(0, usual.size(), path);
+    }
   });
 }
 
@@ -84,6 +87,42 @@ const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl) {
                                       etcdctl.endpoint, etcdctl.tls, etcdctl.user,
                                       etcdctl.uses_member_url, etcdctl.has_endpoint_variable);
   return Keep(kind, "etcdctl", key, [&](Variant& variant) { variant.kind.etcdctl = etcdctl; });
+}
+
+const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
+                                std::string_view name_space) {
+  const std::pair<std::string_view, std::string> phrases[] = {
+      {"statefulset etcd", fmt::format("statefulset {}", name)},
+      {"statefulset/etcd", fmt::format("statefulset/{}", name)},
+      {"etcd-N", fmt::format("{}-N", name)},
+      {"kubectl ", name_space.empty() ? "kubectl " : fmt::format("kubectl -n {} ", name_space)}};
+  const auto adapt = [&](std::string text) {
+    for (const auto& [usual, own] : phrases) {
+      const std::size_t at = text.find(usual);
+      if (at != std::string::npos) text.replace(at, usual.size(), own);
+    }
+    return text;
+  };
+  return Keep(kind, "set", fmt::format("{}/{}", name_space, name), [&](Variant& variant) {
+    for (const auto column :
+         {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
+      variant.Set(column, adapt(std::string(kind.*column)));
+    }
+    for (Step& step : variant.kind.others) step.command = adapt(step.command);
+  });
+}
+
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid) {
+  return Keep(kind, "worker", pod_uid, [&](Variant& variant) {
+    const std::string containers =
+        "crictl ps -q --label " + ShellWord(fmt::format("io.kubernetes.pod.uid={}", pod_uid));
+    variant.kind.supervisor = Supervisor::kWorker;
+    variant.Set(&NodeKind::stop,
+                fmt::format("systemctl stop kubelet; crictl stop $({})", containers));
+    variant.Set(&NodeKind::is_stopped, containers + " prints nothing");
+    variant.kind.start_note = {};
+    variant.kind.start = "systemctl restart kubelet";
+  });
 }
 
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,

@@ -1,274 +1,11 @@
 #include "rescue/node/kinds.h"
 
 #include "rescue/base/step_list.h"
+#include "rescue/node/kind_families.h"
 
 namespace rescue::node {
+namespace table {
 namespace {
-
-constexpr std::string_view kPodManifest = "/etc/kubernetes/manifests/etcd.yaml";
-constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
-// After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
-constexpr std::string_view kPodIsStopped =
-    "crictl ps --name etcd lists no container, or 30 seconds have passed";
-constexpr std::string_view kBringEtcdctl = "install it from the etcd release of the same version";
-constexpr std::string_view kRecoverPlaybook =
-    "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
-
-// Where a volume's files are on the running node.
-// Constellation, image/base/mkosi.skeleton/etc/fstab: the state disk is /run/state.
-constexpr Place kStateDisk[] = {
-    {"/run/state", ""}, {"/var/run/state", ""}, {"/var", "var"}, {"/etc/kubernetes", "kubernetes"}};
-constexpr Place kRoot[] = {{"/", ""}};
-constexpr Place kKopsVolume[] = {{"/mnt/*", ""}};
-// Of the volume of a pod, which is the data directory itself, as kubelet mounts it.
-constexpr Place kNowhere[] = {{"/nowhere", ""}};
-
-// The forms of steps in the table. A command with a remark in it cannot be typed, so it is a sentence.
-Step Command(const char* command) { return {.command = command}; }
-Step Sentence(const char* sentence) { return {.sentence = sentence}; }
-Step Explained(const char* sentence, const char* command) { return {sentence, command}; }
-Step InLine(const char* sentence, const char* command) {
-  return {.sentence = sentence, .command = command, .is_one_line = true};
-}
-Step Placed(StepPlace place, Step step) {
-  step.place = std::move(place);
-  return step;
-}
-Step At(const char* place, Step step) { return Placed(StepPlace::Other(place), std::move(step)); }
-Step Here(Step step) { return Placed(StepPlace::Here(), std::move(step)); }
-Step Here(const char* command) { return Here(Command(command)); }
-Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
-Step There(const char* command) { return There(Command(command)); }
-
-// What several kinds have in common. `row` keeps what it says itself.
-NodeKind With(const NodeKind& family, NodeKind row) {
-  if (row.supervisor == Supervisor::kUnknown) row.supervisor = family.supervisor;
-  if (row.start.empty()) row.start_note = family.start_note;
-  if (row.renew.empty()) row.has_kubeadm_certificates = family.has_kubeadm_certificates;
-  if (row.hold_back.empty()) row.has_cluster_object = family.has_cluster_object;
-  if (row.manager.name.empty()) row.manager = family.manager;
-  if (row.etcdctl.program.empty()) {
-    row.etcdctl = family.etcdctl;
-    row.told = family.told;
-  }
-  for (const auto text :
-       {&NodeKind::data_directory, &NodeKind::manifest, &NodeKind::unit, &NodeKind::stop,
-        &NodeKind::stopped_manifests, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::undone_by,
-        &NodeKind::hold_back, &NodeKind::tombstone, &NodeKind::no_etcdctl, &NodeKind::name_file,
-        &NodeKind::sqlite, &NodeKind::annotation}) {
-    if ((row.*text).empty()) row.*text = family.*text;
-  }
-  for (const auto steps :
-       {&NodeKind::first_start, &NodeKind::restart, &NodeKind::renew, &NodeKind::others}) {
-    if ((row.*steps).empty()) row.*steps = family.*steps;
-  }
-  if (row.form == ManifestForm::kPod) row.form = family.form;
-  if (row.home.usual.empty()) row.home = family.home;
-  if (row.places.empty()) row.places = family.places;
-  if (row.program == "etcd") row.program = family.program;
-  return row;
-}
-
-// A static pod, as kubeadm makes it.
-NodeKind PodFamily() {
-  return {.data_directory = "/var/lib/etcd",
-          .manifest = kPodManifest,
-          .supervisor = Supervisor::kKubelet,
-          .stop = "mv /etc/kubernetes/manifests/etcd.yaml /root/",
-          .stopped_manifests = "/root",
-          .is_stopped = kPodIsStopped,
-          .start = "mv /root/etcd.yaml /etc/kubernetes/manifests/",
-          .restart = {Here("crictl stop $(crictl ps -q --name '^kube-')"),
-                      InLine("then on every node", "systemctl restart kubelet")},
-          .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
-          .has_kubeadm_certificates = true,
-          .etcdctl = {.exec = "crictl exec",
-                      .program = "$(crictl ps -q --name '^etcd$') etcdctl",
-                      .endpoint = "https://127.0.0.1:2379",
-                      .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
-                             "--cert=/etc/kubernetes/pki/etcd/server.crt "
-                             "--key=/etc/kubernetes/pki/etcd/server.key"},
-          .told = Told::kInContainer};
-}
-
-NodeKind UnitFamily() {
-  return {.data_directory = "/var/lib/etcd",
-          .form = ManifestForm::kVariables,
-          .unit = "etcd",
-          .supervisor = Supervisor::kSystemd,
-          .stop = "systemctl stop etcd",
-          .is_stopped = "systemctl is-active etcd prints inactive",
-          .start = "systemctl start etcd"};
-}
-
-NodeKind ClusterApiFamily() {
-  return {// A paused cluster deletes nothing yet.
-          .others = {At("in the management cluster",
-                        Sentence("kubectl -n NAMESPACE delete machine --wait=false, naming the "
-                                 "Machines of all lost nodes in one command")),
-                     InLine("then",
-                            "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER "
-                            "--type=merge -p '{\"spec\":{\"paused\":false}}'"),
-                     Sentence("Cluster API then creates new machines, one at a time")},
-          .manager = {.name = "Cluster API",
-                      .replace = {At("in the management cluster",
-                                     Command("kubectl -n NAMESPACE delete machine MACHINE"))}},
-          .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
-          .hold_back =
-              "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-              "'{\"spec\":{\"paused\":true}}'",
-          .has_cluster_object = true};
-}
-
-NodeKind RancherFamily() {
-  return {
-      .others =
-          {At("in the Rancher management cluster",
-              Sentence(
-                  "repeat the kubectl patch that paused the cluster, with paused set to false")),
-           At("in Rancher",
-              Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
-      .manager = {.name = "Rancher",
-                  .replace = {At(
-                      "in Rancher",
-                      Sentence("delete the machine of NODE; Rancher creates a new one"))}},
-      .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
-      .hold_back =
-          "kubectl -n fleet-default patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-          "'{\"spec\":{\"paused\":true}}'",
-      .has_cluster_object = true};
-}
-
-NodeKind K3sFamily() {
-  return {
-      .data_directory = "/var/lib/rancher/k3s/server/db/etcd",
-      .manifest = "/var/lib/rancher/k3s/server/db/etcd/config",
-      .form = ManifestForm::kYaml,
-      .unit = "k3s",
-      .home = {"/var/lib/rancher/k3s", "--data-dir", "-d", "K3S_DATA_DIR",
-               "/etc/rancher/k3s/config.yaml"},
-      .program = "k3s-server",
-      .supervisor = Supervisor::kSystemd,
-      .stop = "systemctl stop k3s",
-      .is_stopped = "systemctl is-active k3s prints inactive",
-      .start = "systemctl start k3s",
-      .first_start = {Heading("start K3s with the old cluster's token, which decrypts the "
-                              "certificates stored in the data"),
-                      At("in /etc/rancher/k3s/config.yaml",
-                         Sentence("set `token` to the content of /var/lib/rancher/k3s/server/token "
-                                  "on the old server")),
-                      Here("systemctl start k3s")},
-      .renew = {At("on each server", Command("systemctl restart k3s"))},
-      .others = {Here("k3s kubectl delete node NODE"),
-                 Here("cat /var/lib/rancher/k3s/server/token"),
-                 There("systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/"),
-                 There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
-                                "above and `server` to https://HERE:6443 (and take --server and "
-                                "--cluster-init out of the unit)")),
-                 There("systemctl start k3s")},
-      // It promotes and evicts learners, and checks the member's name at each start (pkg/etcd/etcd.go).
-      .manager = {.name = "K3s", .continues_with_others = true},
-      .etcdctl = {.program = "etcdctl",
-                  .tls = "--cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
-                         "--cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt "
-                         "--key=/var/lib/rancher/k3s/server/tls/etcd/client.key"},
-      .told = Told::kByRow,
-      .no_etcdctl = kBringEtcdctl,
-      .tombstone = "tombstone",
-      .name_file = "name",
-      .sqlite = "/var/lib/rancher/k3s/server/db/state.db",
-      .annotation = "k3s.io/node-args"};
-}
-
-NodeKind Rke2Family() {
-  return {
-      .data_directory = "/var/lib/rancher/rke2/server/db/etcd",
-      .manifest = "/var/lib/rancher/rke2/server/db/etcd/config",
-      .form = ManifestForm::kYaml,
-      .unit = "rke2-server",
-      .home = {"/var/lib/rancher/rke2", "--data-dir", "-d", "RKE2_DATA_DIR",
-               "/etc/rancher/rke2/config.yaml"},
-      .supervisor = Supervisor::kSystemd,
-      .stop = "systemctl stop rke2-server; rke2-killall.sh",
-      .is_stopped = "pgrep -x etcd prints nothing",
-      .start = "systemctl start rke2-server",
-      .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
-                              "certificates stored in the data"),
-                      At("in /etc/rancher/rke2/config.yaml",
-                         Sentence("set `token` to the content of "
-                                  "/var/lib/rancher/rke2/server/token on the old server")),
-                      Here("systemctl start rke2-server")},
-      .renew = {At("on each server", Command("systemctl restart rke2-server"))},
-      .others = {Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
-                      "delete node NODE"),
-                 Here("cat /var/lib/rancher/rke2/server/token"),
-                 There("systemctl stop rke2-server; rke2-killall.sh; mv "
-                       "/var/lib/rancher/rke2/server/db /root/"),
-                 There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
-                                "printed above and `server` to https://HERE:9345 (and take "
-                                "--server and --cluster-init out of the unit)")),
-                 There("systemctl start rke2-server")},
-      .manager = {.name = "RKE2", .continues_with_others = true},
-      .etcdctl = {.exec = "/var/lib/rancher/rke2/bin/crictl -c "
-                          "/var/lib/rancher/rke2/agent/etc/crictl.yaml exec",
-                  .program =
-                      "$(/var/lib/rancher/rke2/bin/crictl -c "
-                      "/var/lib/rancher/rke2/agent/etc/crictl.yaml ps -q --name '^etcd$') etcdctl",
-                  .tls = "--cacert=/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt "
-                         "--cert=/var/lib/rancher/rke2/server/tls/etcd/server-client.crt "
-                         "--key=/var/lib/rancher/rke2/server/tls/etcd/server-client.key"},
-      .told = Told::kByRow,
-      .tombstone = "tombstone",
-      .name_file = "name",
-      .annotation = "rke2.io/node-args"};
-}
-
-// etcd in a StatefulSet. Scaling starts number 0, whichever the survivor is.
-NodeKind SetFamily() {
-  return {.supervisor = Supervisor::kStatefulSet,
-          .stop = "kubectl scale statefulset etcd --replicas=0",
-          .is_stopped = "kubectl get pods lists no etcd-N",
-          .start_note = "run only the survivor's pod (ordinal N)",
-          .start =
-              "kubectl patch statefulset etcd --type=merge -p "
-              "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-          .others = {Command("kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL"),
-                     Command("kubectl delete pvc data-NAME"),
-                     Sentence("then patch `replicas` and `ordinals.start` again so that the new "
-                              "member's pod also runs, with --initial-cluster-state=existing")},
-          .places = kRoot};
-}
-
-// Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.
-NodeKind KopsFamily() {
-  return {.name = "kops",
-          .data_directory = "/mnt/*/data/*",
-          .signs = {"/mnt/*/state"},
-          .supervisor = Supervisor::kKubelet,
-          .stop = "mv /etc/kubernetes/manifests/etcd-*.manifest /root/",
-          .stopped_manifests = "/root",
-          .is_stopped = "pgrep -x etcd prints nothing",
-          .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
-          .others = {There(
-              Sentence("start the machine with new, empty etcd volumes; it joins automatically"))},
-          .manager = {.name = "the etcd-manager of kOps",
-                      .replace = {At("in the cloud",
-                                     Sentence("replace this machine and its etcd volumes with "
-                                              "empty ones; the new machine joins automatically"))}},
-          .undone_by =
-              "if the volumes of an old control plane node are attached again, that node can "
-              "revert the "
-              "rescue: first delete the etcd volumes of all lost nodes in the cloud",
-          .etcdctl = {.program = "etcdctl",
-                      .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
-                             "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
-                             "--key=/srv/kubernetes/kube-apiserver/etcd-client.key",
-                      .uses_member_url = true},
-          .told = Told::kByRow,
-          .no_etcdctl = kBringEtcdctl,
-          .places = kKopsVolume,
-          .names_current = "/mnt/*/state"};
-}
 
 // The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
 std::vector<NodeKind> MakeKinds() {
@@ -318,18 +55,22 @@ std::vector<NodeKind> MakeKinds() {
        .stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
        .is_stopped = "the node is down",
        .start_note = "nothing to do; Talos starts etcd automatically",
-       .others = {Command("talosctl -n NAME reset --graceful=false --reboot "
+       .others = {Command("talosctl -n ADDRESS reset --graceful=false --reboot "
                           "--system-labels-to-wipe EPHEMERAL"),
                   Sentence("if etcd has its own volume (Talos 1.14 and later), use ETCD instead of "
                            "EPHEMERAL")},
        .manager = {.name = "Talos",
-                   .replace = {Command("talosctl -n HEALTHY etcd members"),
-                               InLine("with this member's ID",
-                                      "talosctl -n HEALTHY etcd remove-member ID")},
+                   .replace = {InLine("if talosctl etcd members still lists it",
+                                      "talosctl -n HERE etcd remove-member MEMBER-ID")},
                    .continues_with_others = true},
-       .etcdctl = {.program = "talosctl etcd"},
+       .etcdctl = {.program = "talosctl -n ADDRESS etcd"},
        .told = Told::kByRow,
-       .compacts = false},
+       .compacts = false,
+       .without_etcd = {.worker = "/var/system/overlays", .server = "/system/secrets/etcd"},
+       .tls = TlsIn("/system/secrets/etcd", {"ca", "server"}, {"ca", "peer"}),
+       .log = {.format = LogFormat::kBuffered, .file = "/var/log/etcd.log"},
+       .edited_in = "the machine configuration (talosctl edit machineconfig)",
+       .launcher = "talosctl -n ADDRESS debug IMAGE --args /etcd-rescue"},
       {.name = "openshift-two-nodes",
        .data_directory = "/var/lib/etcd",
        .signs = {"/var/lib/pacemaker/cib/cib.xml podman-etcd"},
@@ -369,7 +110,9 @@ std::vector<NodeKind> MakeKinds() {
        .etcdctl = {.exec = "crictl exec",
                    .program = "$(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl",
                    .endpoint = "https://localhost:2379"},
-       .told = Told::kByRow},
+       .told = Told::kByRow,
+       .members = {.variable = "ALL_ETCD_ENDPOINTS"},
+       .edited_in = "the etcd operator's configuration (oc edit etcd cluster)"},
       With(UnitFamily(), {.name = "kubespray",
                           .signs = {"/etc/etcd.env"},
                           .manifest = "/etc/etcd.env",
@@ -516,47 +259,48 @@ std::vector<NodeKind> MakeKinds() {
             .is_stopped = "rc-service k3s status prints stopped",
             .start = "rc-service k3s start",
             .renew = {At("on each server", Command("rc-service k3s restart"))},
-            .others = {Here("k3s kubectl delete node NODE"),
-                       Here("cat /var/lib/rancher/k3s/server/token"),
-                       There("rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/"),
-                       There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
-                                      "printed above and `server` to https://HERE:6443 (and take "
-                                      "--server and --cluster-init out of /etc/init.d/k3s)")),
-                       There("rc-service k3s start")}}),
+            .others =
+                {Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 Here("cat /var/lib/rancher/k3s/server/token"),
+                 There(
+                     "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
+                 There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
+                                "printed above and `server` to https://HERE:6443 (and take "
+                                "--server and --cluster-init out of /etc/init.d/k3s)")),
+                 There("rc-service k3s start")}}),
       With(K3sFamily(), {.name = "k3s"}),
       With(Rke2Family(),
            With(RancherFamily(), {.name = "rancher-rke2",
                                   .signs = {"/etc/rancher/rke2/config.yaml.d/50-rancher.yaml"}})),
       With(Rke2Family(), {.name = "rke2"}),
-      {.name = "k0s",
-       .data_directory = "/var/lib/k0s/etcd",
-       .manifest = "/etc/k0s/k0s.yaml",
-       .form = ManifestForm::kK0s,
-       .unit = "k0scontroller",
-       .home = {"/var/lib/k0s", "--data-dir", "", "", ""},
-       .supervisor = Supervisor::kSystemd,
-       .stop = "systemctl stop k0scontroller",
-       .is_stopped = "systemctl is-active k0scontroller prints inactive",
-       .start = "systemctl start k0scontroller",
-       .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
-       .others = {There("k0s stop; k0s reset"), Here("k0s token create --role=controller"),
-                  There(Sentence("save the printed token in a file named token, and check that "
-                                 "port 2380 of HERE is reachable (before k0s 1.35.5 a new member "
-                                 "votes at once, so writes fail until it is running)")),
-                  There(Sentence("k0s install controller --token-file token, with its previous "
-                                 "flags (such as --enable-worker); k0s start"))},
-       .manager = {.name = "k0s",
-                   .replace = {Here(Sentence(
-                       "k0s etcd leave --peer-address ADDRESS, with this node's address"))},
-                   .continues_with_others = true},
-       .etcdctl =
-           {.program = "etcdctl",
-            .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "
-                   "--key=/var/lib/k0s/pki/etcd/server.key"},
-       .told = Told::kByRow,
+      // Alpine.
+      With(K0sFamily(),
+           {.name = "k0s-openrc",
+            .signs = {"/etc/init.d/k0scontroller"},
+            .unit = "/etc/init.d/k0scontroller",
+            .supervisor = Supervisor::kOpenRc,
+            .stop = "k0s stop",
+            .is_stopped = "k0s status reports that k0s is not running",
+            .start = "k0s start",
+            .renew = {At("on each controller", Command("k0s stop; k0s start"))},
+            .log = {.format = LogFormat::kShared, .file = "/var/log/k0scontroller.err"}}),
+      With(K0sFamily(), {.name = "k0s"}),
+      // Only without the add-on ha-cluster, which replaces etcd with dqlite. It has one member.
+      {.name = "microk8s",
+       .data_directory = "/var/snap/microk8s/common/var/run/etcd",
+       .others_signs = {"/var/snap/microk8s/current/var/lock/no-etcd"},
+       .manifest = "/var/snap/microk8s/current/args/etcd",
+       .form = ManifestForm::kArguments,
+       .supervisor = Supervisor::kSnap,
+       .stop = "snap stop microk8s.daemon-etcd",
+       .is_stopped = "snap services microk8s.daemon-etcd shows inactive",
+       .start = "snap start microk8s.daemon-etcd",
+       .restart = {Here("snap restart microk8s")},
+       .renew = {Command("microk8s refresh-certs --cert server.crt")},
        .no_etcdctl = kBringEtcdctl,
-       .sqlite = "/var/lib/k0s/db/state.db",
-       .annotation = "k0sproject.io/"},
+       .log = {.journal = "snap.microk8s.daemon-etcd"},
+       .variables = {{"SNAP_COMMON", "/var/snap/microk8s/common"},
+                     {"SNAP_DATA", "/var/snap/microk8s/current"}}},
       {.name = "canonical-kubernetes",
        .data_directory = "/var/snap/k8s/common/var/lib/etcd/data",
        .manifest = "/var/snap/k8s/common/args/etcd",
@@ -588,7 +332,8 @@ std::vector<NodeKind> MakeKinds() {
                    .tls = "--cacert=/var/snap/k8s/common/var/lib/etcd/ca.crt "
                           "--cert=/var/snap/k8s/common/var/lib/etcd/server.crt "
                           "--key=/var/snap/k8s/common/var/lib/etcd/server.key"},
-       .no_etcdctl = kBringEtcdctl},
+       .no_etcdctl = kBringEtcdctl,
+       .log = {.journal = "snap.k8s.etcd"}},
       // A new unit joins at the address of Juju's leader: this one, once the others are gone.
       {.name = "charmed-kubernetes",
        .data_directory = "/var/snap/etcd/current",
@@ -614,7 +359,8 @@ std::vector<NodeKind> MakeKinds() {
            {.program = "etcd.etcdctl",
             .tls = "--cacert=/var/snap/etcd/common/ca.crt --cert=/var/snap/etcd/common/client.crt "
                    "--key=/var/snap/etcd/common/client.key"},
-       .told = Told::kByRow},
+       .told = Told::kByRow,
+       .log = {.journal = "snap.etcd.etcd"}},
       KopsFamily(),
       With(KopsFamily(), {.name = "kops",
                           .data_directory = "/mnt/disks/*/data/*",
@@ -663,18 +409,24 @@ std::vector<NodeKind> MakeKinds() {
                           "directory to the volume of pod 0, and run etcd-rescue apply DIR "
                           "--peer-url=URL there, with the peer URL of pod 0",
             .start = "kubectl scale statefulset etcd --replicas=1",
-            .others = {Sentence("kubectl delete pvc data-NAME, then scale to 2, wait, and scale to "
-                                "3; each pod joins automatically")},
+            // With the state `new`, the script waits for all pods and founds a second cluster.
+            .others = {Explained("make pods with empty volumes join (Helm: initialClusterState)",
+                                 "kubectl set env statefulset/etcd "
+                                 "ETCD_INITIAL_CLUSTER_STATE=existing"),
+                       Command("kubectl delete pvc data-NAME"),
+                       Sentence("scale up by one pod (if NAME exists, delete it instead), and wait "
+                                "until it has joined")},
             .undone_by =
                 "if disaster recovery is enabled, the chart's start script deletes the data "
                 "directory when no other member responds",
-            .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no"}),
+            .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no",
+            .service_suffix = "-headless"}),
       With(SetFamily(),
            {.name = "statefulset",
             .data_directory = "/data",
             .others = {Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md"),
-                       Sentence("Bitnami's chart: pod 0 must start first; the others join with "
-                                "empty volumes as you scale up by one pod at a time")},
+                       Sentence("Bitnami's chart: start pod 0, set initialClusterState=existing, "
+                                "and scale up by one pod with an empty volume at a time")},
             .undone_by = "the HyperShift operator reverts changes to the number of replicas",
             .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
                          "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}),
@@ -713,7 +465,7 @@ std::vector<NodeKind> MakeKinds() {
                       Sentence("k3k's controller then starts the pods, and they join the cluster")},
            .manager = {.name = "K3s",
                        .replace = {At("in the virtual cluster",
-                                      Command("kubectl delete node NODE")),
+                                      Command("kubectl delete node NODE --ignore-not-found")),
                                    Sentence("then: delete this pod and its volume; the new pod "
                                             "joins automatically")}},
            .undone_by = "k3k's controller reverts changes to the StatefulSet",
@@ -733,9 +485,10 @@ std::vector<NodeKind> MakeKinds() {
 }
 
 }  // namespace
+}  // namespace table
 
 std::span<const NodeKind> NodeKinds() {
-  static const std::vector<NodeKind> kKinds = MakeKinds();
+  static const std::vector<NodeKind> kKinds = table::MakeKinds();
   return kKinds;
 }
 

@@ -36,6 +36,7 @@ enum class Supervisor {
   kSnap,
   kContainer,    // Docker or Podman
   kStatefulSet,  // `stop` and `start` scale it, and so affect every member
+  kWorker,       // a StatefulSet's pod, seen from its node: the commands affect only that pod
   kPacemaker,
   kTalos,  // it has no command that stops etcd, so `stop` is a sentence
 };
@@ -68,6 +69,34 @@ struct Home {
   std::string_view letter;    // the same in short
   std::string_view variable;  // of its environment
   std::string_view settings;  // YAML; NAME.d/*.yaml count after it
+};
+
+// How to tell that a node of this kind is not meant to run etcd.
+struct WithoutEtcd {
+  std::array<std::string_view, 2> settings = {};  // one of these options of its program is set
+  std::string_view worker = {};                   // or this path exists,
+  std::string_view server = {};                   // this one does not, and `unit` is not enabled
+};
+
+// Where other members are named outside the data directory, by URLs or addresses of their nodes.
+struct MemberSource {
+  std::string_view flag = {};  // of the distribution's program, also in its settings
+  std::string_view letter = {};
+  std::string_view variable = {};  // of that program, or in Manifest::addresses
+};
+
+enum class LogFormat {
+  kEtcd,      // only etcd's lines, possibly with the prefix of a journal or a container runtime
+  kShared,    // among the lines of other components, or quoted in the supervisor's own
+  kBuffered,  // as kEtcd, but the last lines may be up to 15 seconds late
+};
+
+// Where etcd's log is, unless its flags, its unit or its container runtime say so.
+struct LogSource {
+  LogFormat format = LogFormat::kEtcd;
+  std::string_view file = {};
+  std::string_view flag = {};     // of the distribution's program, which names another file
+  std::string_view journal = {};  // a systemd unit, if that is not NodeKind::unit
 };
 
 // Paths are those of the running node; '*' stands for any one name in them. `stop`, `start` and
@@ -122,7 +151,7 @@ struct NodeKind {
   Etcdctl etcdctl = {};
   Told told = Told::kOnHost;
   std::string_view no_etcdctl = {};  // how it comes to a node that has none
-  bool compacts = true;              // it can compact, too
+  bool compacts = true;  // false for talosctl, which has other verbs; ADDRESS stands for its node
   // Of a volume that is no root file system: where it is mounted.
   std::span<const Place> places = {};
   bool checks_disk = false;  // the node looks at the disk before it uses it (report/boot_safety.h)
@@ -137,6 +166,26 @@ struct NodeKind {
   std::string_view sqlite = {};
   // What only its Node objects say.
   std::string_view annotation = {};
+
+  WithoutEtcd without_etcd = {};
+  MemberSource members = {};
+  // The certificates that etcd gets, by its flags, if no file on the node names them.
+  std::map<std::string, std::string> tls = {};
+  LogSource log = {};
+  // Variables that `manifest` may use, with their values.
+  std::map<std::string, std::string> variables = {};
+  // Set if etcd's flags are generated at each start: where the operator changes them.
+  std::string_view edited_in = {};
+  // etcd listens on the node's current address, and Kubernetes starts only if the member list has it.
+  bool checks_own_address = false;
+  // Set if the distribution reads keys from the database file before it starts etcd, which therefore
+  // cannot be left to replay them from the WAL.
+  std::string_view keys_read_first = {};
+  // Runs this program on a node without a shell. ADDRESS stands for the node's address, and the
+  // arguments follow, separated by commas.
+  std::string_view launcher = {};
+  // For a chart: how the name of its headless service ends.
+  std::string_view service_suffix = {};
 };
 
 // The last one is for everything that is not known.
@@ -150,6 +199,14 @@ const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::stri
 const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
 // The same with all that etcdctl has to be told.
 const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl);
+
+// The same for the StatefulSet `name`. Both names must be DNS labels; the namespace may be empty.
+const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
+                                std::string_view name_space);
+
+// The same for one pod of a StatefulSet, on the node that runs it. Scaling or deleting the pod would
+// unmount its volume, so etcd is stopped and started through kubelet.
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid);
 
 // The same with other commands that stop and start etcd.
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,

@@ -1,5 +1,6 @@
 #include "rescue/node/layout.h"
 
+#include "rescue/node/address.h"
 #include "rescue/node/etcd_start.h"
 #include "rescue/node/etcdctl.h"
 #include "rescue/node/moved_manifest.h"
@@ -42,6 +43,11 @@ bool HasOneOf(const NodeFiles& files, std::span<const std::string_view> signs) {
     return blank == sign.size() ? files.Find(path).has_value()
                                 : files.Text(path).value_or("").contains(sign.substr(blank + 1));
   });
+}
+
+bool IsEnabled(const NodeFiles& files, std::string_view unit) {
+  return std::ranges::contains(files.Names("/etc/systemd/system/multi-user.target.wants"),
+                               fmt::format("{}.service", unit));
 }
 
 // A part of a view as a whole one: a node's volume that is mounted on this machine.
@@ -291,6 +297,20 @@ class Search {
     layout.stays_stopped = found.stays_stopped;
     const auto sqlite = kind.sqlite.empty() ? std::nullopt : files.Find(kind.sqlite);
     if (sqlite) layout.sqlite = files.Shown(*sqlite);
+    layout.member_hosts = found.member_hosts;
+    layout.log_file = found.log_file;
+    layout.without_etcd = found.without_etcd;
+    // A disk may lack what a running node has.
+    const WithoutEtcd& signs = kind.without_etcd;
+    if (above_ && !signs.worker.empty() && files.Find(signs.worker) && !files.Find(signs.server) &&
+        !IsEnabled(files, kind.unit)) {
+      layout.without_etcd = fmt::format("it is a worker node, without {}", signs.server);
+    }
+    for (const auto& [flag, file] : kind.tls) {
+      const auto place = files.Find(file);
+      if (place) layout.tls[flag] = *place;
+      if (place && layout.etcd) layout.etcd->tls.try_emplace(flag, file);
+    }
     if (!found.manifest) return layout;
     layout.kind = &WithArguments(kind, *found.manifest);
     if (found.manifest->mounts.empty() && found.manifest->program.starts_with('/')) {
@@ -499,6 +519,7 @@ Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
     }
     if (search.elsewhere) elsewhere = std::move(search.elsewhere);
   }
+  if (found.empty()) std::ranges::for_each(FindPodDataDirectories(root), add);
   if (found.empty() && elsewhere) return Fail(*std::move(elsewhere));
   return found;
 }
@@ -519,6 +540,20 @@ std::optional<Layout> FindPlaceForData(const FileView& root) {
     if (search.awaited) return std::move(search.awaited);
   }
   return std::nullopt;
+}
+
+std::vector<std::string> FindEmptiedDirectories(const FileView& root) {
+  std::vector<std::string> found;
+  for (const std::string_view above : {std::string_view(), kHost}) {
+    for (const Layout& layout : Search(root, std::string(above)).empty) {
+      const NodeKind& kind = *layout.kind;
+      const NodeFiles files(root, kind, std::string(above));
+      const bool is_on = IsStaticPod(kind) ? !layout.stays_stopped : IsEnabled(files, kind.unit);
+      const std::string path = "/" + layout.data_directory;
+      if (is_on && layout.etcd && !std::ranges::contains(found, path)) found.push_back(path);
+    }
+  }
+  return found;
 }
 
 namespace {
@@ -580,21 +615,36 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     }
     break;
   }
+  layout.pod = PodOfDirectory(root, path);
+  if (layout.pod && layout.kind->data_directory.empty())
+    layout.kind = &KindOf("statefulset-volume");
   const auto runs = std::ranges::find(running, path, &Running::data_directory);
   if (runs == running.end() && layout.kind->data_directory.empty() && layout.covered_by.empty()) {
     if (auto mounted = LayoutOnMounted(root, path)) return *std::move(mounted);
     if (!unread.unread.empty()) return unread;
   }
   if (runs != running.end()) {
-    layout.etcd = runs->manifest;
+    const std::optional<Manifest> configured = std::exchange(layout.etcd, runs->manifest);
+    // The quota is changed in the file that sets it. Setting it a second time would stop etcd.
+    const std::string quota = "quota-backend-bytes";
+    if (configured && configured->where.contains(quota) &&
+        configured->quota_backend_bytes == runs->manifest.quota_backend_bytes) {
+      layout.etcd->where[quota] = configured->where.at(quota);
+    }
     layout.log_named = runs->manifest.wal_dir;
     layout.log_directory = runs->log_directory;
     layout.tls = runs->tls;
+    if (layout.kind->checks_own_address) AdvertiseListenAddress(*layout.etcd);
     layout.kind = &WithArguments(*layout.kind, runs->manifest, runs->tls);
     layout.instead.clear();
     layout.covered_by.clear();
-  } else if (!running.empty() && !is_said && !layout.kind->data_directory.empty()) {
-    layout.instead = running.front().data_directory;
+  } else if (!is_said && !layout.pod && !layout.kind->data_directory.empty()) {
+    // An etcd on another port, or in a pod of its own, runs beside this one and not in its place.
+    const auto rival = std::ranges::find_if(running, [&](const Running& other) {
+      return (!layout.etcd || PeerPortOf(other.manifest) == PeerPortOf(*layout.etcd)) &&
+             !PodOfDirectory(root, other.data_directory);
+    });
+    if (rival != running.end()) layout.instead = rival->data_directory;
   }
   NoticeMovedManifest(root, path.starts_with(fmt::format("{}/", kHost)) ? kHost : "",
                       runs == running.end() ? 0 : runs->process, layout);

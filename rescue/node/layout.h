@@ -9,6 +9,7 @@
 #include "rescue/node/kinds.h"
 #include "rescue/node/manifest.h"
 #include "rescue/node/node_files.h"
+#include "rescue/node/pods.h"
 
 namespace rescue::node {
 
@@ -30,9 +31,13 @@ struct Layout {
   std::string moved_manifest;
   // The node's etcd uses this data directory, and not the one that was asked for.
   std::string instead;
-  std::string covered_by;           // what the node mounts over it: "LABEL=etcd"
-  std::string sqlite;               // NodeKind::sqlite, where that is there; for people
-  std::vector<std::string> others;  // further data directories, each of an etcd of its own
+  std::string covered_by;                 // what the node mounts over it: "LABEL=etcd"
+  std::string sqlite;                     // NodeKind::sqlite, where that is there; for people
+  std::optional<EtcdPod> pod;             // whose volume has the data directory
+  std::string without_etcd;               // why this node is not meant to run etcd; empty if it is
+  std::vector<std::string> member_hosts;  // of other members, from NodeKind::members
+  std::string log_file;                   // on the node, from LogSource::flag
+  std::vector<std::string> others;        // further data directories, each of an etcd of its own
   // One line each for the operator; first what every plan has to say: what could not be read, or not
   // as it stands there, and what would undo a rescue.
   std::vector<std::string> unread;
@@ -76,6 +81,9 @@ std::vector<std::string> FindCopies(const FileView& root);
 // Where a machine without data will have them: of the kind of node that is installed there. Nothing
 // when none is.
 std::optional<Layout> FindPlaceForData(const FileView& root);
+// Returns the data directories that are empty or missing, although a service or a static pod that
+// is switched on names them.
+std::vector<std::string> FindEmptiedDirectories(const FileView& root);
 // What is known of one of them, or of any other directory there.
 Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
                        std::span<const Running> running = {});

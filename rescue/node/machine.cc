@@ -183,7 +183,11 @@ std::string PathHere(pid_t process, std::string path) {
   if (top == nullptr) return {};
   const std::string on_device =
       NormalPath(fmt::format("{}/{}", top->root, *After(path, top->target)));
-  for (const MountEntry& mount : MountsIn("/proc/self/mountinfo")) {
+  // A pod's volume is mounted twice, and only its place below the pod tells whose it is.
+  auto mounts = MountsIn("/proc/self/mountinfo");
+  std::ranges::stable_partition(
+      mounts, [](const MountEntry& mount) { return mount.target.contains("/kubelet/pods/"); });
+  for (const MountEntry& mount : mounts) {
     const auto rest = mount.device == top->device ? After(on_device, mount.root) : std::nullopt;
     if (!rest) continue;
     std::string here = NormalPath(fmt::format("{}/{}", mount.target, *rest));
@@ -234,6 +238,29 @@ Manifest ArgumentsOf(pid_t process) {
 bool IsProxy(pid_t process) {
   const auto command = ReadWords(fmt::format("/proc/{}/cmdline", process));
   return command.size() > 1 && (command[1] == "grpc-proxy" || command[1] == "gateway");
+}
+
+// A pod's cgroup has its UID, with underscores for dashes if systemd manages the cgroups.
+pid_t SandboxOf(const EtcdPod& pod) {
+  std::string for_systemd = "pod" + pod.uid;
+  std::ranges::replace(for_systemd, '-', '_');
+  std::optional<std::pair<std::uint64_t, pid_t>> oldest;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator("/proc", error)) {
+    const std::string name = entry.path().filename();
+    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    const std::string groups = ReadText(entry.path() / "cgroup");
+    if (!groups.contains("pod" + pod.uid) && !groups.contains(for_systemd)) continue;
+    // After the name in parentheses, the start time is field 20 (proc_pid_stat(5)).
+    const std::string status = ReadText(entry.path() / "stat");
+    const auto fields = WordsOf(status.substr(status.rfind(')') + 1));
+    // CRI-O's monitor is in the pod's cgroup, but in the node's network.
+    if (fields.size() < 20 || status.contains("(conmon)")) continue;
+    const std::pair found(std::uint64_t{std::strtoull(fields[19].c_str(), nullptr, 10)},
+                          static_cast<pid_t>(std::stol(name)));
+    oldest = std::min(oldest.value_or(found), found);
+  }
+  return oldest ? oldest->second : 0;
 }
 
 std::vector<Running> RunningEtcds() {

@@ -24,6 +24,9 @@ bool IsProxy(pid_t process);
 // Those whose files can be seen from here.
 std::vector<Running> RunningEtcds();
 
+// Returns the oldest process of a pod, which is its sandbox and outlives its containers, or 0.
+pid_t SandboxOf(const EtcdPod& pod);
+
 // A path as a process sees it, for this one to open.
 std::string SeenBy(pid_t process, const std::string& path);
 

@@ -343,6 +343,16 @@ Settings ReadK0s(const YAML::Node& config, std::string_view path) {
   return settings;
 }
 
+void TakeK0sCluster(const YAML::Node& config, Manifest& manifest) {
+  const YAML::Node storage = Field(Field(config, "spec"), "storage");
+  if (Text(Field(storage, "type")) == "kine") manifest.other_datastore = "storage type kine";
+  if (!Texts(Field(Field(Field(storage, "etcd"), "externalCluster"), "endpoints")).empty()) {
+    manifest.other_datastore = "externalCluster";
+  }
+  const std::string address = Text(Field(Field(Field(config, "spec"), "api"), "externalAddress"));
+  if (!address.empty()) manifest.addresses["externalAddress"] = address;
+}
+
 // Of several documents the one that starts etcd; the others' faults do not count.
 Result<Manifest> FromYaml(const std::string& text, std::string_view path, ManifestForm form) {
   std::optional<Result<Manifest>> first_fault;
@@ -362,6 +372,7 @@ Result<Manifest> FromYaml(const std::string& text, std::string_view path, Manife
       manifest.flags.push_back(fmt::format("--{}={}", name, setting.value));
     }
     TakeValues(manifest, settings);
+    if (form == ManifestForm::kK0s) TakeK0sCluster(document, manifest);
     return manifest;
   }
   return first_fault ? *std::move(first_fault) : Damaged(path, "it is empty");
@@ -453,11 +464,12 @@ std::vector<Mount> MountsOf(const std::vector<std::string>& command) {
   return mounts;
 }
 
-Result<Manifest> ParseText(const std::string& text, std::string_view path, ManifestForm form) {
+Result<Manifest> ParseText(const std::string& text, std::string_view path, ManifestForm form,
+                           const Variables& variables) {
   if (form == ManifestForm::kVariables) return ManifestOf({}, ReadVariableLines(text), path);
   if (form == ManifestForm::kArguments) {
     std::vector<std::string> command = {"etcd"};
-    for (const auto& line : SplitCommands(text, {})) {
+    for (const auto& line : SplitCommands(text, variables)) {
       std::ranges::copy(line, std::back_inserter(command));
     }
     return ManifestOf(command, {}, path);
@@ -506,6 +518,9 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
   const auto [inner, variables] = WithoutShell(command, environment);
   Manifest manifest;
   manifest.mounts = MountsOf(inner);
+  for (const auto& [name, value] : variables) {
+    if (name.ends_with("_ENDPOINTS")) manifest.addresses[name] = value;
+  }
   Settings settings;
   TakeVariables(variables, place, settings);
   TakeVariables(
@@ -525,7 +540,8 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
   return manifest;
 }
 
-Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, ManifestForm form) {
+Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, ManifestForm form,
+                               const Variables& variables) {
   if (bytes.size() > kMaxManifestBytes) return Damaged(path, "it is larger than 1 MiB");
   std::string text = PlainText(bytes);
   if (Trimmed(text).empty()) return Damaged(path, "it is empty");
@@ -535,7 +551,7 @@ Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, Ma
       document && document->is_object()) {
     text = document->dump(2, ' ', false, nlohmann::json::error_handler_t::replace);
   }
-  auto manifest = ParseText(text, path, form);
+  auto manifest = ParseText(text, path, form, variables);
   if (const std::size_t line = manifest ? LineNotInUtf8(text) : 0; line != 0) {
     manifest->notes.push_back(
         fmt::format("line {} is not valid UTF-8: save the file as UTF-8", line));
@@ -560,11 +576,11 @@ Variables ReadVariableLines(std::string_view text) {
 }
 
 Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
-                              std::string_view shown) {
+                              std::string_view shown, const Variables& variables) {
   const auto bytes = ReadWhole(volume, path, kMaxManifestBytes);
   if (!bytes && bytes.error().code == "too-large") return Damaged(shown, "it is larger than 1 MiB");
   if (!bytes) return Fail(bytes.error());
-  return ParseManifest(AsText(*bytes), shown, form);
+  return ParseManifest(AsText(*bytes), shown, form, variables);
 }
 
 std::optional<std::string> HostPath(const Manifest& manifest, std::string_view container_path) {

@@ -53,6 +53,9 @@ struct Manifest {
   std::string config_file;     // --config-file: etcd then ignores all other flags
   bool shell_command = false;  // started in a way that hides its flags
   std::vector<Mount> mounts;
+  // Settings that name other nodes, for NodeKind::members: "ALL_ETCD_ENDPOINTS".
+  Variables addresses;
+  std::string other_datastore;  // the setting by which the distribution does not start etcd
 
   std::map<std::string, Origin> where;  // by flag, such as "data-dir"
   std::vector<std::string> notes;  // one line each: what is there and could not be taken as it is
@@ -65,12 +68,13 @@ inline constexpr std::uint64_t kMaxManifestBytes = std::uint64_t{1} << 20;
 // Errors: "not-found" when there is none; "manifest-damaged" (kDataDamaged) for anything that is
 // not a pod with an etcd container, is larger than kMaxManifestBytes, also once its aliases stand
 // for what they mean, or nests deeper than a manifest can; the message names the line.
-// `shown` is the path as messages have it.
+// `shown` is the path as messages have it. `variables` are those of NodeKind::variables.
 Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
-                              std::string_view shown);
+                              std::string_view shown, const Variables& variables = {});
 // The same from text; `path` is used in messages only.
 Result<Manifest> ParseManifest(std::string_view text, std::string_view path,
-                               ManifestForm form = ManifestForm::kPod);
+                               ManifestForm form = ManifestForm::kPod,
+                               const Variables& variables = {});
 
 // What a command starts: the program first, then its arguments, and its environment. `place` is
 // what has them, for Manifest::where.

@@ -1,9 +1,9 @@
 #include "rescue/observe/commands.h"
 
+#include "rescue/base/command.h"
 #include "rescue/causes/cures.h"
 #include "rescue/datadir/full_disk.h"
 #include "rescue/live/peer_probe.h"
-#include "rescue/node/etcdctl.h"
 #include "rescue/node/machine.h"
 #include "rescue/report/etcdctl_steps.h"
 #include "rescue/report/replace_member.h"
@@ -12,10 +12,35 @@
 namespace rescue::observe {
 namespace {
 
-std::string EtcdctlAt(const node::NodeKind& kind, const raftlog::Member& member) {
-  // Talos has its own client, with other verbs.
-  if (!kind.compacts) return "etcdctl";
-  return node::EtcdctlFor(kind, member.client_urls.empty() ? "" : member.client_urls.front());
+std::string OptionsOf(const datadir::ClusterAccess& access) {
+  std::vector<std::string> words;
+  const auto add = [&](std::string_view option, const std::string& value) {
+    if (!value.empty()) words.push_back(fmt::format("{}={}", option, ShellWord(value)));
+  };
+  add("--endpoints", fmt::format("{}", fmt::join(access.endpoints, ",")));
+  add("--cacert", access.tls.cacert);
+  add("--cert", access.tls.cert);
+  add("--key", access.tls.key);
+  if (access.tls.insecure_skip_tls_verify) words.emplace_back("--insecure-skip-tls-verify");
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+// Returns the arguments of a rejoin that finds what this run has found.
+std::string RejoinArguments(const datadir::Target& target, const raftlog::Member& self) {
+  std::string words = target.words_without_journal;
+  const bool is_name_known =
+      self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
+  if (!is_name_known && !self.name.empty())
+    words += " --name=" + ShellWord(Printable(self.name, 100));
+  const std::string access = OptionsOf(target.access);
+  return access.empty() ? words : fmt::format("{} {}", words, access);
+}
+
+std::string LauncherOf(const datadir::Target& target, const raftlog::Member& self) {
+  if (live::IsCopy(target)) return {};
+  const std::string host = report::HostOf(self);
+  const StandIn address[] = {{"ADDRESS", host}};
+  return FillIn(target.places.kind->launcher, address);
 }
 
 void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
@@ -25,7 +50,11 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
                                         : report::StartStep(kind, datadir::StartsPod(target), name);
   const bool is_stopped_for_good =
       target.node && target.node->layout.stays_stopped && !observed.process.is_running;
-  if (!is_stopped_for_good && !live::IsCopy(target)) commands.stop = report::StopStep(kind);
+  // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
+  const bool is_left_crashing =
+      kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
+  if (!is_stopped_for_good && !is_left_crashing && !live::IsCopy(target))
+    commands.stop = report::StopStep(kind);
   // The commands for a StatefulSet scale all of it, which would stop the other members.
   const bool may_have_running_members =
       std::ranges::any_of(observed.others, [](const causes::MemberState& other) {
@@ -41,6 +70,12 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
       commands.stop = causes::Say("keep etcd from running in this member's pod", Action::kStop);
     }
   }
+  if (observed.process.overdue) {
+    commands.start = {{.sentence = "start etcd by restarting kubelet",
+                       .command = "systemctl restart kubelet",
+                       .action = Action::kStart,
+                       .is_one_line = true}};
+  }
 }
 
 }  // namespace
@@ -55,20 +90,26 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   causes::Commands commands;
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
+  commands.access = OptionsOf(target.access);
+  commands.launcher = LauncherOf(target, self);
+  commands.has_etcdctl = kind.compacts;
+  commands.get_etcdctl = report::GetEtcdctlStep(kind, self);
   std::vector<raftlog::Member> serving;
-  commands.etcdctl = commands.etcdctl_of_others = EtcdctlAt(kind, self);
+  raftlog::Member healthy;
+  commands.etcdctl = commands.etcdctl_of_others = report::EtcdctlOn(kind, self);
   for (const causes::MemberState& other : observed.others) {
     if (other.reach != causes::Reach::kHasLeader) continue;
+    healthy = other.member;
     if (other.member.id != 0) serving.push_back(other.member);
     const auto own_entry =
         std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
     commands.etcdctl_of_others =
-        EtcdctlAt(kind, own_entry != other.members.end() ? *own_entry : other.member);
+        report::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
   }
   AddStartAndStop(target, kind, observed, commands);
   commands.restart = report::RestartStep(kind);
   commands.renew = node::RenewStep(kind, faults);
-  commands.rejoin = report::ReplaceMemberStep(kind, self.name, target.words_without_journal);
+  commands.rejoin = report::ReplaceMemberStep(kind, self, RejoinArguments(target, self), healthy);
   if (observed.access.free_bytes) {
     commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
   }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <ctime>
 #include <filesystem>
 #include <ranges>
 
@@ -25,13 +26,14 @@ constexpr std::uint64_t kMaxLogBytes = 512 * kKiB;
 constexpr milliseconds kJournalTime{2000};
 constexpr std::chrono::seconds kCrashLoopAge{10};
 
-// Where Talos, OpenRC and hand-written scripts put it.
+// Where OpenRC and hand-written scripts put it.
 constexpr std::string_view kUsualLogs[] = {"/var/log/etcd.log", "/var/log/etcd/etcd.log"};
 
 struct LogText {
-  std::string text;
-  std::string command;  // that shows it
+  std::vector<std::string> texts;  // oldest first; empty if no log was found
+  std::string command;             // that shows it
   TimeNs written = 0;
+  unsigned restarts = 0;
 };
 
 std::string ReadTail(const FileView& view, const std::string& path) {
@@ -53,10 +55,13 @@ LogText ReadNewest(const FileView& view, const std::vector<std::string>& paths, 
   }
   if (files.empty()) return {};
   const auto& [written, newest] = *files.rbegin();
-  LogText log{"", "tail -n 50 " + ShellWord("/" + Printable(newest, 400)), written};
-  if (files.size() > 1 && !only_one)
-    log.text = ReadTail(view, std::next(files.rbegin())->second) + "\n";
-  log.text += ReadTail(view, newest);
+  LogText log{{}, "tail -n 50 " + ShellWord("/" + Printable(newest, 400)), written};
+  if (!only_one)
+    log.restarts = static_cast<unsigned>(std::strtoul(LastName(newest).c_str(), nullptr, 10));
+  if (files.size() > 1 && !only_one) {
+    log.texts.push_back(ReadTail(view, std::next(files.rbegin())->second));
+  }
+  log.texts.push_back(ReadTail(view, newest));
   return log;
 }
 
@@ -65,6 +70,7 @@ std::vector<std::string> ConfiguredLogs(const datadir::Target& target, const Nod
                                         pid_t process) {
   std::vector<std::string> on_node;
   if (node.unit()) on_node.push_back(node.unit()->log_file);
+  on_node.push_back(target.node->layout.log_file);
   if (const node::Manifest* const etcd = target.manifest()) {
     constexpr std::string_view kFlag = "--log-outputs";
     std::string outputs;
@@ -99,8 +105,23 @@ std::vector<std::string> ConfiguredLogs(const datadir::Target& target, const Nod
 
 // kubelet keeps /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTART.log.
 std::vector<std::string> PodLogs(const datadir::Target& target, const node::NodeFiles& files) {
-  const bool is_for_events = target.node->layout.data_directory.contains("events");
+  const node::Layout& layout = target.node->layout;
   std::vector<std::string> paths;
+  if (layout.pod) {
+    for (const DirectoryEntry& entry : node::EntriesOf(files.view(), layout.pod->log_directory)) {
+      if (entry.name.ends_with(".log"))
+        paths.push_back(JoinPath(layout.pod->log_directory, entry.name));
+    }
+    return paths;
+  }
+  // The log of the node's static pod says nothing about an etcd that something else starts.
+  const node::NodeKind& kind = *target.places.kind;
+  if (kind.supervisor == node::Supervisor::kStatefulSet ||
+      (kind.supervisor != node::Supervisor::kKubelet && layout.etcd &&
+       layout.etcd->mounts.empty() && !kind.checks_own_address)) {
+    return paths;
+  }
+  const bool is_for_events = layout.data_directory.contains("events");
   for (const std::string& pod : files.Names("/var/log/pods")) {
     const bool is_etcd =
         pod.starts_with("kube-system_etcd-") || pod.starts_with("openshift-etcd_etcd-");
@@ -115,7 +136,7 @@ std::vector<std::string> PodLogs(const datadir::Target& target, const node::Node
   return paths;
 }
 
-// Runs a program without a shell, and returns what it has printed within kJournalTime.
+// Runs a program without a shell, and returns the end of what it has printed within kJournalTime.
 std::string OutputOf(std::vector<std::string> words) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
@@ -139,7 +160,9 @@ std::string OutputOf(std::vector<std::string> words) {
   std::string text;
   std::array<char, 4096> piece;
   const auto deadline = steady_clock::now() + kJournalTime;
-  while (text.size() < 4 * kMaxLogBytes) {
+  for (;;) {
+    // The newest lines come last.
+    if (text.size() > 4 * kMaxLogBytes) text.erase(0, 2 * kMaxLogBytes);
     const auto left = std::chrono::duration_cast<milliseconds>(deadline - steady_clock::now());
     pollfd entry{output.get(), POLLIN, 0};
     if (left.count() <= 0 || ::poll(&entry, 1, static_cast<int>(left.count())) != 1) break;
@@ -154,29 +177,34 @@ std::string OutputOf(std::vector<std::string> words) {
 
 LogText ReadJournal(std::string_view unit) {
   LogText log;
-  log.text = OutputOf({"journalctl", fmt::format("--unit={}", unit), "--lines=500", "--quiet",
-                       "--no-pager", "--output=short-unix"});
+  std::string text = OutputOf({"journalctl", fmt::format("--unit={}", unit), "--lines=2000",
+                               "--quiet", "--no-pager", "--output=short-unix"});
+  if (text.empty()) return log;
   log.command = "journalctl -n 50 -u " + ShellWord(unit);
   // Each record begins with its time in seconds; lines that continue one begin with spaces.
-  for (const auto line : std::views::split(log.text, '\n')) {
+  for (const auto line : std::views::split(text, '\n')) {
     const std::string start(std::string_view(line).substr(0, 12));
     const auto seconds = start.starts_with(' ') ? 0 : std::strtoll(start.c_str(), nullptr, 10);
     log.written = std::max(log.written, (TimeNs{seconds} + 1) * kNsPerSecond);
   }
+  log.texts.push_back(std::move(text));
   return log;
 }
 
 LogText FindLog(const datadir::Target& target, const NodeView& node, pid_t process) {
   const node::NodeFiles& files = *node.files();
   LogText log = ReadNewest(node.view(), ConfiguredLogs(target, node, process), /*only_one=*/true);
-  if (log.text.empty()) log = ReadNewest(node.view(), PodLogs(target, files), /*only_one=*/false);
-  const std::string_view unit = target.places.kind->unit;
-  if (log.text.empty() && node.unit() && !unit.starts_with('/') && !live::IsCopy(target)) {
+  if (log.texts.empty()) log = ReadNewest(node.view(), PodLogs(target, files), /*only_one=*/false);
+  const node::NodeKind& kind = *target.places.kind;
+  const std::string_view unit = node.unit() ? kind.unit : kind.log.journal;
+  if (log.texts.empty() && !unit.empty() && !unit.starts_with('/') && !live::IsCopy(target)) {
     log = ReadJournal(unit);
   }
-  if (!log.text.empty()) return log;
+  if (!log.texts.empty() || target.node->layout.pod) return log;
   std::vector<std::string> usual;
-  for (const std::string_view path : kUsualLogs) {
+  for (const std::string_view path : kind.log.file.empty()
+                                         ? std::span<const std::string_view>(kUsualLogs)
+                                         : std::span<const std::string_view>(&kind.log.file, 1)) {
     if (const auto found = files.Find(path)) usual.push_back(*found);
   }
   return ReadNewest(node.view(), usual, /*only_one=*/true);
@@ -191,6 +219,10 @@ TimeNs ModifiedAt(const FileView& view, std::string_view path) {
 TimeNs ConfiguredAt(const datadir::Target& target, const NodeView& node) {
   const std::string& manifest = target.node->layout.manifest;
   TimeNs newest = manifest.empty() ? 0 : ModifiedAt(node.view(), manifest);
+  const std::string_view settings = target.places.kind->home.settings;
+  if (const auto path = settings.empty() ? std::nullopt : node.files()->Find(settings)) {
+    newest = std::max(newest, ModifiedAt(node.view(), *path));
+  }
   if (node.unit()) {
     for (const std::string& file : std::views::values(node.unit()->places)) {
       if (const auto path = node.files()->Find(file))
@@ -222,19 +254,44 @@ EtcdLog ReadEtcdLog(const datadir::Target& target, const NodeView& node,
                     const LocalProcess& process) {
   if (node.files() == nullptr) return {};
   const LogText found = FindLog(target, node, process.id);
-  if (found.text.empty()) return {};
+  if (found.texts.empty()) return {};
   const causes::Process& etcd = process.observed;
+  const node::LogFormat format = target.places.kind->log.format;
   EtcdLog log;
   if (etcd.is_running || ConfiguredAt(target, node) <= found.written) {
-    log = ParseEtcdLog(found.text, etcd.age && *etcd.age < kCrashLoopAge);
+    log = ParseEtcdLog(found.texts, {.format = format,
+                                     .is_running = etcd.is_running,
+                                     .is_starting = etcd.age && *etcd.age < kCrashLoopAge,
+                                     .restarts = found.restarts,
+                                     .now = std::time(nullptr)});
   }
   // etcd may still close its files after its last line.
-  if (!etcd.is_running && target.data &&
-      DataWrittenAt(*target.data) > found.written + kNsPerSecond) {
+  const TimeNs lag = (format == node::LogFormat::kBuffered ? 20 : 1) * kNsPerSecond;
+  if (!etcd.is_running && target.data && DataWrittenAt(*target.data) > found.written + lag) {
     log.log = {};
   }
+  // A pod that the operator has stopped is in no crash loop.
+  if (target.node->layout.stays_stopped) log.log.keeps_restarting = false;
   log.log.command = found.command;
+  log.written = found.written;
   return log;
+}
+
+std::optional<std::chrono::minutes> FindOverdueStart(const datadir::Target& target,
+                                                     const NodeView& node, const EtcdLog& log) {
+  constexpr std::chrono::minutes kLongestBackOff{5};
+  if (node.files() == nullptr || !target.data || live::IsCopy(target)) return std::nullopt;
+  const node::Layout& layout = target.node->layout;
+  if (!datadir::StartsPod(target) && !layout.pod) return std::nullopt;
+  // Moving the manifest into its directory changes only the time of that directory.
+  const TimeNs placed =
+      ModifiedAt(node.view(), layout.pod ? layout.pod->directory : ParentPath(layout.manifest));
+  const std::chrono::nanoseconds last(
+      std::max({log.written, placed, ConfiguredAt(target, node), DataWrittenAt(*target.data)}));
+  const auto since_boot = std::chrono::steady_clock::now().time_since_epoch();
+  const auto idle = std::chrono::floor<std::chrono::minutes>(
+      std::min(std::chrono::system_clock::now().time_since_epoch() - last, since_boot));
+  return idle > kLongestBackOff ? std::optional(idle) : std::nullopt;
 }
 
 }  // namespace rescue::observe

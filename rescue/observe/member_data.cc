@@ -214,10 +214,15 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings,
   if (!usage) return;
   data.usage = {etcd::DescribeSplit(*usage)};
   if (!usage->prefixes.empty()) data.usage.push_back(etcd::DescribeLargest(usage->prefixes));
-  if (!quota || usage->compacted_size < *quota) return;
-  data.beyond_compaction = "the live data alone exceeds the quota: delete keys, or " +
-                           node::HowToSetQuota(target.node ? &target.node->layout : nullptr,
-                                               node::SuggestQuota(usage->compacted_size));
+  // The alarm shows that the quota is about the size of the database, if nothing else does. With
+  // less than a quarter free, the history between two compactions soon fills it again.
+  const std::uint64_t limit = quota.value_or(data.size);
+  if (usage->compacted_size < limit - limit / 4) return;
+  data.beyond_compaction =
+      fmt::format("the live data {} the quota, so compaction is not enough: delete keys, or {}",
+                  quota && usage->compacted_size >= limit ? "alone exceeds" : "nearly fills",
+                  node::HowToSetQuota(target.node ? &target.node->layout : nullptr,
+                                      node::SuggestQuota(usage->compacted_size)));
 }
 
 bool HasCommittedSince(const datadir::Target& target, const etcd::Findings& earlier) {

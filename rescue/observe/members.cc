@@ -26,7 +26,7 @@ Reach ReachOf(const live::Peer& peer) {
   return Reach::kAlive;
 }
 
-causes::MemberState StateOf(const live::Peer& peer, bool is_elsewhere) {
+causes::MemberState StateOf(const live::Peer& peer, bool is_outside, bool is_from_elsewhere) {
   causes::MemberState state{.member = peer.member,
                             .reach = ReachOf(peer),
                             .reason = peer.problem,
@@ -34,15 +34,18 @@ causes::MemberState StateOf(const live::Peer& peer, bool is_elsewhere) {
                             .members = peer.members,
                             .is_leader = peer.is_leader.is_yes(),
                             .is_on_this_machine = peer.is_on_this_machine};
-  state.is_peer_port_blocked =
-      peer.contact <= live::Contact::kRefused && !peer.has_leader.is_unknown();
+  state.is_peer_port_blocked = !is_from_elsewhere && peer.contact <= live::Contact::kRefused &&
+                               !peer.has_leader.is_unknown();
   if (peer.read == live::ReadCheck::kConfirmed) state.reads = Fact::Yes();
   if (state.reason.empty() && state.reach == Reach::kAlive) {
     state.reason = "did not confirm a leader in time";
   }
-  if (is_elsewhere && state.reach <= Reach::kDown) {
+  if (is_outside && state.reach <= Reach::kDown) {
     state.reach = Reach::kNotProbed;
     state.reason = "etcd runs in another network namespace";
+  } else if (is_from_elsewhere && state.reach == Reach::kUnreachable) {
+    state.reach = Reach::kNotProbed;
+    state.reason = "no response from here, where a network policy may apply";
   }
   return state;
 }
@@ -67,12 +70,14 @@ std::optional<causes::KeyHash> HashOnDisk(const datadir::Target& target,
 
 }  // namespace
 
-void TakeSurvey(const live::MemberSurvey& survey, bool is_elsewhere, causes::Observations& seen) {
-  seen.self = survey.local ? StateOf(*survey.local, is_elsewhere) : causes::MemberState();
+void TakeSurvey(const live::MemberSurvey& survey, bool is_outside, causes::Observations& seen) {
+  seen.self = survey.local ? StateOf(*survey.local, is_outside, survey.is_from_elsewhere)
+                           : causes::MemberState();
   seen.self.member = survey.self;
   seen.others.clear();
   for (const auto* peers : {&survey.others, &survey.skipped}) {
-    for (const live::Peer& peer : *peers) seen.others.push_back(StateOf(peer, is_elsewhere));
+    for (const live::Peer& peer : *peers)
+      seen.others.push_back(StateOf(peer, is_outside, survey.is_from_elsewhere));
   }
 }
 
@@ -136,19 +141,6 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
   if (is_intact && !seen.process.is_running && states.front()->hash) {
     seen.self.hash = HashOnDisk(target, findings, *states.front()->hash);
   }
-}
-
-std::vector<std::string> FindLoggedPeerUrls(const causes::Log& log) {
-  constexpr std::string_view kField = R"("remote-peer-urls":[")";
-  std::vector<std::string> urls;
-  for (const std::string& line : log.lines) {
-    const std::size_t field = line.find(kField);
-    if (field == std::string::npos || !line.contains("added new remote peer")) continue;
-    const std::size_t start = field + kField.size();
-    std::string url = line.substr(start, line.find('"', start) - start);
-    if (etcd::CheckPeerUrls({url})) urls.push_back(std::move(url));
-  }
-  return urls;
 }
 
 }  // namespace rescue::observe

@@ -7,9 +7,9 @@
 
 namespace rescue::observe {
 
-// Sets Observations::self and Observations::others. With `is_elsewhere`, etcd runs in another
-// network than this program, so that a member which does not respond has not really been asked.
-void TakeSurvey(const live::MemberSurvey& survey, bool is_elsewhere, causes::Observations& seen);
+// Sets Observations::self and Observations::others. With `is_outside`, this program could not enter
+// etcd's network, so that a member which does not respond has not really been asked.
+void TakeSurvey(const live::MemberSurvey& survey, bool is_outside, causes::Observations& seen);
 
 // Finds out whether this member serves reads. If it does not, asks the others for their alarms.
 void CheckService(const datadir::Target& target, const live::MemberSurvey& survey,
@@ -18,8 +18,5 @@ void CheckService(const datadir::Target& target, const live::MemberSurvey& surve
 // Compares this member's keys with those of the members that have a leader.
 void CompareHashes(const datadir::Target& target, const etcd::Findings& findings,
                    const live::MemberSurvey& survey, causes::Observations& seen);
-
-// Returns the peer URLs of unknown members that have contacted etcd, according to its log.
-std::vector<std::string> FindLoggedPeerUrls(const causes::Log& log);
 
 }  // namespace rescue::observe

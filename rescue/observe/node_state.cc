@@ -23,14 +23,16 @@ constexpr std::uint64_t kWalSegmentSize = 64'000'000;
 // A container that has the node's files below /host, or a pod's volume, may have a network of its
 // own.
 bool SeesNodeFromContainer(const node::Layout& layout) {
-  return layout.data_directory.starts_with("host/") ||
+  return layout.data_directory.starts_with("host/") || layout.pod ||
          layout.data_directory.contains("/kubelet/pods/");
 }
 
 // Returns an IP address that etcd is to listen on, and that this machine does not have.
 std::string FindForeignAddress(const datadir::Target& target) {
   const node::Manifest& etcd = *target.manifest();
-  const bool has_own_network = !etcd.mounts.empty() && !node::IsStaticPod(*target.places.kind);
+  const node::NodeKind& kind = *target.places.kind;
+  const bool has_own_network =
+      !etcd.mounts.empty() && !node::IsStaticPod(kind) && !kind.checks_own_address;
   if (live::IsCopy(target) || has_own_network || SeesNodeFromContainer(target.node->layout)) {
     return {};
   }
@@ -160,11 +162,17 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   constexpr unsigned kEtcd3 = 3;
   causes::Configuration configuration;
   configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
+  const node::NodeKind& kind = *target.places.kind;
+  configuration.file = kind.edited_in;
+  configuration.is_generated = !kind.edited_in.empty();
+  configuration.checks_own_address = kind.checks_own_address;
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   configuration.name = etcd->name;
   const std::string& file = target.node->layout.manifest;
-  if (!file.empty()) configuration.file = "/" + file;
+  if (!file.empty() && !configuration.is_generated) configuration.file = "/" + file;
+  const auto origin = etcd->where.find("initial-advertise-peer-urls");
+  configuration.is_address_set = origin != etcd->where.end() && origin->second.name == "node-ip";
   // The tag of an image that wraps etcd is not etcd's version.
   if (const unsigned version = etcd::MinorOf(etcd->version); version / 1000 == kEtcd3) {
     configuration.version = version;
@@ -181,6 +189,7 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
   if (target.node) {
     const node::Layout& layout = target.node->layout;
     access.sqlite = layout.sqlite;
+    access.without_etcd = layout.without_etcd;
     access.unmounted = Printable(layout.covered_by);
     if (!layout.instead.empty()) access.other_directory = "/" + layout.instead;
     const node::Manifest* const etcd = target.manifest();

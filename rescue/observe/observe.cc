@@ -5,13 +5,14 @@
 
 #include "rescue/base/text_encoding.h"
 #include "rescue/host/processes.h"
-#include "rescue/host/sockets.h"
 #include "rescue/live/certificate_checks.h"
+#include "rescue/live/etcd_network.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/live/rejoin_site.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/commands.h"
 #include "rescue/observe/etcd_log.h"
+#include "rescue/observe/logged_urls.h"
 #include "rescue/observe/member_data.h"
 #include "rescue/observe/members.h"
 #include "rescue/observe/node_state.h"
@@ -78,21 +79,35 @@ class Observer {
   }
 
   Observed Finish() {
-    EtcdLog log = options_.is_for_apply ? EtcdLog() : ReadEtcdLog(target_, node_, process_);
-    seen().log = std::move(log.log);
+    if (!options_.is_for_apply) log_ = ReadEtcdLog(target_, node_, process_);
+    seen().log = log_.log;
+    if (!options_.is_for_apply && !process_.observed.is_running) {
+      seen().process.overdue = FindOverdueStart(target_, node_, log_);
+    }
     // This comes first, because the probe's own connections would count.
     seen().process.is_connected = IsConnectedToMember(target_, process_, findings_);
-    ProbeUntilCertain();
-    seen().configuration = ReadConfiguration(target_, survey().self, process_.observed.is_running);
-    if (seen().configuration.version == 0) seen().configuration.version = log.version;
-    const node::CertificateFaults faults = live::FindCertificateFaults(target_);
-    seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
-    seen().commands = MakeCommands(target_, seen(), findings_, faults);
-    if (!options_.is_for_apply) Diagnose();
+    host::RunIn(live::FindEtcdNetwork(target_, live::Outlives::kNothing),
+                [&] { ObserveCluster(); });
     return std::move(result_);
   }
 
  private:
+  void ObserveCluster() {
+    ProbeUntilCertain();
+    causes::Configuration& configuration = seen().configuration;
+    configuration = ReadConfiguration(target_, survey().self, process_.observed.is_running);
+    if (configuration.version == 0) configuration.version = log_.version;
+    for (const std::string& url : FindExpectedOwnUrl(log_)) {
+      if (!std::ranges::contains(survey().self.peer_urls, url) && live::IsLocalUrl(url)) {
+        configuration.new_peer_urls = {url};
+      }
+    }
+    const node::CertificateFaults faults = live::FindCertificateFaults(target_);
+    seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
+    seen().commands = MakeCommands(target_, seen(), findings_, faults);
+    if (!options_.is_for_apply) Diagnose();
+  }
+
   causes::Observations& seen() { return result_.observations; }
   live::MemberSurvey& survey() { return result_.survey; }
   bool has_data() { return seen().data.state == causes::DataState::kPresent; }
@@ -120,25 +135,28 @@ class Observer {
 
   void Probe() {
     const bool is_running = process_.observed.is_running;
-    const bool asks_local = is_running && !options_.is_for_apply;
+    const bool is_outside = process_.id != 0 && !host::SharesNetworkWith(process_.id);
+    const bool asks_local = is_running && !options_.is_for_apply && !is_outside;
     survey() = options_.survey != nullptr && !is_running
                    ? *options_.survey
                    : live::SurveyMembers(target_, has_data() ? findings_ : nullptr,
                                          {.name = options_.name,
                                           .why_not = options_.probe ? "" : "probing is disabled",
                                           .includes_local = asks_local,
-                                          .logged_urls = FindLoggedPeerUrls(seen().log)});
+                                          .logged_urls = FindLoggedCallers(log_),
+                                          .logged_cluster = FindLoggedCluster(log_)});
     if (has_data()) {
       seen().data.cluster_id = survey().cluster_id;
       seen().data.is_removed = survey().is_removed;
     }
-    TakeSurvey(survey(), process_.id != 0 && !host::SharesNetworkWith(process_.id), seen());
+    TakeSurvey(survey(), is_outside, seen());
     if (!survey().local && is_running) {
       seen().self.reason = options_.probe
                                ? "etcd's peer port cannot be probed from where etcd-rescue runs"
                                : "it was not probed";
     }
-    if (asks_local && has_data() && seen().self.reach != Reach::kHasLeader) {
+    if (is_running && !options_.is_for_apply && has_data() &&
+        seen().self.reach != Reach::kHasLeader) {
       seen().process.commits = HasCommittedSince(target_, *findings_);
     }
   }
@@ -207,6 +225,7 @@ class Observer {
   const Options& options_;
   const NodeView node_;
   const LocalProcess process_;
+  EtcdLog log_;
   Observed result_;
   const etcd::Findings* findings_ = nullptr;
 };
@@ -233,12 +252,15 @@ Result<Observed> ObserveUnopened(const std::string& directory, const Error& erro
   if (!is_missing && !IsReadError(error) && error.code != "deleted-files") return Fail(error);
   node::Layout layout = node::LayoutOnMachine(
       *node::MachineFiles(), std::filesystem::absolute(directory, ignored).string());
-  const bool is_of_node = layout.etcd || !layout.sqlite.empty() || !layout.covered_by.empty();
+  const bool is_of_node = layout.etcd || !layout.sqlite.empty() || !layout.covered_by.empty() ||
+                          !layout.without_etcd.empty() || directory == FindMissingDirectory() ||
+                          !options.access.endpoints.empty();
   if (is_missing && !is_of_node) return Fail(error);
   datadir::Target target;
   target.name = directory;
   target.words = target.words_without_journal = ShellWord(directory);
   target.places.kind = layout.kind;
+  target.access = options.access;
   if (is_of_node) target.node.emplace().layout = std::move(layout);
   Observer observer(target, options);
   observer.TakeError(error);
@@ -247,8 +269,10 @@ Result<Observed> ObserveUnopened(const std::string& directory, const Error& erro
 
 Result<Observed> ObserveDirectory(const std::string& directory, const std::string& journal,
                                   const std::string& wal_directory, const Options& options) {
-  const auto target = datadir::OpenDirectory(directory, journal, wal_directory);
-  return target ? Observe(*target, options) : ObserveUnopened(directory, target.error(), options);
+  auto target = datadir::OpenDirectory(directory, journal, wal_directory);
+  if (!target) return ObserveUnopened(directory, target.error(), options);
+  target->access = options.access;
+  return Observe(*target, options);
 }
 
 std::string FindMissingDirectory() {
@@ -256,6 +280,19 @@ std::string FindMissingDirectory() {
   if (present ? !present->empty() : present.error().code != "no-data-directory") return {};
   const auto place = node::FindPlaceForData(*node::MachineFiles());
   return place ? "/" + place->data_directory : "";
+}
+
+std::vector<std::string> FindAllDirectories() {
+  auto directories = datadir::LocalDataDirectories().value_or(std::vector<std::string>());
+  const auto add = [&](std::string path) {
+    if (!path.empty() && !std::ranges::contains(directories, path))
+      directories.push_back(std::move(path));
+  };
+  const auto files = node::MachineFiles();
+  for (const std::string& path : node::FindPodDataDirectories(*files)) add("/" + path);
+  std::ranges::for_each(node::FindEmptiedDirectories(*files), add);
+  if (directories.empty()) add(FindMissingDirectory());
+  return directories;
 }
 
 std::optional<Observed> ObserveMissingDirectory() {

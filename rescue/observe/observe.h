@@ -12,7 +12,8 @@ struct Options {
   bool check_database = true;  // read every page, and compare the members' hashes
   // Observe only what causes::MayApply needs, and make no diagnosis.
   bool is_for_apply = false;
-  std::string name = {};  // of this member, for data without a WAL
+  std::string name = {};               // of this member, for data without a WAL
+  datadir::ClusterAccess access = {};  // for ObserveDirectory
   // If it is set, the data is read on a thread of its own, which calls this first.
   std::function<void()> before_reading = {};
 
@@ -46,6 +47,9 @@ Result<Observed> ObserveDirectory(const std::string& directory, const std::strin
 // Returns the data directory that this node's etcd is configured to use, on a node that has no
 // data. It is empty if the node has data, or no etcd.
 std::string FindMissingDirectory();
+// Returns the data directories of all etcds of this machine: also of crash-looping pods, and those
+// that are empty although something starts an etcd on them.
+std::vector<std::string> FindAllDirectories();
 // Observes that directory, if there is one.
 std::optional<Observed> ObserveMissingDirectory();
 

@@ -1,1 +1,1 @@
-rescue_library(rejoin DEPENDS lib_live PkgConfig::nghttp2)
+rescue_library(rejoin DEPENDS lib_live)

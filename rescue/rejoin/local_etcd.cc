@@ -60,6 +60,9 @@ bool StartUnit(const std::string& unit) {
 
 std::string HowToStart(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
+  if (kind.supervisor == node::Supervisor::kWorker) {
+    return "start kubelet, or skip its back-off of up to 5 minutes: `systemctl restart kubelet`";
+  }
   if (datadir::StartsPod(target)) {
     return "kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off";
   }

@@ -7,7 +7,7 @@
 // cluster's keys contradicts the local history.
 #pragma once
 
-#include "rescue/rejoin/etcd_client.h"
+#include "rescue/rejoin/etcd_api.h"
 #include "rescue/rejoin/local_history.h"
 
 namespace rescue::rejoin {

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/etcd_network.h"
 #include "rescue/live/live_members.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/live/rejoin_site.h"
@@ -133,9 +134,15 @@ std::unexpected<Error> NoEndpoints(std::string_view reason) {
 
 }  // namespace
 
+std::optional<host::Network> FindNetwork(const Request& request) {
+  const auto target = OpenTarget(request);
+  return target ? live::FindEtcdNetwork(*target, live::Outlives::kEtcd) : std::nullopt;
+}
+
 Result<Machine> ReadMachine(const Request& request) {
   Machine machine;
   ASSIGN_OR_RETURN(machine.target, OpenTarget(request));
+  machine.target.access = request.access;
   RETURN_IF_ERROR(causes::MayRejoinOnNode({.name = {},
                                            .peer_urls = {},
                                            .site = live::ObserveRejoinSite(machine.target),
@@ -179,7 +186,7 @@ void ObserveSite(Machine& machine, std::vector<std::string> peer_urls) {
 void ProbePeerPorts(const Machine& machine, Cluster& cluster) {
   const datadir::Target& target = machine.target;
   const std::vector<std::string>& own_urls = machine.local.peer_urls;
-  if (!live::SharesNetworkWithEtcd(target) || !live::WhyNotProbed(target, own_urls).empty()) return;
+  if (!live::SharesNetworkWithEtcd(target) || !live::HasOwnAddress(target, own_urls)) return;
   // A member is probed with etcd's own peer certificate, which must be known.
   const auto key = target.node->layout.tls.find("peer-key-file");
   const bool has_key =
@@ -205,7 +212,7 @@ void ProbePeerPorts(const Machine& machine, Cluster& cluster) {
 }
 
 Result<std::vector<std::string>> FindEndpoints(const Request& request, const Machine& machine) {
-  if (!request.endpoints.empty()) return request.endpoints;
+  if (!request.access.endpoints.empty()) return request.access.endpoints;
   const LocalMember& local = machine.local;
   std::vector<raftlog::Member> others = ConfiguredOthers(machine);
   std::ranges::copy(local.others, std::back_inserter(others));
@@ -232,19 +239,6 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   }
   if (!endpoints.empty()) return std::vector(endpoints.begin(), endpoints.end());
   return NoCluster("no-cluster", problems);
-}
-
-Result<http::TlsContext> LoadClientTls(const Request& request, const Machine& machine) {
-  live::TlsFiles files = request.tls;
-  if (machine.target.node) {
-    const live::TlsFiles own = live::ClientTlsFiles(machine.target.node->layout);
-    if (files.cacert.empty()) files.cacert = own.cacert;
-    if (files.cert.empty()) {
-      files.cert = own.cert;
-      files.key = own.key;
-    }
-  }
-  return live::LoadTls(files);
 }
 
 }  // namespace rescue::rejoin

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/datadir/data_dir.h"
+#include "rescue/host/network.h"
 #include "rescue/rejoin/observations.h"
 #include "rescue/rejoin/request.h"
 
@@ -15,6 +16,9 @@ struct Machine {
   // The client URLs that an interrupted run has recorded.
   std::vector<std::string> recorded_endpoints;
 };
+
+// Returns the network of etcd's pod or container, if the cluster has to be reached from there.
+std::optional<host::Network> FindNetwork(const Request& request);
 
 // Errors: kUsage "no-target", "not-found", "bad-peer-url"; kRefused "other-directory",
 // "force-new-cluster"; those of datadir::OpenDirectory and datadir::RefuseUnfinished.
@@ -30,8 +34,5 @@ void ProbePeerPorts(const Machine& machine, Cluster& cluster);
 // the members that the data and the node's configuration list. Errors: kUsage "no-endpoints";
 // kRefused "only-member".
 Result<std::vector<std::string>> FindEndpoints(const Request& request, const Machine& machine);
-
-// Returns the options' certificates, completed from the node's configuration.
-Result<http::TlsContext> LoadClientTls(const Request& request, const Machine& machine);
 
 }  // namespace rescue::rejoin

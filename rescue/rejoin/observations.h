@@ -3,7 +3,7 @@
 
 #include "rescue/causes/may_rejoin.h"
 #include "rescue/node/kinds.h"
-#include "rescue/rejoin/etcd_client.h"
+#include "rescue/rejoin/etcd_api.h"
 #include "rescue/rejoin/raft_roles.h"
 
 namespace rescue::rejoin {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/live/member_client.h"
 #include "rescue/rejoin/local_etcd.h"
 #include "rescue/rejoin/member_files.h"
 #include "rescue/rejoin/new_member.h"
@@ -80,13 +81,14 @@ Status Rejoin::Observe(SecretBytes password) {
   LocalMember& local = machine_.local;
   outcome_.directory = target.name;
   if (!report::Rejoins(*target.places.kind)) {
-    outcome_.own_way = report::ReplaceMemberStep(*target.places.kind, machine_.local.name, {});
+    outcome_.own_way = report::ReplaceMemberStep(*target.places.kind,
+                                                 {local.id, local.name, local.peer_urls, {}}, {});
     return Fail(ErrorKind::kRefused, "managed-membership",
                 fmt::format("rejoin: on a {} node, the distribution manages etcd's membership",
                             target.places.kind->name),
                 "use the distribution's own procedure");
   }
-  ASSIGN_OR_RETURN(auto tls, LoadClientTls(request_, machine_));
+  ASSIGN_OR_RETURN(auto tls, live::LoadTls(live::ClientTlsFiles(target)));
   ASSIGN_OR_RETURN(auto endpoints, FindEndpoints(request_, machine_));
   client_.emplace(Credentials{std::move(tls), request_.user, std::move(password)});
   watcher_.emplace(*client_, local);
@@ -139,7 +141,12 @@ Status Rejoin::WithAdvice(Status status) {
   return status;
 }
 
-Status Rejoin::Prepare(SecretBytes password) { return WithAdvice(Observe(std::move(password))); }
+Status Rejoin::Prepare(SecretBytes password) {
+  network_ = FindNetwork(request_);
+  Status status;
+  host::RunIn(network_, [&] { status = Observe(std::move(password)); });
+  return WithAdvice(std::move(status));
+}
 
 Result<std::uint64_t> Rejoin::ReplaceMember(const Plan& plan, Membership& membership,
                                             const Progress& progress) {
@@ -215,32 +222,36 @@ Status Rejoin::Join(const Plan& plan, const Progress& progress) {
 //  5. The learner catches up, and is promoted. If it cannot be, it is removed again.
 //  6. Its hash is compared with the leader's, and the marker is removed.
 // A later run starts again at 1, or at 5 if the data directory belongs to a listed new member.
-Status Rejoin::Execute(const Progress& progress) {
+Status Rejoin::Replace(const Progress& progress) {
   const Plan& plan = *outcome_.plan;
   datadir::Target& target = machine_.target;
-  return WithAdvice([&]() -> Status {
-    UniqueFd lock;
-    if (target.data) {
-      ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
-    }
-    if (!plan.continues) {
-      RETURN_IF_ERROR(
-          Membership(*client_, *watcher_, machine_.local, plan, Waiter(progress, request_.timeout))
-              .WaitForTurn());
-    }
-    outcome_.has_begun = true;
-    RETURN_IF_ERROR(CreateMemberDirectory(target));
-    if (!target.data) {
-      ASSIGN_OR_RETURN(target, datadir::OpenDirectory(target.name, {}, request_.wal_directory));
-      ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
-    }
-    const Status joined = Join(plan, progress);
-    // Without the marker, the next run replaces a member whose hash differs.
-    if (!joined && joined.error().code != "hash-mismatch") return joined;
-    ASSIGN_OR_RETURN(outcome_.kept, FinishRejoins(target));
-    outcome_.is_verified = joined.has_value();
-    return joined;
-  }());
+  UniqueFd lock;
+  if (target.data) {
+    ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
+  }
+  if (!plan.continues) {
+    RETURN_IF_ERROR(
+        Membership(*client_, *watcher_, machine_.local, plan, Waiter(progress, request_.timeout))
+            .WaitForTurn());
+  }
+  outcome_.has_begun = true;
+  RETURN_IF_ERROR(CreateMemberDirectory(target));
+  if (!target.data) {
+    ASSIGN_OR_RETURN(target, datadir::OpenDirectory(target.name, {}, request_.wal_directory));
+    ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
+  }
+  const Status joined = Join(plan, progress);
+  // Without the marker, the next run replaces a member whose hash differs.
+  if (!joined && joined.error().code != "hash-mismatch") return joined;
+  ASSIGN_OR_RETURN(outcome_.kept, FinishRejoins(target));
+  outcome_.is_verified = joined.has_value();
+  return joined;
+}
+
+Status Rejoin::Execute(const Progress& progress) {
+  Status status;
+  host::RunIn(network_, [&] { status = Replace(progress); });
+  return WithAdvice(std::move(status));
 }
 
 }  // namespace rescue::rejoin

@@ -44,12 +44,14 @@ class Rejoin {
   Result<LostWrites> CompareWithCluster(const Cluster& cluster);
   Result<std::uint64_t> ReplaceMember(const Plan& plan, Membership& membership,
                                       const Progress& progress);
+  Status Replace(const Progress& progress);
   Status Join(const Plan& plan, const Progress& progress);
   Result<Plan> PlanForFalseVoter();
   Status WithAdvice(Status status);
 
   const Request request_;
   Outcome& outcome_;
+  std::optional<host::Network> network_;  // from which the cluster is reached
   Machine machine_;
   std::optional<EtcdClient> client_;
   std::optional<ClusterWatcher> watcher_;

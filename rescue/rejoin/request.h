@@ -1,7 +1,7 @@
 // The options of `etcd-rescue rejoin`.
 #pragma once
 
-#include "rescue/live/member_client.h"
+#include "rescue/datadir/data_dir.h"
 
 namespace rescue::rejoin {
 
@@ -10,8 +10,7 @@ struct Request {
   std::string wal_directory;
   std::string name;
   std::vector<std::string> peer_urls;
-  std::vector<std::string> endpoints;
-  live::TlsFiles tls;  // what is empty comes from the node's configuration
+  datadir::ClusterAccess access;
   std::string user;
   std::string command;  // as it is typed to run this request again
   // How long a step may go without progress.

@@ -31,8 +31,10 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   const etcd::Findings* const found = outcome.result();
   const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
   // Where the node's own client has no such commands, it has no `del` either.
-  const std::string client =
-      kind.compacts ? EtcdctlOn(kind, AsItListens(outcome.plan->survivor, manifest)) : "etcdctl";
+  if (!kind.compacts) {
+    return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
+  }
+  const std::string client = EtcdctlOn(kind, AsItListens(outcome.plan->survivor, manifest));
   const bool lacks_user = has_users && kind.etcdctl.user.empty();
   return {
       heading,

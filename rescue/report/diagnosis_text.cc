@@ -60,6 +60,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     }
   }
   if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);
+  if (!diagnosis.launch.empty()) lines.push_back({"run as", diagnosis.launch, true});
   SayCure(diagnosis.first(), lines);
   if (auto wrapped = ToText(lines); everything || wrapped.size() <= kMaxDiagnosisLines)
     return wrapped;

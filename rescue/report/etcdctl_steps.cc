@@ -23,7 +23,7 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
   const std::string own_url = self.client_urls.empty() ? "" : self.client_urls.front();
   const node::Etcdctl etcdctl = node::ResolveEtcdctl(kind, own_url);
   // A wrapper or a container that sets the variable itself accepts no other endpoint.
-  const bool accepts_endpoints = kind.compacts && !kind.etcdctl.has_endpoint_variable;
+  const bool accepts_endpoints = !kind.etcdctl.has_endpoint_variable;
   std::set<std::string> seen(self.client_urls.begin(), self.client_urls.end());
   std::vector<std::string> urls;
   Steps elsewhere;
@@ -47,7 +47,7 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
     command = etcdctl.has_endpoint_variable ? fmt::format("ETCDCTL_ENDPOINTS={} {}", list, command)
                                             : fmt::format("{} --endpoints={}", command, list);
   }
-  if (kind.compacts) command += kLongTimeout;
+  command += kLongTimeout;
   Steps steps = {TypedHere(std::move(command))};
   Append(steps, std::move(elsewhere));
   return steps;
@@ -64,23 +64,33 @@ const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& us
   return node::WithEtcdctl(kind, etcdctl);
 }
 
+Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self) {
+  if (kind.no_etcdctl.empty()) return {};
+  const std::string name = Printable(self.name, 100);
+  const StandIn word[] = {{"SURVIVOR", name}};
+  return {{.sentence = "etcdctl is not on this host: " + FillIn(kind.no_etcdctl, word),
+           .place = StepPlace::Here()}};
+}
+
 Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
                      const std::vector<raftlog::Member>& others, std::uint64_t revision) {
   Steps steps = {Heading("free space in the database, so that etcd accepts writes again")};
   if (!kind.shell.empty()) steps.push_back(Heading(std::string(kind.shell)));
-  if (!kind.no_etcdctl.empty()) {
-    const std::string name = Printable(self.name, 100);
-    const StandIn word[] = {{"SURVIVOR", name}};
-    steps.push_back({.sentence = "etcdctl is not on this host: " + FillIn(kind.no_etcdctl, word),
-                     .place = StepPlace::Here()});
+  if (!kind.compacts) {
+    for (const raftlog::Member& member : others)
+      steps.push_back({.command = EtcdctlOn(kind, member) + " defrag"});
+    steps.push_back({.command = EtcdctlOn(kind, self) + " defrag"});
+    steps.push_back({.command = EtcdctlOn(kind, self) + " alarm disarm"});
+    return steps;
   }
+  Append(steps, GetEtcdctlStep(kind, self));
   // A shell function keeps the following commands short.
   if (const std::string call = EtcdctlOn(kind, self); call != "etcdctl") {
     const bool calls_itself = kind.etcdctl.program.empty() || kind.etcdctl.program == "etcdctl";
     steps.push_back(TypedHere(
         fmt::format("etcdctl() {{ {}{} \"$@\"; }}", calls_itself ? "command " : "", call)));
   }
-  if (kind.compacts && revision != 0) {
+  if (revision != 0) {
     steps.push_back(
         TypedHere(fmt::format("etcdctl compact --physical {}{}", revision, kLongTimeout)));
   }

@@ -14,4 +14,7 @@ const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& us
 Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
                      const std::vector<raftlog::Member>& others, std::uint64_t revision);
 
+// Returns how to get etcdctl, or nothing if the node has it.
+Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self);
+
 }  // namespace rescue::report

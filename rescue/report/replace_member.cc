@@ -7,19 +7,21 @@ namespace rescue::report {
 
 bool Rejoins(const node::NodeKind& kind) { return kind.manager.name.empty(); }
 
-Steps ReplaceMemberStep(const node::NodeKind& kind, std::string_view member_name,
-                        std::string_view words) {
+Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
+                        std::string_view words, const raftlog::Member& healthy) {
   if (Rejoins(kind)) {
     return {{.command = fmt::format("etcd-rescue rejoin{}{}", words.empty() ? "" : " ", words),
              .action = Action::kRejoin}};
   }
   Steps procedure = kind.manager.replace;
   if (kind.manager.continues_with_others) Append(procedure, kind.others);
-  raftlog::Member member;
-  member.name = member_name;
-  const std::string name = member_name.empty() ? "" : NewNameOf(member);
+  const std::string name = member.name.empty() ? "" : NewNameOf(member);
   const std::string node = NodeOf(name);
-  const StandIn names[] = {{"NAME", name}, {"NODE", node}, {"HERE", "HEALTHY-MEMBER"}};
+  const std::string address = HostOf(member);
+  const std::string id = member.id == 0 ? "MEMBER-ID" : raftlog::FormatMemberId(member.id);
+  const std::string other = healthy.peer_urls.empty() ? "HEALTHY-MEMBER" : HostOf(healthy);
+  const StandIn names[] = {
+      {"NAME", name}, {"NODE", node}, {"ADDRESS", address}, {"MEMBER-ID", id}, {"HERE", other}};
   Steps steps = {Heading(fmt::format(
       "replace this member through {}, which manages etcd's membership", kind.manager.name))};
   Append(steps, WithPlaces(FillIn(std::move(procedure), names),
@@ -31,7 +33,8 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
                      const std::vector<raftlog::Member>& others) {
   // After a rescue, the other pods of a StatefulSet do not exist until it is scaled up.
   if (!Rejoins(kind) || kind.supervisor == node::Supervisor::kStatefulSet) return {};
-  const bool has_configuration = !kind.manifest.empty() || !kind.unit.empty();
+  const bool has_configuration =
+      !kind.manifest.empty() || !kind.unit.empty() || kind.supervisor == node::Supervisor::kWorker;
   const std::string endpoint = causes::ClientUrlOf(survivor);
   Steps steps;
   for (const raftlog::Member& member :

@@ -12,16 +12,6 @@ namespace {
 
 using raftlog::Member;
 
-// Where others reach the survivor.
-std::string HostOf(const Member& survivor) {
-  if (survivor.peer_urls.empty()) return {};
-  std::string host = survivor.peer_urls.front();
-  if (const std::size_t scheme = host.find("://"); scheme != std::string::npos) {
-    host.erase(0, scheme + 3);
-  }
-  return Printable(host.substr(0, host.rfind(':')), 100);
-}
-
 bool HasPlaceholder(const Steps& steps, std::string_view word) {
   const StandIn any[] = {{word, "-"}};
   return FillIn(steps, any) != steps;
@@ -81,36 +71,60 @@ std::string NewNameOf(const Member& member) {
   return name.empty() ? Hex16(member.id) : name;
 }
 
+std::string HostOf(const Member& member) {
+  if (member.peer_urls.empty()) return {};
+  std::string host = member.peer_urls.front();
+  if (const std::size_t scheme = host.find("://"); scheme != std::string::npos) {
+    host.erase(0, scheme + 3);
+  }
+  return Printable(host.substr(0, host.rfind(':')), 100);
+}
+
 std::string UrlsOf(const Member& member) {
   return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
 }
 
 std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
-  return node::EtcdctlFor(kind, member.client_urls.empty() ? "" : member.client_urls.front());
+  // talosctl names the node, and not an address that etcd listens on.
+  const std::vector<std::string>& urls = kind.compacts ? member.client_urls : member.peer_urls;
+  return node::EtcdctlFor(kind, urls.empty() ? "" : urls.front());
 }
 
-Steps BringBack(const Member& survivor, const std::vector<Member>& others,
-                const node::NodeKind& kind) {
-  const bool names_one = HasPlaceholder(kind.others, "NAME") || HasPlaceholder(kind.others, "NODE");
+Steps BringBack(const Member& survivor, std::vector<Member> others, const node::NodeKind& kind) {
+  // Returns what a member is called in these steps.
+  const auto called = [&](const Member& member) -> std::string {
+    if (HasPlaceholder(kind.others, "NAME")) return NewNameOf(member);
+    if (HasPlaceholder(kind.others, "NODE")) return NodeOf(NewNameOf(member));
+    return HasPlaceholder(kind.others, "ADDRESS") ? HostOf(member) : "";
+  };
+  // A StatefulSet starts its pods in the order of their ordinals.
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+    std::ranges::sort(others, {}, [](const Member& member) {
+      return std::pair(member.name.size(), member.name);
+    });
+  }
   const std::string host = HostOf(survivor);
   const std::string own_name = Printable(survivor.name, 100);
   std::vector<StandIn> words = {{"HERE", host}, {"SURVIVOR", own_name}};
   std::string name;
   std::string node_name;
   std::string urls;
+  std::string address;
   Steps rest;
   std::vector<std::string> members;
   for (const auto& member : others) {
     if (member.peer_urls.empty()) continue;
     members.push_back(NameOf(member));
-    if (!names_one) continue;
+    if (called(member).empty()) continue;
     if (name.empty()) {
       name = NewNameOf(member);
       node_name = NodeOf(name);
       urls = UrlsOf(member);
-      words.insert(words.end(), {{"NAME", name}, {"NODE", node_name}, {"URL", urls}});
+      address = HostOf(member);
+      words.insert(words.end(),
+                   {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
     } else {
-      std::string same = "then do the same with " + ShellWord(NewNameOf(member));
+      std::string same = "then do the same with " + ShellWord(called(member));
       if (HasPlaceholder(kind.others, "URL")) same += " and " + ShellWord(UrlsOf(member));
       rest.push_back({.sentence = std::move(same)});
     }

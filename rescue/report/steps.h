@@ -14,6 +14,8 @@ using causes::NameOf;
 using causes::NamesOf;
 std::string NewNameOf(const raftlog::Member& member);
 std::string UrlsOf(const raftlog::Member& member);
+// Returns the host at which the others reach it.
+std::string HostOf(const raftlog::Member& member);
 // Returns the name of the Kubernetes node of the member with this name.
 std::string NodeOf(const std::string& member);
 
@@ -31,7 +33,7 @@ std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
 std::string EtcdctlOn(const node::NodeKind& kind, const raftlog::Member& member);
 
 // Returns the distribution's steps for the first of the others, and what differs for the rest.
-Steps BringBack(const raftlog::Member& survivor, const std::vector<raftlog::Member>& others,
+Steps BringBack(const raftlog::Member& survivor, std::vector<raftlog::Member> others,
                 const node::NodeKind& kind);
 // Returns the command that keeps a controller from undoing the rescue, or an empty string.
 std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Member>& removed);

@@ -5,10 +5,50 @@
 #include "rescue/report/markdown.h"
 
 namespace rescue::session {
+namespace {
 
-etcd::BumpBasis FindBumpBasis(const datadir::Target& target) {
+constexpr std::int64_t kSecondsPerDay = std::int64_t{24} * 3600;
+// The day on which this release was made. Builds are reproducible, so it is not the compiler's.
+constexpr std::int64_t kReleaseDate = 1'798'329'600;  // 2026-12-27
+
+struct LaterDate {
+  std::int64_t time = 0;
+  std::string_view owner;
+};
+
+// Returns the newest date that shows the clock to be behind. Machines differ by their time zones.
+std::optional<LaterDate> FindLaterDate(const datadir::Target& target, std::int64_t backup_time,
+                                       std::int64_t now) {
+  const auto database = target.data->Stat(etcd::kBackendPath);
+  const auto written = static_cast<std::int64_t>(database ? database->modified / kNsPerSecond : 0);
+  const LaterDate dates[] = {
+      {kReleaseDate, "this program"}, {written, "the database"}, {backup_time, "the backup"}};
+  const LaterDate newest = std::ranges::max(dates, {}, &LaterDate::time);
+  return newest.time > now + kSecondsPerDay ? std::optional(newest) : std::nullopt;
+}
+
+}  // namespace
+
+void WarnAboutClock(const datadir::Target& target, std::int64_t backup_time, etcd::Plan& plan) {
+  const std::int64_t now = std::time(nullptr);
+  const auto later = FindLaterDate(target, backup_time, now);
+  if (!later || !plan.lists_again) return;
+  plan.misleads_clients = true;
+  plan.AddLastingWarning(fmt::format(
+      "the clock says {}, but {} is from {}, so it is unknown whether the new revision is above "
+      "those that clients have seen: set the clock before the rescue, or restart all clients after "
+      "it",
+      FormatTime(now, "%F"), later->owner, FormatTime(later->time, "%F")));
+}
+
+etcd::BumpBasis FindBumpBasis(const datadir::Target& target, std::int64_t backup_time) {
+  // A date that is itself far off would use up the revisions of all later rescues.
+  constexpr std::int64_t kFarthestAhead = 366 * kSecondsPerDay;
+  const std::int64_t now = std::time(nullptr);
+  const auto later = FindLaterDate(target, backup_time, now);
   etcd::BumpBasis basis;
-  basis.clock_unit = etcd::ClockUnitAt(std::time(nullptr));
+  basis.clock_unit = etcd::ClockUnitAt(
+      later ? std::min(later->time, std::max(now, kReleaseDate) + kFarthestAhead) : now);
   // The report of the last rescue survives the loss of the data directory.
   const auto kept = report::ReadKeptReport(*target.journal.files, target.journal.directory);
   const nlohmann::json::json_pointer field("/plan/revision_after");

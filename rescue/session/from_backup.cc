@@ -195,7 +195,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
     restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);
     return {};
   };
-  if (!bump_basis_) bump_basis_ = FindBumpBasis(target);
+  if (!bump_basis_) bump_basis_ = FindBumpBasis(target, source_.moment.at);
   RETURN_IF_ERROR(make_plan());
   // What was confirmed was done already: nothing else gives a member these IDs.
   const bool is_done = !change.confirmed_plan.empty() && findings && findings->log &&
@@ -228,6 +228,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
     return std::string(
         "nothing to do: this backup has already been restored with this cluster token");
   }
+  WarnAboutClock(target, source_.moment.at, plan);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(CheckRoom(target));
   RETURN_IF_ERROR(CheckMemory(source_));

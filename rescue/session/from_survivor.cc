@@ -194,6 +194,7 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
       return true;
     }));
   }
+  WarnAboutClock(target, /*backup_time=*/0, plan);
   if (!moved_.empty()) plan.warnings.push_back(moved_);
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(datadir::RefuseLinked(target, plan.edits));

@@ -146,7 +146,9 @@ std::uint64_t ClusterOf(const Outcome& outcome) {
 
 observe::Options OptionsOf(const Request& request) {
   return {.probe = !request.change.options.accepted.contains("members-answer"),
-          .check_database = !request.quick};
+          .check_database = !request.quick,
+          .name = request.change.options.name,
+          .access = request.access};
 }
 
 void TakeDiagnosis(observe::Observed observed, Outcome& outcome) {

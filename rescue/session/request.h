@@ -4,6 +4,7 @@
 
 #include "rescue/backup/restore_source.h"
 #include "rescue/base/base.h"
+#include "rescue/datadir/data_dir.h"
 #include "rescue/disk/header.h"
 #include "rescue/disk/unlock_cache.h"
 #include "rescue/etcd/inspect/compare_members.h"
@@ -11,10 +12,6 @@
 #include "rescue/report/outcome.h"
 #include "rescue/secret/supply.h"
 #include "rescue/store/access.h"
-
-namespace rescue::datadir {
-struct Target;
-}
 
 namespace rescue::session {
 
@@ -94,6 +91,7 @@ struct Request {
   bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
   // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.
   bool diagnose = false;
+  datadir::ClusterAccess access;  // of kDiagnose
   // Of kInspect: hash the key space there, to compare it with that of other machines.
   std::optional<etcd::CommonRevision> hash_at;
   // Of kPlan, kRehearse and kApply.

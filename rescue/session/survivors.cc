@@ -90,8 +90,9 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
 
 etcd::SurvivorSummary SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
   etcd::SurvivorSummary summary = observe::SummarizeData(target, findings);
-  // What a repair loses is known only if every page was checked.
-  if (!summary.damage.empty() && findings.check && findings.Unknown() == nullptr) {
+  // What a repair loses is known only if every page was checked, or there are none.
+  if (!summary.damage.empty() && (findings.check || !findings.backend) &&
+      findings.Unknown() == nullptr) {
     (void)observe::AssessRepair(target, findings, nullptr, {}, summary);
   }
   return summary;

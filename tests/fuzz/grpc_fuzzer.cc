@@ -3,7 +3,7 @@
 //
 // Promises: a message is no longer than the input; errors have one of three codes; bytes after a
 // complete response do not change it.
-#include "rescue/rejoin/grpc.h"
+#include "rescue/live/grpc.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global
@@ -12,7 +12,7 @@ namespace {
 
 Result<std::string> ReadResponse(std::string_view bytes) {
   http::Stream stream = http::Stream::Replaying(bytes);
-  return rejoin::ReadGrpcResponse(stream, {});
+  return live::ReadGrpcResponse(stream, {});
 }
 
 }  // namespace
@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (!response) {
     const std::string& code = response.error().code;
     PROMISE(code == http::failure::kMalformed || code == http::failure::kBroken ||
-            code == rejoin::kEtcdError);
+            code == live::kEtcdError);
     return 0;
   }
   PROMISE(response->size() < size);

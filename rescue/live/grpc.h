@@ -1,13 +1,13 @@
 // Unary gRPC calls on a connection of the http library, one connection for each call. libnghttp2
 // provides HTTP/2.
 //
-// etcd's JSON gateway is not enough for `rejoin`. With authentication on, it rejects every client
+// etcd's JSON gateway is not enough. With authentication on, it rejects every client
 // certificate that has a common name, and etcd 3.4 has no gateway if it uses --config-file.
 #pragma once
 
 #include "rescue/http/stream.h"
 
-namespace rescue::rejoin {
+namespace rescue::live {
 
 // The code of an error that etcd returned. The message ends with etcd's own text.
 inline constexpr std::string_view kEtcdError = "etcd-error";
@@ -31,4 +31,4 @@ Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext&
 // Reads what `stream` yields as the response to an empty request. For tests and fuzzing.
 Result<std::string> ReadGrpcResponse(http::Stream& stream, const http::Timer& timer);
 
-}  // namespace rescue::rejoin
+}  // namespace rescue::live

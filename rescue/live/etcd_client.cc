@@ -1,8 +1,8 @@
-#include "rescue/rejoin/etcd_client.h"
+#include "rescue/live/etcd_client.h"
 
 #include "rescue/base/proto.h"
 
-namespace rescue::rejoin {
+namespace rescue::live {
 namespace {
 
 constexpr std::chrono::seconds kToRespond{3};
@@ -252,4 +252,4 @@ Status EtcdClient::Disarm(const std::string& endpoint, const etcd::Alarm& alarm)
       EncodeRequest(Field{1, kDeactivateAlarm}, Field{2, alarm.member_id}, Field{3, alarm.type}));
 }
 
-}  // namespace rescue::rejoin
+}  // namespace rescue::live

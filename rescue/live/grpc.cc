@@ -1,11 +1,11 @@
-#include "rescue/rejoin/grpc.h"
+#include "rescue/live/grpc.h"
 
 #include <nghttp2/nghttp2.h>
 #include <openssl/ssl.h>
 
 #include "rescue/http/connect.h"
 
-namespace rescue::rejoin {
+namespace rescue::live {
 namespace {
 
 constexpr std::chrono::seconds kToConnect{2};
@@ -291,4 +291,4 @@ Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext&
   return response;
 }
 
-}  // namespace rescue::rejoin
+}  // namespace rescue::live

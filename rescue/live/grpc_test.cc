@@ -1,8 +1,8 @@
-#include "rescue/rejoin/grpc.h"
+#include "rescue/live/grpc.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-namespace rescue::rejoin {
+namespace rescue::live {
 namespace {
 
 std::string BigEndian(std::size_t number) {
@@ -74,4 +74,4 @@ TEST_CASE("ACancelledCallDiffersFromAServerThatIsNotGrpc") {
 }
 
 }  // namespace
-}  // namespace rescue::rejoin
+}  // namespace rescue::live

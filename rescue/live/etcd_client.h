@@ -1,4 +1,4 @@
-// The calls of etcd's v3 API that `rejoin` makes (api/etcdserverpb/rpc.proto, etcd 3.4 to 3.7).
+// The calls of etcd's v3 API that this program makes (api/etcdserverpb/rpc.proto, etcd 3.4 to 3.7).
 // Each call is sent once to the given endpoint; retrying is up to the caller.
 #pragma once
 
@@ -7,10 +7,10 @@
 
 #include "rescue/base/secret_bytes.h"
 #include "rescue/etcd/mvcc/replay.h"
+#include "rescue/live/grpc.h"
 #include "rescue/raftlog/member.h"
-#include "rescue/rejoin/grpc.h"
 
-namespace rescue::rejoin {
+namespace rescue::live {
 
 struct MemberStatus {
   std::uint64_t cluster_id = 0;
@@ -92,4 +92,4 @@ class EtcdClient {
   std::map<std::string, std::string> tokens_;  // by endpoint, which may be of different clusters
 };
 
-}  // namespace rescue::rejoin
+}  // namespace rescue::live
