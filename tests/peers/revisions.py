@@ -86,6 +86,28 @@ def approved_plan_case(bench, version):
     return "applied 30 hours later"
 
 
+def wrong_clock_case(bench, version):
+    """A new machine's clock is years behind, and nothing of the first rescue is left on it."""
+    survivor, seen = lose_quorum(bench, version)
+    peer_url = json.loads(bench.rescue.run("plan", bench.path("m0"), "--json").stdout)["plan"]["survivor"]["peer_urls"][0]
+    check("clock" not in plan(bench), "a right clock is doubted")
+    apply_and_start(bench, survivor, plan(bench), seen)
+    seen = write_and_stop(survivor)
+    shutil.rmtree(bench.path("m0"))
+    shutil.rmtree(bench.path("m0.etcd-rescue"))
+    printed = bench.tool("env", "ASAN_OPTIONS=verify_asan_link_order=0", "NO_FAKE_STAT=1", "faketime", "2020-01-01",
+                         bench.program, "apply", bench.path("m0"), "--from", bench.path("old.db"), "--name", "m0",
+                         "--peer-url", peer_url, "--yes")
+    printed = " ".join(printed.split())
+    check("the clock says 2020-01-01" in printed and "restart the API servers" in printed, printed)
+    survivor.start()
+    survivor.wait_ready(SECONDS)
+    revision = revision_and_term(survivor)[0]
+    check(revision > seen[0], "revision %d after %d" % (revision, seen[0]))
+    return "revision %d" % revision
+
+
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-            for name, case in (("revisions", revisions_case), ("approved-plan", approved_plan_case))]
+            for name, case in (("revisions", revisions_case), ("approved-plan", approved_plan_case),
+                               ("wrong-clock", wrong_clock_case))]

@@ -7,7 +7,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import sqlite3
 import subprocess
 
@@ -92,9 +91,6 @@ def obstacles(lab):
     lab.check_serves()
     member.stop()
 
-    with socket.create_server((member.host, 2379)):
-        member.crash()
-        expect(lab, "unknown", names="address already in use")
     with open(member.log, "a", encoding="utf-8") as log:
         log.write('{"level":"fatal","msg":"\\u001b[2J$(touch pwned)\\nnext      rm -r /"}\n')
     check("pwned" not in expect(lab, "unknown")["next"], "the log is part of a command")

@@ -39,12 +39,12 @@ def run_scene(lab, scene, version):  # pylint: disable=redefined-outer-name
 def read_table():
     """Returns {code: [a regular expression for each message]} from the generated page."""
     with open(PAGE, encoding="utf-8") as file:
-        *sections, index = file.read().split("\n## ")
-    table = {code: [] for code in re.findall(r"^- `([a-z0-9-]+)`:", index, re.MULTILINE)}
+        sections = file.read().split("\n## ")
+    table = {}
     for section in sections:
-        if code := re.search(r"Cause:\s+`([a-z0-9-]+)`", section):
-            pieces = re.split(r"\.\.\.|\b[NM]\b", section.splitlines()[0].strip("`"))
-            table[code[1]].append(".*".join(map(re.escape, pieces)))
+        if code := re.search(r"^Code `([a-z0-9-]+)`", section, re.MULTILINE):
+            table[code[1]] = [".*".join(map(re.escape, re.split(r"\.\.\.|\b[NM]\b", message)))
+                              for message in re.findall(r"^- `(.*)`$", section, re.MULTILINE)]
     return table
 
 
