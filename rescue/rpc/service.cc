@@ -35,9 +35,10 @@ const Method* FindMethod(std::string_view name) {
   return found == std::end(kMethods) ? nullptr : found;
 }
 
-bool Writes(std::string_view name) {
+// Returns whether a call writes to the disk or ends a job, and so must not be executed twice.
+bool IsExecutedOnce(std::string_view name) {
   const Method* const method = FindMethod(name);
-  return method != nullptr && report::WritesData(method->command);
+  return name == "seal" || (method != nullptr && report::WritesData(method->command));
 }
 
 // In version 1 a call that names nothing of a disk, or no option, means those of the call before.
@@ -106,10 +107,10 @@ void Service::HandleRecord(Record record) {
     return outbox_.Put(AnswerRecord(call.error().id, Answer(std::unexpect, call.error().error)),
                        Outbox::Kind::kAnswer);
   }
-  // A client that missed the answer asks the same again. What was written is not written twice; who
-  // only looks sees what is there now.
-  if (!call->id.is_null() && call->mark == mark_ &&
-      (running_ || Writes(method_) || !outbox_.empty())) {
+  // A client that may have missed the answer sends the same record again. Only a read-only call is
+  // executed again, so that it sees the disks as they are now.
+  const bool is_retry = !call->id.is_null() && call->mark == mark_;
+  if (is_retry && (running_ || IsExecutedOnce(method_) || !outbox_.empty())) {
     is_awaited_ = true;
     if (!running_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
     return;
@@ -117,10 +118,19 @@ void Service::HandleRecord(Record record) {
   const auto answer = [&](const Answer& with) {
     if (!call->id.is_null()) outbox_.Put(AnswerRecord(call->id, with), Outbox::Kind::kAnswer);
   };
-  if (const auto now = AnswerNow(*call)) return answer(*now);
-
   const std::string method = call->method;
-  auto work = Prepare(*call);
+  const auto answer_and_remember = [&](const Answer& with) {
+    method_ = method;
+    mark_ = call->mark;
+    answer_ = AnswerRecord(call->id, with);
+    answer(with);
+  };
+  if (first_result_ && method != "status" && method != "cancel") AbandonRetry();
+  if (const auto now = AnswerNow(*call)) {
+    return method == "seal" && *now ? answer_and_remember(*now) : answer(*now);
+  }
+
+  auto work = Prepare(*call, is_retry);
   const Method* const known = FindMethod(method);
   const bool is_step = work && known != nullptr && known->is_step;
   if (method == "run" || is_step) OpenJob();
@@ -129,9 +139,11 @@ void Service::HandleRecord(Record record) {
   if (method == "run" && !work) {
     const unattended::JobEnd end = Failed(work.error().error);
     Finish(end, ReportOf(end));
+    return answer_and_remember(std::unexpected<RpcError>(work.error()));
   }
   if (!work) return answer(std::unexpected<RpcError>(work.error()));
 
+  if (is_retry) first_result_ = result_;
   running_ = is_awaited_ = true;
   id_ = call->id;
   method_ = method;
@@ -148,6 +160,16 @@ void Service::HandleRecord(Record record) {
       result_ = Refuse(1, ErrorFromException(error));
     }
   });
+}
+
+// A retry can cross the answer on the line. The client then has its answer and sends its next call,
+// which must not be refused as busy. The retry ends as if it had never been executed.
+void Service::AbandonRetry() {
+  (void)Enter(Phase::kCancelled);
+  worker_.Join();
+  result_ = *first_result_;
+  phase_ = Phase::kCancellable;
+  Collect();
 }
 
 std::optional<Answer> Service::AnswerNow(const Call& call) {
@@ -239,7 +261,7 @@ Answer Service::Power(const json& params) {
 
 // ---- work, whose answer comes when it has ended ----
 
-std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
+std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retry) {
   if (call.method == "find") {
     if (!call.params.empty()) return BadParams("find takes no parameters");
     return Work([this](session::Observer&) { return Find(); });
@@ -266,8 +288,13 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   // Only clients of version 2 give a secret to another method, and they say everything each time.
   if (call.secret && !unlocks) ForgetSteps();
   // A key that is kept would hide that this secret is wrong.
-  if (unlocks) unlocked_.Clear();
+  if (unlocks && !is_retry) unlocked_.Clear();
   if (said_ && !unlocks && (method->is_step || steps_)) TakeOver(*said_, call.params, *job);
+  // The client may go on with either answer, so both must have the same plan.
+  if (is_retry && said_ && result_ && said_->request.change.options.token_is_random) {
+    job->request.change.options.token = said_->request.change.options.token;
+    job->request.change.options.token_is_random = true;
+  }
   if (call.method == "apply" && job->request.change.confirmed_plan.empty()) {
     return BadParams("plan: missing; set it to the fingerprint of the plan that you reviewed");
   }
@@ -366,6 +393,7 @@ void Service::Show(const session::Event& event) {
 void Service::HasEnded() {
   worker_.Join();
   running_ = false;
+  first_result_.reset();
   answer_ = AnswerRecord(id_, result_);
   if (!id_.is_null() && is_awaited_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
   if (!end_) {

@@ -68,7 +68,8 @@ class Service {
   std::optional<Answer> AnswerNow(const Call& call);
   Answer Cancel();
   Answer Power(const nlohmann::json& params);
-  std::expected<Work, RpcError> Prepare(Call& call);
+  void AbandonRetry();
+  std::expected<Work, RpcError> Prepare(Call& call, bool is_retry);
   Answer Find();
   Answer Do(const session::Request& request, session::Observer& observer);
   Answer DoJob(const unattended::Job& job, session::Observer& observer);
@@ -98,6 +99,8 @@ class Service {
   Sha256Digest mark_{};
   std::string answer_;       // for a client that asks again
   bool is_awaited_ = false;  // whoever has asked is still there
+  // Set while the retry of an answered read-only call runs: the answer that was sent before.
+  std::optional<Answer> first_result_;
   std::chrono::steady_clock::time_point began_;
   nlohmann::json progress_;
   unattended::Job asked_;  // without its secret

@@ -393,6 +393,50 @@ TEST_CASE("WhoLooksAgainSeesWhatIsThereNow") {
   CHECK(fake.asked.size() == 1);
 }
 
+TEST_CASE("ARetryThatCrossedItsAnswerDoesNotMakeTheNextCallBusy") {
+  for (const char* method : {"diagnose", "inspect", "plan", "verify", "rehearse", "unlock"}) {
+    INFO(method);
+    Fake fake;
+    Service service(fake.MakeHooks());
+    const json first = AnswerTo(Ask(service, 1, method), 1);
+    fake.instead = [](const session::Request& request) -> Status {
+      while (request.command != Command::kApply && !request.cancelled()) std::this_thread::yield();
+      return {};
+    };
+    Call(service, 1, method);
+    REQUIRE(service.is_running());
+    Call(service, 2, "run", ConsentTo(kUuid));
+    const auto at_once = Sent(service);
+    CHECK(AnswerTo(at_once, 1) == first);
+    CHECK(Finals(at_once).empty());
+    Wait(service);
+    const auto sent = Sent(service);
+    CHECK(AnswerTo(sent, 2)["result"]["exit"] == 0);
+    CHECK(Finals(sent).size() == 1);
+  }
+}
+
+TEST_CASE("ARetriedPlanKeepsItsRandomToken") {
+  Fake fake;
+  Service service(fake.MakeHooks());
+  for (int i = 0; i < 2; ++i) (void)Ask(service, 1, "plan", {{"strategy", "restore"}});
+  REQUIRE(fake.asked.size() == 2);
+  CHECK(fake.asked[1].change.options.token == "chosen-by-chance");
+}
+
+TEST_CASE("ARetryEndsNoSecondJob") {
+  Fake fake;
+  Service service(fake.MakeHooks());
+  (void)Ask(service, 1, "unlock");
+  for (const char* method : {"seal", "run"}) {  // this run is invalid: it has no consent
+    const auto first = Ask(service, 2, method);
+    CHECK(Finals(first).size() == 1);
+    const auto second = Ask(service, 2, method);
+    CHECK(AnswerTo(second, 2) == AnswerTo(first, 2));
+    CHECK(Finals(second).empty());
+  }
+}
+
 TEST_CASE("AnAnswerIsForWhoHasAsked") {
   Fake fake;
   Service service(fake.MakeHooks());
