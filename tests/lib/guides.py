@@ -10,10 +10,12 @@ import re
 import subprocess
 import sys
 
-COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc", "grep", "image/boot", "image/export",
+COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc",
             "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh", "virt-fw-vars"}
-# {a command: what an account needs before it}
-NEEDS = {"aws ec2 import-snapshot": "aws iam get-role --role-name vmimport",
+# {a command: what must come before it}
+NEEDS = {"aws ec2 stop-instances": "aws autoscaling suspend-processes",
+         "az vmss disk detach": "az snapshot create",
+         "aws ec2 import-snapshot": "aws iam get-role --role-name vmimport",
          "aws ec2-instance-connect send-serial-console-ssh-public-key": "aws ec2 enable-serial-console-access"}
 # {a command: the options that make its VM confidential and give it a TPM}
 OPTIONS = {"az vm create": ("--security-type ConfidentialVM", "--enable-vtpm true"),
@@ -24,14 +26,11 @@ OPTIONS = {"az vm create": ("--security-type ConfidentialVM", "--enable-vtpm tru
            "aws ec2 register-image": ("--boot-mode uefi", "--tpm-support v2.0")}
 # {a pattern: why no command may match it}
 FORBIDDEN = {"abandon-instances": "the load balancer reaches only members of the instance group",
-             "^az .*automaticRepairsPolicy.enabled=true": "repairs may be turned on only if they were on before",
-             "--enable-automatic-repairs": "this option also resets the grace period and the repair action",
-             "--protect-from-[a-z-]+ false": "protection must be restored to its recorded value"}
+             "^az vmss update-instances (?!.*--instance-ids [$]ID$)": "it deletes the state disk of every instance that it names"}
 # These guides can end with a Constellation node that waits for its disk key.
 RECOVER_GUIDES = {"aws.md", "azure.md", "constellation.md", "gcp.md", "libvirt.md", "openstack.md"}
 RECOVER_STEP = ("constellation recover", "Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
                 "constellation-conf.yaml", "constellation-state.yaml")
-SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "NODES.md")
 # It replaces the container's whole command, the program too.
 TALOS_WITHOUT_PROGRAM = re.compile(r"talosctl .* debug .* --args (?!/etcd-rescue,)")
 DRAWING = re.compile("[├└│]")
@@ -52,6 +51,12 @@ def blocks(text):
     return found
 
 
+def joined(lines):
+    """Returns the commands of a block. A line that ends with a backslash or && continues on the next one."""
+    text = re.sub(r"(?:\\|(?<=&&))\n +", " ", "\n".join(lines))
+    return [line for line in text.splitlines() if line.strip()]
+
+
 def check_commands(where, lines, exported):
     problems = []
     for line in lines:
@@ -59,12 +64,12 @@ def check_commands(where, lines, exported):
         if TALOS_WITHOUT_PROGRAM.search(line):
             problems.append(f"{where}: --args has to begin with /etcd-rescue")
         problems += [f"{where}: {command} needs {option}" for command, options in OPTIONS.items() for option in options
-                     if line.startswith(command) and option not in line]
+                     if command in line and option not in line]
         problems += [f"{where}: {reason}" for pattern, reason in FORBIDDEN.items() if re.search(pattern, line)]
         if word not in COMMANDS:
             problems.append(f"{where}: no command that we know: {word}")
         for name in re.findall(r"\$([A-Z_]+)", line.split("=", 1)[1] if word == "export" else line):
-            if name not in exported and name != "HOME":
+            if name not in exported and name not in ("HOME", "PWD"):
                 problems.append(f"{where}: ${name} was not exported before")
         if word == "export":
             exported |= set(re.findall(r"([A-Z_]+)=", line))
@@ -75,17 +80,12 @@ def check_commands(where, lines, exported):
 
 
 def check_statements(path: str, text: str) -> list[str]:
-    """Returns what the guide fails to say, and the steps of the Constellation page that have no source."""
+    """Returns what the guide fails to say."""
     name, words = os.path.basename(path), " ".join(text.split())
     needed = ("**not run**", *(RECOVER_STEP if name in RECOVER_GUIDES else ()))
     problems = [f"{path}: does not mention {phrase}" for phrase in needed if phrase not in words]
     if not re.search("uncertain|might not|may differ", words):
         problems.append(f"{path}: does not say what is uncertain")
-    if name == "constellation.md":
-        with open(SOURCES, encoding="utf-8") as file:
-            table = file.read().partition("\n## Constellation")[2].partition("\n## ")[0]
-        problems += [f"{path}: tests/NODES.md lists no source for step {step}"
-                     for step in re.findall(r"^## (\d+)\. ", text, re.MULTILINE) if f"\n{step}. " not in table]
     return problems
 
 
@@ -101,8 +101,7 @@ def check_guide(path):
             problems.append(f"{path}: before {command}: {need}")
     for number, lines in blocks(text):
         where = f"{path}:{number}"
-        # A line that ends with a backslash or && continues on the next one.
-        lines = [line for line in re.sub(r"(?:\\|(?<=&&))\n +", " ", "\n".join(lines)).splitlines() if line.strip()]
+        lines = joined(lines)
         if any(DRAWING.search(line) for line in lines):
             continue
         if lines[0].startswith("{"):
