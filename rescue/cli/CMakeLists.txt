@@ -20,7 +20,7 @@ if(RESCUE_TESTS)
            COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/rescue/session/output_schema_test.py $<TARGET_FILE:etcd-rescue>)
   set_tests_properties("cli: what --json prints is in the schema" PROPERTIES LABELS unit TIMEOUT 600)
   add_test(NAME "cli: what README, manual and guides name is there"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/rescue/manual/pages_test.py $<TARGET_FILE:etcd-rescue>)
+           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py $<TARGET_FILE:etcd-rescue>)
   set_tests_properties("cli: what README, manual and guides name is there" PROPERTIES LABELS unit TIMEOUT 300)
   add_test(NAME "cli: the README's installation steps work"
            COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)

@@ -123,6 +123,7 @@ std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
   for (const std::string& directory : outcome.kept) {
     const Plan& plan = *outcome.plan;
     const bool was_compared = !plan.continues && directory == outcome.kept_directory;
+    if (was_compared && !plan.has_data) continue;  // only the empty files of a failed start
     const std::string_view advice =
         was_compared && IsOldDataRedundant(plan)
             ? "delete this directory when you no longer need it"

@@ -4,6 +4,7 @@ import re
 
 # rejoin prints this when it waits for kubelet. It is the only waiting message that the pages show.
 BACK_OFF = "  etcd is not running: "
+OMISSION = "[...]"
 PROGRESS = re.compile(r"[a-z]+ +(\d+ s|\S+: [\d.]+ \w+ of [\d.]+ \w+.*)|  \S.*")
 
 VARIABLE = {
@@ -41,5 +42,9 @@ def _words(text):
 
 
 def is_same(printed, shown):
+    """Returns whether the page shows this output. A line "[...]" in the page stands for any text."""
+    if OMISSION in shown:
+        parts = [re.escape(part.strip()) for part in _words(shown).split(OMISSION)]
+        return re.fullmatch(".*".join(parts), _words(printed)) is not None
     waits = [{line for line in text.splitlines() if line.startswith(BACK_OFF)} for text in (printed, shown)]
     return _words(printed) == _words(shown) and waits[0] == waits[1]
