@@ -219,6 +219,7 @@ TEST_CASE("ADamagedArchiveIsRefusedNeverWorse") {
   for (const Bytes& sample : samples) {
     const ByteView start = ByteView(sample).first(std::min<std::size_t>(sample.size(), 400));
     const ByteView end = ByteView(sample).last(std::min<std::size_t>(sample.size(), 120));
+    int refusals = 0;
     const auto look = [&](ByteView changed, bool at_start) {
       Bytes whole = sample;
       std::ranges::copy(
@@ -226,10 +227,24 @@ TEST_CASE("ADamagedArchiveIsRefusedNeverWorse") {
           at_start ? whole.begin() : whole.end() - static_cast<std::ptrdiff_t>(changed.size()));
       const Lying folder;
       folder.Add("a", whole);
-      (void)folder.Restored("a");
+      // A change in a name, a date or padding does no harm. Any other must be refused.
+      const auto restored = folder.Restored("a");
+      if (!restored) {
+        ++refusals;
+        CHECK_FALSE(restored.error().code.empty());
+        return;
+      }
+      CHECK(*restored == 4U);
+      const auto view = RealFileSystem::OpenRoot(folder.directory.path().string()).value();
+      const auto unpacked = OpenFull(*view, "a");
+      REQUIRE(unpacked);
+      Bytes content((*unpacked)->size());
+      REQUIRE((*unpacked)->ReadAt(0, content) == content.size());
+      CHECK(std::ranges::equal(content, full));
     };
     rescue::testing::ForRandomMutations(start, 1, 150, [&](ByteView b) { look(b, true); });
     rescue::testing::ForRandomMutations(end, 2, 150, [&](ByteView b) { look(b, false); });
+    CHECK(refusals > 0);
   }
 }
 

@@ -35,10 +35,23 @@ TEST_CASE("TextIsTheSameWhateverSavedIt") {
 }
 
 TEST_CASE("UnfinishedUtf16IsDecodedAsFarAsItGoes") {
-  testing::ForEveryTruncation(AsBytes("\xFF\xFE" + kUtf16),
-                              [](ByteView text) { (void)PlainText(AsText(text)); });
-  testing::ForRandomMutations(AsBytes("\xFF\xFE" + kUtf16), 1, 2000,
-                              [](ByteView text) { (void)PlainText(AsText(text)); });
+  const std::string whole = "\xFF\xFE" + kUtf16;
+  constexpr std::size_t kInsideSurrogatePair = 22;
+  for (std::size_t size = 2; size <= whole.size(); size += 2) {
+    CAPTURE(size);
+    const std::string plain = PlainText(whole.substr(0, size));
+    if (size == kInsideSurrogatePair) {
+      CHECK(plain.starts_with("{\"a\": \"é€"));
+    } else {
+      CHECK(kText.starts_with(plain));
+      CHECK(plain.size() + 1 >= (size - 2) / 2);  // CR LF becomes one character
+    }
+  }
+  // An odd number of bytes is not UTF-16, and stays as it is.
+  CHECK(PlainText(whole.substr(0, 5)) == whole.substr(0, 5));
+  testing::ForRandomMutations(AsBytes(whole), 1, 2000, [](ByteView text) {
+    CHECK(PlainText(AsText(text)).size() <= RoomForUtf8(text.size()));
+  });
 }
 
 TEST_CASE("AUuidIsOneAsEveryToolShowsIt") {

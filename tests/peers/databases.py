@@ -73,7 +73,7 @@ KINDS = (untouched, compacted_in_the_middle, compacted_at_the_end, compacted_at_
 
 
 def groups():
-    """Every kind in each run, with another version each time; every version has its unfinished compaction and survivors."""
+    """One group for each kind of database, and one for each version's unfinished compaction. run-tier joins them in pairs."""
     def cases(name, function):
         return {"%s-%s" % (name, version): functools.partial(function, version=version) for version in versions.all_versions()}
 

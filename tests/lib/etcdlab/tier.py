@@ -1,7 +1,7 @@
 """A tier: its cases are listed, and run one at a time or side by side. A tier's run-tier is this and a table of cases.
 
-The table is a list of groups, {name: function(bench)} each. A run takes one case of each group, another one each time; with
---long it takes all. Where cases are random, their seed stands behind the name, which so repeats them on any day.
+The table is a list of groups, {name: function(bench)} each. A run draws one case of each group, and always has the cases of
+regressions.py; with --long it takes all. ETCD_RESCUE_SEED repeats a draw. Where cases are random, their own seed stands behind the name.
 """
 
 import argparse
@@ -16,11 +16,12 @@ import tempfile
 import time
 import traceback
 
-from . import LabError, Skipped, folder, network, process, versions
+from . import LabError, Skipped, folder, network, process, regressions, versions
 from .runner import Runner
 
 REPOSITORY = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", ".."))
 PROGRAMS = os.path.join(REPOSITORY, "build", "release", "bin")
+SEED = "ETCD_RESCUE_SEED"
 LARGEST_LOG = 4 << 20
 MEMORY_FOR_CASES = 6 << 30  # what a machine must have free: three cases at a time take up to 1 GiB each
 
@@ -144,17 +145,26 @@ def _run_one(options, make_bench, function, name, seed):
     return 0
 
 
+def _generator(purpose):
+    """Returns random numbers that depend only on the purpose and on the seed of the run, which is printed if it is new."""
+    if not os.environ.get(SEED):
+        os.environ[SEED] = str(random.SystemRandom().randrange(1 << 20))
+        print("%s=%s" % (SEED, os.environ[SEED]), file=sys.stderr, flush=True)
+    return random.Random("%s %s" % (os.environ[SEED], purpose))
+
+
 def _find(groups, name):
     """(the case's function, its seed), or None."""
     cases = {name: function for group in groups for name, function in group.items()}
     stem, _, seed = name.rpartition("-")
     if stem in cases and seed.isdigit():
         return cases[stem], int(seed)
-    return (cases[name], random.SystemRandom().randrange(1 << 20)) if name in cases else None
+    return (cases[name], _generator(name).randrange(1 << 20)) if name in cases else None
 
 
-def _names(groups, long, bench):
-    draw = random.SystemRandom()
+def _names(tier, groups, long, bench):
+    draw = _generator(tier)
+    groups = regressions.separate(tier, groups)
     stems = [name for group in groups for name in (list(group) * bench.repeats if long else [draw.choice(list(group))])]
     return ["%s-%d" % (stem, draw.randrange(1 << 20)) for stem in stems] if bench.seeded else stems
 
@@ -186,7 +196,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
         options.fixtures = os.path.abspath(options.fixtures)
         groups = groups + [fixture_cases(options.fixtures)]
     if options.list:
-        print("\n".join(_names(groups, options.long, make_bench)))
+        print("\n".join(_names(tier, groups, options.long, make_bench)))
         return 0
     own_work = not options.work
     options.work = os.path.abspath(options.work or tempfile.mkdtemp(prefix="etcd-rescue-%s-" % tier))
@@ -209,7 +219,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     more = ["--fixtures", options.fixtures] + (["--keep"] if options.keep else [])
     runner = Runner(tier, os.path.join(options.work, "logs"), options.parallel, lambda name: [
         sys.executable, program, "--case", name, "--work", options.work, "--etcd-rescue", options.etcd_rescue, *more])
-    passed = runner.run(_names(groups, options.long, make_bench))
+    passed = runner.run(_names(tier, groups, options.long, make_bench))
     if losses:
         print(losses(options.work))
     print("%s tier: %.0f s" % (tier, time.monotonic() - started))
