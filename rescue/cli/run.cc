@@ -69,7 +69,7 @@ std::string DescribeJob(const unattended::Job& job) {
   const session::DiskRequest& disk = *job.request.disk;
   return fmt::format("the job is valid, and will run strategy {} on {} if the disk's UUID is {}",
                      etcd::Name(job.request.change.options.strategy),
-                     disk.name.empty() ? "the only disk with etcd data" : Printable(disk.name, 80),
+                     disk.name.empty() ? "the disk with etcd data" : Printable(disk.name, 80),
                      Printable(disk.consent_uuid, 60));
 }
 

@@ -102,10 +102,26 @@ Result<node::Layout> FindLayout(const FileView& volume, const std::string& data_
   return std::move(all[0]);
 }
 
+// The data directory "/" names a volume that is the data directory itself.
+Result<std::optional<node::Layout>> FindEmptied(const FileView& volume,
+                                                const std::string& data_directory) {
+  if (data_directory.empty()) return node::FindEmptiedLayout(volume);
+  const std::string named = PathBelowRoot(data_directory);
+  if (named.empty() && !node::FindLayouts(volume).value_or(std::vector<node::Layout>()).empty()) {
+    return std::nullopt;
+  }
+  return node::FindEmptiedLayout(volume, named);
+}
+
 Result<NodeFacts> ReadNodeFacts(const FileView& volume, const std::string& data_directory,
-                                const std::optional<node::Layout>& beside) {
+                                const std::optional<node::Layout>& beside, bool may_be_emptied) {
   NodeFacts facts;
-  ASSIGN_OR_RETURN(facts.layout, FindLayout(volume, data_directory));
+  auto found = FindLayout(volume, PathBelowRoot(data_directory));
+  if (!found && found.error().code == "no-data-directory" && may_be_emptied) {
+    ASSIGN_OR_RETURN(auto emptied, FindEmptied(volume, data_directory));
+    if (emptied && volume.Stat(emptied->data_directory)) found = *std::move(emptied);
+  }
+  ASSIGN_OR_RETURN(facts.layout, std::move(found));
   const bool is_of_this = beside && beside->data_directory == facts.layout.data_directory;
   if (is_of_this && !facts.layout.etcd) {
     auto others = std::move(facts.layout.others);
@@ -344,13 +360,12 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
                               const std::string& data_directory,
                               const std::string& journal_directory,
                               const std::string& log_directory,
-                              const std::optional<node::Layout>& beside) {
+                              const std::optional<node::Layout>& beside, bool may_be_emptied) {
   Target target;
   target.volume = &volume;
-  const std::string named = PathBelowRoot(data_directory);
   // They say where etcd's files are, and whose.
   ASSIGN_OR_RETURN(target.node, ReadAll(*node::VolumeFiles(volume), [&](const FileView& view) {
-                     return ReadNodeFacts(view, named, beside);
+                     return ReadNodeFacts(view, data_directory, beside, may_be_emptied);
                    }));
   const node::Layout& layout = target.node->layout;
   target.other_directories = layout.others;
@@ -367,6 +382,23 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
   target.journal.directory = layout.data_directory + std::string(kJournalSuffix);
   target.journal.display_path = target.journal.directory + " on the volume";
   return target;
+}
+
+Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
+                                           const std::string& data_directory) {
+  ASSIGN_OR_RETURN(const auto emptied,
+                   ReadAll(*node::VolumeFiles(volume), [&](const FileView& view) {
+                     return FindEmptied(view, data_directory);
+                   }));
+  if (!emptied) return std::string();
+  const std::string& path = emptied->data_directory;
+  ASSIGN_OR_RETURN(const bool exists, Exists(*node::VolumeFiles(volume), path));
+  if (exists) return std::string();
+  ASSIGN_OR_RETURN(FileStatus parent, volume.Stat(ParentPath(path)));
+  parent.attributes.mode = 0700;
+  RETURN_IF_ERROR(volume.MakeDirectory(path, parent.attributes));
+  RETURN_IF_ERROR(volume.SyncDirectory(ParentPath(path)));
+  return path;
 }
 
 Result<std::vector<std::string>> LocalDataDirectories() {

@@ -101,12 +101,19 @@ Result<Target> OpenDirectory(const std::string& data_directory,
 // the manifest's --wal-dir says, or at member/wal, where a link is followed as on the node, so far
 // as the volume reaches. Errors besides: those of OpenDirectory; kRefused "log-not-on-volume" (the
 // manifest names another place). `beside` is what another disk says of this etcd, where the volume
-// itself does not say how it is started.
+// itself does not say how it is started. With `may_be_emptied`, a data directory without member/ is
+// opened too.
 Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& volume_path,
                               const std::string& data_directory,
                               const std::string& journal_directory,
                               const std::string& log_directory = {},
-                              const std::optional<node::Layout>& beside = {});
+                              const std::optional<node::Layout>& beside = {},
+                              bool may_be_emptied = false);
+
+// Creates the data directory of a volume if it was deleted together with its member/. Returns its
+// path, or "" if nothing was created. `data_directory` is as for OpenVolumeData.
+Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
+                                           const std::string& data_directory);
 
 // etcd is a pod whose manifest lies where kubelet looks: it starts it, again and again.
 bool StartsPod(const Target& target);

@@ -32,6 +32,8 @@ struct FoundDisk {
   Content inside;       // all that was found
   bool in_use = false;  // by this machine
   bool is_candidate = false;
+  // Its node had an etcd here, but member/ is gone. It is no candidate, but can take a backup.
+  bool is_emptied = false;
   bool has_state_token = false;  // a token of type constellation-state-disk, whatever it says
   std::string why;               // one line: why it is or is not a candidate
   // Why nothing may be written to it as it is, though it can be read, and what changes that.

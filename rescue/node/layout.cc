@@ -20,7 +20,8 @@ std::string Shown(std::string_view path) {
 Error NoDataDirectory(std::string_view where, std::string_view why = {}) {
   return {ErrorKind::kDataDamaged, "no-data-directory",
           fmt::format("cannot find the data directory: no member/ in {}{}", where, why),
-          "if the data directory is elsewhere on the disk, specify it with --data-dir"};
+          "if the data directory is elsewhere on the disk, specify it with --data-dir; if its "
+          "content is lost, restore a backup with --from"};
 }
 
 // What kubeadm saves before an upgrade, and K3s and RKE2 before they restore a snapshot; then where
@@ -432,7 +433,55 @@ void TakeUnread(const Search& search, Layout& layout) {
   }
 }
 
+bool HasDirectory(const FileView& volume, std::string_view path) {
+  const auto status = volume.Stat(path);
+  return status && status->type == FileType::kDirectory;
+}
+
+// A missing directory needs the node's own word, because a worker node has none either.
+bool WasEmptied(const Search& search, const FileView& volume, const Layout& layout) {
+  const bool is_awaited = search.awaited && search.awaited->data_directory == layout.data_directory;
+  if (!layout.sqlite.empty() || (search.elsewhere && !layout.etcd && !is_awaited)) return false;
+  if (HasDirectory(volume, layout.data_directory)) return true;
+  return is_awaited && (layout.etcd || !layout.kind->home.usual.empty()) &&
+         HasDirectory(volume, ParentPath(layout.data_directory));
+}
+
 }  // namespace
+
+Result<std::optional<Layout>> FindEmptiedLayout(const FileView& volume,
+                                                std::optional<std::string_view> named) {
+  Search search(volume, std::nullopt);
+  if (named) {
+    if (HoldsMember(volume, *named) || !HasDirectory(volume, ParentPath(*named))) {
+      return std::nullopt;
+    }
+    Layout layout = Named(search, volume, *named);
+    const Layout* const used = !search.said.empty()                     ? &search.said.front()
+                               : search.awaited && search.awaited->etcd ? &*search.awaited
+                                                                        : nullptr;
+    const bool is_in_use = std::ranges::any_of(
+        search.empty, [&](const Layout& one) { return one.etcd && one.data_directory == *named; });
+    if (used != nullptr && !is_in_use) layout.instead = used->data_directory;
+    return layout;
+  }
+  if (!search.said.empty() || !search.usual.empty()) return std::nullopt;
+  std::vector<const Layout*> found;
+  std::vector<std::string> paths;
+  for (const Layout& layout : search.empty) {
+    const bool is_less_certain = !found.empty() && found.front()->etcd && !layout.etcd;
+    if (is_less_certain || !WasEmptied(search, volume, layout)) continue;
+    if (std::ranges::contains(paths, Shown(layout.data_directory))) continue;
+    found.push_back(&layout);
+    paths.push_back(Shown(layout.data_directory));
+  }
+  if (found.empty()) return std::nullopt;
+  if (found.size() == 1) return *found.front();
+  return Fail(
+      ErrorKind::kRefused, "ambiguous-data-directory",
+      fmt::format("more than one empty data directory was found: {}", fmt::join(paths, ", ")),
+      "select the right one with --data-dir");
+}
 
 Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
   Search search(volume, std::nullopt);

@@ -48,6 +48,13 @@ struct Layout {
 // more than one and no manifest to tell which.
 Result<Layout> FindLayout(const FileView& volume, std::string_view named = {});
 
+// Returns where a restored member belongs on a volume that has no member/. The directory itself may
+// be missing, if the node's own files name it. Returns nullopt if the volume has a member, or if
+// nothing shows that its node had an etcd here. `named` is the operator's choice. Error:
+// "ambiguous-data-directory" (kRefused).
+Result<std::optional<Layout>> FindEmptiedLayout(const FileView& volume,
+                                                std::optional<std::string_view> named = {});
+
 // All data directories of a volume, those that the node's own files name first. None is no error,
 // but when these files say that it is on another disk ("no-data-directory").
 Result<std::vector<Layout>> FindLayouts(const FileView& volume);

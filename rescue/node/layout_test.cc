@@ -320,6 +320,36 @@ TEST_CASE("Lists where it looked when there is no data directory") {
   CHECK_FALSE(error.hint.empty());
 }
 
+TEST_CASE("Finds where a backup belongs on a volume without a member") {
+  Volume volume;
+  const auto emptied = [&](std::optional<std::string_view> named = {}) {
+    return FindEmptiedLayout(*volume.View(), named).value();
+  };
+  volume.Add("constellation/node_state.json", "{}");
+  volume.Add("var/lib/kubelet/config.yaml", "x");
+  SECTION("not on a worker node") { CHECK_FALSE(emptied()); }
+  SECTION("in the manifest's directory, even if that is gone") {
+    volume.Add("kubernetes/manifests/etcd.yaml", WithDataDir("/inside", "/var/lib/other"));
+    volume.Add("var/lib/etcd/nothing", "x");
+    REQUIRE(emptied());
+    CHECK(emptied()->data_directory == "var/lib/other");
+    CHECK(emptied()->etcd);
+    CHECK(emptied("var/lib/other")->instead.empty());
+    CHECK(emptied("var/lib/etcd")->instead == "var/lib/other");
+    CHECK_FALSE(emptied("var/nowhere/etcd"));
+  }
+  SECTION("not if the manifest names another disk") {
+    volume.Add("kubernetes/manifests/etcd.yaml", WithDataDir("/inside", "/mnt/fast-disk"));
+    volume.Add("var/lib/etcd/nothing", "x");
+    CHECK_FALSE(emptied());
+  }
+  SECTION("not if there is a member") {
+    volume.AddMember("var/lib/etcd");
+    CHECK_FALSE(emptied());
+    CHECK_FALSE(emptied("var/lib/etcd"));
+  }
+}
+
 TEST_CASE("Refuses to choose between two data directories") {
   Volume volume;
   volume.AddMember("var/lib/etcd");

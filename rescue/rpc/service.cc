@@ -310,6 +310,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
     disk.secret = [this] { return hooks_.secret(asked_); };
   }
   if (disk.use_token) disk.secret = {};
+  disk.may_be_emptied = unlocks;  // a later call may restore a backup
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
   request.begin_writing = [this] { return Enter(Phase::kWriting); };
   request.command = method->command;

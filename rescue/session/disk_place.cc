@@ -14,15 +14,27 @@ using report::BootQuestion;
 using report::BootSafety;
 using report::DiskFacts;
 
+// Whether the request needs a data directory, but no member in it.
+bool NeedsNoMember(const Request& request) {
+  return RestoresBackup(request) || request.disk->may_be_emptied;
+}
+
+// Undo is among them, because an interrupted restore may have left no member/.
+DiskPreference PreferenceOf(const Request& request) {
+  const bool undoes = request.command == Command::kUndo || request.before_undo;
+  return {.uuid = request.disk->consent_uuid, .may_be_emptied = undoes || NeedsNoMember(request)};
+}
+
 // A disk that is not there yet is waited for as long as the request allows; one too many is not.
-Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request) {
+Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request,
+                                                const DiskPreference& preference) {
   std::vector<std::string> selectors = request.more;
   selectors.insert(selectors.begin(), request.name);
-  if (request.wait.count() == 0) return ChooseDisks(selectors);
+  if (request.wait.count() == 0) return ChooseDisks(selectors, preference);
   const auto deadline = std::chrono::steady_clock::now() + request.wait;
   disk::DiskArrivals arrivals;
   while (true) {
-    auto found = ChooseDisks(selectors);
+    auto found = ChooseDisks(selectors, preference);
     constexpr std::string_view kAbsent[] = {"no-state-disk", "no-such-disk", "lvm-incomplete",
                                             "raid-half"};
     const bool absent = !found && std::ranges::contains(kAbsent, found.error().code);
@@ -90,12 +102,14 @@ class Disk final : public Place {
   disk::Access access_ = disk::Access::kView;
   std::unique_ptr<disk::Volume> volume_;  // null: closed
   datadir::DataLock lock_;
+  std::string created_;                 // the data directory, if it was missing
   std::optional<node::Layout> beside_;  // what the node's root says of this etcd
 };
 
 Status Disk::OpenToLook() {
   const Command command = context_.request.command;
-  const bool tries = NeedsPlan(command) && command != Command::kPlan;
+  const bool tries =
+      (NeedsPlan(command) && command != Command::kPlan) || NeedsNoMember(context_.request);
   return FindAndOpen(tries ? disk::Access::kScratchView : disk::Access::kView);
 }
 
@@ -125,7 +139,7 @@ Status Disk::FindAndOpen(disk::Access access) {
 }
 
 Result<std::string> Disk::Find() {
-  ASSIGN_OR_RETURN(const auto disks, FindInTime(asked()));
+  ASSIGN_OR_RETURN(const auto disks, FindInTime(asked(), PreferenceOf(context_.request)));
   found_ = disks.front();
   DiskFacts& facts = context_.outcome.disk.emplace();
   facts.found = found_;
@@ -248,7 +262,8 @@ Status Disk::FindInside(Status closed) {
     for (const Encrypted& one : encrypted_) {
       if (one.unlocked) (one.beside ? beside : open).push_back(one.disk);
     }
-    return ChooseInside(open, beside, Keys(), /*only=*/encrypted_.size() == 1);
+    return ChooseInside(open, beside, Keys(), /*only=*/encrypted_.size() == 1,
+                        PreferenceOf(context_.request));
   };
   auto inside = choose();
   if (!inside && inside.error().code == "lvm-incomplete") {
@@ -298,6 +313,11 @@ Status Disk::Open(disk::Access access) {
                                 ? disk::OpenVolume(found_, {}, access)
                                 : disk::OpenVolume(found_, Keys(), access, asked().policy.profile));
   facts().file_system = volume_->file_system();
+  const Request& request = context_.request;
+  if (access == disk::Access::kScratchView ? NeedsNoMember(request) : RestoresBackup(request)) {
+    ASSIGN_OR_RETURN(created_,
+                     datadir::CreateDeletedDirectory(volume_->files(), request.data_directory));
+  }
   return SwitchTo(context_);
 }
 
@@ -306,7 +326,8 @@ Status Disk::SwitchTo(const Context& context) {
   lock_ = {};
   ASSIGN_OR_RETURN(target_, datadir::OpenVolumeData(
                                 volume_->files(), volume_->mount_point(), request.data_directory,
-                                request.journal_directory, request.log_directory, beside_));
+                                request.journal_directory, request.log_directory, beside_,
+                                PreferenceOf(request).may_be_emptied));
   target_.name = found_.path;
   if (!request.disk_words.empty()) target_.words = request.disk_words;
   context.outcome.disk = facts();
@@ -367,6 +388,10 @@ Result<disk::CloseReport> Disk::CloseVolume() {
   // Files of the volume must not be open any more.
   lock_ = {};
   target_ = {};
+  // This removes only an empty directory, which is left if the restore failed.
+  if (const std::string created = std::exchange(created_, {}); !created.empty()) {
+    (void)volume_->files().Remove(created);
+  }
   return std::move(*std::exchange(volume_, nullptr)).Close();
 }
 

@@ -46,7 +46,7 @@ constexpr Option kOptions[] = {
      "the disk with etcd's data, or 'auto' if there is only one; can be a device, an image file, a "
      "logical volume (VG/LV), UUID=, LABEL= or SERIAL=",
      [](Request& request) -> Slot { return DiskName{&DiskOf(request).name}; },
-     "the disk with etcd's data; default: detected, if only one disk has etcd data"},
+     "the disk with etcd's data; default: the disk that consent names, if it has etcd data"},
     {"", "consent", "", kOfJobs,
      "the only disk that the rescue job may change, identified by the UUID of its LUKS header, "
      "file system, partition, partition table, logical volume or volume group",

@@ -62,6 +62,9 @@ struct DiskRequest {
   std::string consent_uuid;
   // Of further etcds in its volume, which are worked on in the same run.
   std::vector<std::string> other_directories;
+  // Open a data directory without member/, as a restore from a backup always does. If the directory
+  // itself is gone, it is created on the copy-on-write overlay.
+  bool may_be_emptied = false;
   disk::HeaderPolicy policy;
   // Where its secret comes from, of which an interface makes `secret`: that is asked only when the
   // disk is to be unlocked.

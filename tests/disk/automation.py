@@ -2,6 +2,7 @@
 
 Each job says which exit code and final record it must have; the table of them is printed by a failed case."""
 
+import hashlib
 import importlib.machinery
 import importlib.util
 import json
@@ -11,7 +12,8 @@ import random
 import socket
 import subprocess
 
-from bench import HERE, check, sha256
+from bench import HERE, MANIFEST, check, sha256
+from etcdlab import process, versions
 from etcdlab.serial_line import SerialLine
 
 CLIENT = os.path.realpath(os.path.join(HERE, "..", "..", "image", "rescue-client"))
@@ -20,6 +22,7 @@ FIRST_RELEASE = "ed39af6"
 PATIENCE = 400   # seconds, on a busy machine
 GUEST_SECONDS = 1200
 ELSEWHERE = "00000000-0000-4000-8000-000000000000"
+PLAIN_UUID = "11111111-0000-4000-8000-000000000000"
 # Kernel messages, terminal noise: whole lines, unfinished ones, and what only looks like a record.
 NOISE = r"""
 (while sleep 0.2; do
@@ -172,6 +175,59 @@ run again <"$WORK/job.yaml"
     ended = [line["stage"] for line in lines if line["state"] == "ok"]
     check(ended[0] == "find" and "undo" in ended and ended[-1] == "seal", "stages: %s" % ended)
     return "%d lines of progress" % len(lines)
+
+
+def emptied_disks(bench):
+    """A backup is restored onto disks without member/: by a command, a job and JSON-RPC. Consent selects among the disks."""
+    state, intact = bench.disk_for_etcd("state.img", integrity=False), bench.disk("intact.img", integrity=False)
+    with open(os.path.join(bench.tree(), "var/lib/etcd/member/snap/db"), "rb") as file:
+        database = file.read()
+    flags = "    - --name=cp-0\n    - --initial-advertise-peer-urls=http://127.0.0.1:2380\n    - --quota-backend-bytes=4096\n"
+    plain = _file_system(bench, "NODE", {"etc/kubernetes/manifests/etcd.yaml": MANIFEST.replace("    - etcd\n", "    - etcd\n" + flags).encode(),
+                                         "var/lib/etcd/.keep": b""})
+    backup = _file_system(bench, "BACKUP", {"snapshot.db": database + hashlib.sha256(database).digest(), "corrupt.db": database + b"x" * 32})
+    restore = {"version": 1, "strategy": "restore", "backup": {"from": "LABEL=BACKUP:/snapshot.db"}}
+    with open(bench.path("job.json"), "w") as file:
+        json.dump({**restore, "consent": {"luks-uuid": _uuid(state)}, "name": "cp-0", "peer-urls": ["http://127.0.0.1:2380"]}, file)
+    with open(bench.path("call"), "wb") as file:
+        file.write(_call_record("run", {**restore, "consent": {"uuid": PLAIN_UUID}}))
+    unchanged = sha256(intact), sha256(backup)
+    steps = bench.guest("""
+rescue inspect inspect --disk /dev/ubdc
+rescue plan plan --disk /dev/ubda --secret "$SECRET" --from LABEL=BACKUP:/snapshot.db
+rescue corrupt apply --disk /dev/ubda --secret "$SECRET" --from LABEL=BACKUP:/corrupt.db --name a --peer-url http://a:2380 --yes
+by_hand /dev/ubda test ! -e var/lib/etcd || exit 1
+rescue apply apply --disk /dev/ubdc --from LABEL=BACKUP:/snapshot.db --yes
+rescue undo undo --disk /dev/ubdc --yes
+rescue undone inspect --disk /dev/ubdc
+step call sh -c '"$PROGRAM" serve' <"$WORK/call"
+rescue job run --job "$WORK/job.json" --secret "$SECRET" --json
+""", state, intact, plain, backup)
+    for name in ("inspect", "undone"):
+        steps[name].expect(6, "no-data-directory", "--from")
+    steps["corrupt"].expect(6, "checksum")
+    for name in ("plan", "apply", "undo"):
+        steps[name].expect(0)
+    answer = next(message for message in _client_module().Records().feed(steps["call"].expect(0).out.encode()) if "id" in message)
+    check(answer["result"]["refuses_writes"] and "refuse writes" in answer["result"]["text"], "the quota is not mentioned: %s" % answer)
+    job = steps["job"].expect(0).json()
+    check(job["applied"] and not job["refuses_writes"], "the job's result is %s" % job["text"])
+    check((sha256(intact), sha256(backup)) == unchanged, "another disk was changed")
+    bench.read_disk(state, bench.path("after"))
+    process.leads_alone(bench.path("after/var/lib/etcd/member"), versions.program(versions.newest("3.5"), "etcd"), bench.path("started"))
+    return "restored three times; etcd leads alone"
+
+
+def _file_system(bench, label, files):
+    """Returns the path of a new ext4 image with these files."""
+    for name, content in files.items():
+        os.makedirs(os.path.dirname(bench.path(label, name)), exist_ok=True)
+        with open(bench.path(label, name), "wb") as file:
+            file.write(content)
+    image = bench.path(label + ".img")
+    subprocess.run(["mke2fs", "-q", "-t", "ext4", "-L", label, "-U", PLAIN_UUID if label == "NODE" else "random", "-d", bench.path(label),
+                    image, "32M"], check=True, stdout=subprocess.DEVNULL)
+    return image
 
 
 def _stays_off_the_network(line, secret):

@@ -494,6 +494,7 @@ CASES = {
     "tools-keep-everything": tools_keep_everything,
     "automation-refusals": automation.refusals,
     "automation-jobs": automation.jobs,
+    "automation-emptied-disks": automation.emptied_disks,
     "automation-by-a-script": automation.run_from_a_script,
     "automation-by-the-protocol": protocol.plan_approve_run_report,
 }

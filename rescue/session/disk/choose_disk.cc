@@ -56,7 +56,9 @@ std::string Describe(const RealFileSystem& volume, const FileView& linked,
   return last == 0 ? text : text + ", last written " + FormatTime(last);
 }
 
-Result<std::vector<std::string>> LookInto(const FoundDisk& disk, const OpenView& open) {
+// Describes the etcds on a disk. If there is none, `emptied` says where one was.
+Result<std::vector<std::string>> LookInto(const FoundDisk& disk, const OpenView& open,
+                                          std::string& emptied) {
   ASSIGN_OR_RETURN(const auto volume, open(disk));
   std::vector<std::string> etcds;
   auto linked = node::VolumeFiles(volume->files());
@@ -65,6 +67,12 @@ Result<std::vector<std::string>> LookInto(const FoundDisk& disk, const OpenView&
     for (const node::Layout& layout : *layouts) {
       etcds.push_back(Describe(volume->files(), *linked, layout));
     }
+  }
+  if (etcds.empty()) {
+    const auto layout = node::FindEmptiedLayout(*linked);
+    if (!layout) emptied = layout.error().message;
+    if (layout && *layout)
+      emptied = "no data: " + Describe(volume->files(), *linked, **layout) + " has no member/";
   }
   linked.reset();
   const auto closed = std::move(*volume).Close();
@@ -77,8 +85,27 @@ Result<std::vector<std::string>> LookInto(const FoundDisk& disk, const OpenView&
 constexpr std::string_view kNeverNodes[] = {"swap",  "swsuspend", "LVM2_member", "vfat",    "ntfs",
                                             "exfat", "iso9660",   "udf",         "squashfs"};
 
+// Leaves as candidates only the disks that the preference selects, if it selects any.
+void Prefer(std::vector<FoundDisk>& disks, const DiskPreference& preference, bool all_were_read) {
+  const auto select = [&](const auto& is_selected) {
+    if (std::ranges::none_of(disks, is_selected)) return false;
+    for (FoundDisk& disk : disks) disk.is_candidate = is_selected(disk);
+    return true;
+  };
+  const auto has_uuid = [&](const FoundDisk& disk) { return disk::HasUuid(disk, preference.uuid); };
+  if (select([&](const FoundDisk& disk) { return disk.is_candidate && has_uuid(disk); })) return;
+  // A disk that could not be read may have the data, and be mounted over the empty directory.
+  if (!preference.may_be_emptied || !all_were_read) return;
+  if (select([&](const FoundDisk& disk) { return disk.is_emptied && has_uuid(disk); })) return;
+  if (std::ranges::none_of(disks, &FoundDisk::is_candidate)) {
+    select([](const FoundDisk& disk) { return disk.is_emptied; });
+  }
+}
+
 // `looked`: what kept a disk from being looked into. `named`: nothing but these disks is meant.
-Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, bool named) {
+Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, bool named,
+                         const DiskPreference& preference) {
+  Prefer(disks, preference, /*all_were_read=*/looked.has_value());
   auto chosen = disk::ChooseDisk(disks);
   if (chosen || chosen.error().code != "no-state-disk") return chosen;
   RETURN_IF_ERROR(looked);
@@ -111,9 +138,11 @@ Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, boo
   return chosen;
 }
 
-bool HasToken(const std::vector<FoundDisk>& disks) {
-  return std::ranges::any_of(
-      disks, [](const FoundDisk& disk) { return disk.is_candidate && disk.has_state_token; });
+// Whether a disk with Constellation's token will be chosen, so that no other needs to be opened.
+bool HasToken(const std::vector<FoundDisk>& disks, const std::string& uuid) {
+  return std::ranges::any_of(disks, [&](const FoundDisk& disk) {
+    return disk.is_candidate && disk.has_state_token && (uuid.empty() || disk::HasUuid(disk, uuid));
+  });
 }
 
 Result<std::unique_ptr<disk::Volume>> OpenPlain(const FoundDisk& disk) {
@@ -160,17 +189,20 @@ std::vector<std::vector<FoundDisk*>> ByDisk(const std::vector<FoundDisk*>& disks
 constexpr std::uint64_t kSmallest = 16 * kMiB;
 
 Status LookFor(FoundDisk& disk, const OpenView& open) {
-  auto etcds = LookInto(disk, open);
+  std::string emptied;
+  auto etcds = LookInto(disk, open, emptied);
+  disk.is_emptied = !emptied.empty();
   if (!etcds) {
-    disk.why = etcds.error().message;
+    disk.why = disk.is_emptied ? emptied : etcds.error().message;
     // It was looked into: its node's etcd is on another disk.
     if (etcds.error().code == "no-data-directory") return {};
     return Fail(std::move(etcds).error());
   }
   disk.etcds = *std::move(etcds);
   disk.is_candidate = !disk.etcds.empty();
-  disk.why =
-      disk.is_candidate ? fmt::format("{}", fmt::join(disk.etcds, "; ")) : "no etcd data found";
+  disk.why = disk.is_candidate ? fmt::format("{}", fmt::join(disk.etcds, "; "))
+             : disk.is_emptied ? emptied
+                               : "no etcd data found";
   return {};
 }
 
@@ -226,23 +258,24 @@ Result<std::vector<FoundDisk>> FindDisks(const std::vector<std::string>& selecto
   return disks;
 }
 
-Result<std::vector<FoundDisk>> ChooseDisks(const std::vector<std::string>& selectors) {
+Result<std::vector<FoundDisk>> ChooseDisks(const std::vector<std::string>& selectors,
+                                           const DiskPreference& preference) {
   const bool named = !selectors.empty() && !selectors.front().empty();
   ASSIGN_OR_RETURN(auto disks, DisksFor(selectors));
   if (named && disks.size() == 1) return disks;
-  const Status looked = HasToken(disks) ? Status() : FindEtcds(disks, OpenPlain);
+  const Status looked = HasToken(disks, preference.uuid) ? Status() : FindEtcds(disks, OpenPlain);
   auto likely = disk::LikelyDisks(disks);
   const bool closed = std::ranges::all_of(likely, [](const FoundDisk& disk) {
     return disk.inside.kind == ContentKind::kLuks2 && !disk.has_state_token;
   });
   if (likely.size() > 1 && closed) return likely;
-  ASSIGN_OR_RETURN(FoundDisk chosen, Choose(std::move(disks), looked, named));
+  ASSIGN_OR_RETURN(FoundDisk chosen, Choose(std::move(disks), looked, named, preference));
   return std::vector{std::move(chosen)};
 }
 
 Result<FoundDisk> ChooseInside(const std::vector<FoundDisk>& disks,
                                const std::vector<FoundDisk>& beside, const disk::LuksKeys& keys,
-                               bool only) {
+                               bool only, const DiskPreference& preference) {
   ASSIGN_OR_RETURN(auto found, disk::FindVolumesInside(disks, beside, keys));
   FoundDisk chosen = found.front();
   if (!only || found.size() > 1) {
@@ -250,7 +283,7 @@ Result<FoundDisk> ChooseInside(const std::vector<FoundDisk>& disks,
       return disk::OpenVolume(volume, keys, disk::Access::kView, disk::Profile::kLuks2);
     });
     auto suspended = disk::RefuseSuspended(found);
-    ASSIGN_OR_RETURN(chosen, Choose(std::move(found), looked, /*named=*/true));
+    ASSIGN_OR_RETURN(chosen, Choose(std::move(found), looked, /*named=*/true, preference));
     if (suspended) chosen.unwritable = std::move(suspended);
   }
   if (!chosen.stretches.empty()) return chosen;

@@ -10,6 +10,12 @@ namespace rescue::session {
 
 using OpenView = std::function<Result<std::unique_ptr<disk::Volume>>(const disk::FoundDisk&)>;
 
+// What decides among disks, besides their content.
+struct DiskPreference {
+  std::string uuid;             // selects one of several candidates, as disk::HasUuid
+  bool may_be_emptied = false;  // without a candidate, take a disk whose member/ is gone
+};
+
 // Makes candidates of the disks that hold an etcd, and says whose it is. Gives the first error that
 // kept one from being looked into.
 Status FindEtcds(std::vector<disk::FoundDisk>& disks, const OpenView& open);
@@ -21,12 +27,14 @@ Result<std::vector<disk::FoundDisk>> FindDisks(const std::vector<std::string>& s
 // any attached disk. Several are given only when they are encrypted: which one is meant is seen
 // inside. Errors: those of disk::ExamineDisk and disk::ChooseDisk; where nothing else can be meant,
 // why a volume cannot be opened.
-Result<std::vector<disk::FoundDisk>> ChooseDisks(const std::vector<std::string>& selectors);
+Result<std::vector<disk::FoundDisk>> ChooseDisks(const std::vector<std::string>& selectors,
+                                                 const DiskPreference& preference = {});
 
 // The volume with an etcd on open LUKS2 disks (as disk::FindVolumesInside). With `only` nothing but
 // what is on them can be meant: a single file system is taken as it is.
 Result<disk::FoundDisk> ChooseInside(const std::vector<disk::FoundDisk>& disks,
                                      const std::vector<disk::FoundDisk>& beside,
-                                     const disk::LuksKeys& keys, bool only);
+                                     const disk::LuksKeys& keys, bool only,
+                                     const DiskPreference& preference = {});
 
 }  // namespace rescue::session
