@@ -1,3 +1,5 @@
+#include "rescue/base/yaml.h"
+
 #include <yaml-cpp/yaml.h>
 
 #include <charconv>
@@ -44,10 +46,36 @@ json Converted(const YAML::Node& node, int& left) {
   return object;
 }
 
+std::size_t LineOfYamlField(const YAML::Node& node, std::string_view field) {
+  if (!node.IsMap()) return 0;
+  const std::size_t dot = field.find('.');
+  for (const auto& item : node) {
+    if (item.first.Scalar() == field) return static_cast<std::size_t>(item.first.Mark().line) + 1;
+    if (item.first.Scalar() == field.substr(0, dot)) {
+      return LineOfYamlField(item.second, field.substr(dot + 1));
+    }
+  }
+  return 0;
+}
+
 }  // namespace
 
+bool LooksLikeJson(std::string_view text) {
+  const std::string_view start = Trimmed(text);
+  return start.starts_with('{') || start.starts_with("//") || start.starts_with("/*");
+}
+
+std::size_t LineOfDocumentField(std::string_view text, std::string_view field) {
+  if (LooksLikeJson(text)) return LineOfField(text, field);
+  try {
+    return LineOfYamlField(YAML::Load(std::string(text)), field);
+  } catch (const YAML::Exception&) {
+    return 0;
+  }
+}
+
 Result<json> ParseDocument(std::string_view text) {
-  if (Trimmed(text).starts_with('{')) return ParseJson(text);
+  if (LooksLikeJson(text)) return ParseJson(text);
   try {
     int left = kMostNodes;
     return Converted(YAML::Load(std::string(text)), left);

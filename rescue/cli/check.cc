@@ -52,7 +52,8 @@ struct CheckCommand {
       if (places.json) {
         nlohmann::json document = report::FrameJson("check", status);
         if (ready) document["check"] = diagnose::ToJson(*ready);
-        if (ready) document["diagnosis"] = causes::ToJson(ready->diagnosis);
+        if (ready && !ready->is_secret_only)
+          document["diagnosis"] = causes::ToJson(ready->diagnosis);
         if (status) document["exit"] = document["exit_code"] = worried;
         return out.Line(JsonText(document));
       }
@@ -79,6 +80,20 @@ struct CheckCommand {
     if (const std::string missing = here.directories.empty() ? observe::FindMissingDirectory() : "";
         !missing.empty()) {
       here.directories = {missing};
+    }
+    if (here.directories.empty() && locked.disk) {
+      const auto found = datadir::LocalDataDirectories();
+      const bool has_no_etcd = found && found->empty();
+      // Metrics without a member would hide that it is gone.
+      if (has_no_etcd && backup.from.empty() && textfile.empty()) {
+        return diagnose::CheckSecretOnly(*locked.disk);
+      }
+      if (has_no_etcd) {
+        return Fail(ErrorKind::kUsage, "no-target",
+                    "cannot find etcd's data directory on this machine; check uses --disk only to "
+                    "test the secret",
+                    "specify the data directory, or omit --from and --textfile");
+      }
     }
     ASSIGN_OR_RETURN(const auto request, MakeRequest(here));
     return diagnose::CheckReadiness(

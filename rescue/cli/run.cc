@@ -138,7 +138,10 @@ struct RunCommand {
     ShowEnd(console, end, !job || job->report.console);
     if (words.json) {
       nlohmann::json document = report::ToJson(session::Command::kApply, end.outcome, end.status);
-      document.update({{"command", "run"}, {"text", end.text}, {"warnings", end.warnings}});
+      document.update({{"command", "run"},
+                       {"text", end.text},
+                       {"warnings", end.warnings},
+                       {"refuses_writes", end.refuses_writes}});
       if (!end.blob_lines.empty()) document["blob"] = end.blob_lines;
       Console(STDOUT_FILENO).Line(JsonText(document));
     }

@@ -35,6 +35,28 @@ Readiness FromDiagnosis(const observe::Observed& observed, bool has_probed) {
   return ready;
 }
 
+Status TryToUnlock(const session::DiskRequest& request) {
+  if (kIsOneFile) return NeedsFullProgram("open a disk");
+  ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(request.name));
+  ASSIGN_OR_RETURN(const auto header, disk::ReadHeader(disk));
+  RETURN_IF_ERROR(disk::CheckHeader(header, disk.size, request.policy));
+  RETURN_IF_ERROR(session::Unlock(request, disk, header));
+  return {};
+}
+
+void CheckSecret(const session::DiskRequest& request, Readiness& ready) {
+  // Only the rescue image can unseal a sealed secret.
+  const auto blob_file = secret::BlobFileIn(request.secret_from);
+  const Status works =
+      blob_file ? secret::CheckSealedSecret(*blob_file, request.sources) : TryToUnlock(request);
+  if (works) {
+    ready.fine.push_back(blob_file ? "this TPM holds the sealed secret"
+                                   : "the secret unlocks " + request.name);
+  } else {
+    ready.concerns.push_back({Topic::kSecret, works.error().message, works.error().hint});
+  }
+}
+
 // The checks for what is not a problem yet.
 class LookAhead {
  public:
@@ -54,7 +76,7 @@ class LookAhead {
     LookAtCertificates();
     LookAtQuota();
     if (!Has(Topic::kRoom)) LookAtRoom();
-    if (options.disk) LookAtSecret(*options.disk);
+    if (options.disk) CheckSecret(*options.disk, ready_);
     if (options.backup.from.empty()) return;
     CheckBackup(options.backup, target_, findings_.backend ? findings_.backend_path : "",
                 SaveStep(), ready_);
@@ -129,25 +151,6 @@ class LookAhead {
           fmt::format("du -xhd1 {} | sort -h", ShellWord(target_.name)));
   }
 
-  void LookAtSecret(const session::DiskRequest& request) {
-    // Only the rescue image gets a sealed one out.
-    if (const auto blob_file = secret::BlobFileIn(request.secret_from)) {
-      const Status kept = secret::CheckSealedSecret(*blob_file, request.sources);
-      return kept ? Praise("this TPM holds the sealed secret")
-                  : Worry(Topic::kSecret, kept.error());
-    }
-    const auto open = [&]() -> Status {
-      if (kIsOneFile) return NeedsFullProgram("open a disk");
-      ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(request.name));
-      ASSIGN_OR_RETURN(const auto header, disk::ReadHeader(disk));
-      RETURN_IF_ERROR(disk::CheckHeader(header, disk.size, request.policy));
-      RETURN_IF_ERROR(session::Unlock(request, disk, header));
-      return {};
-    };
-    if (const Status opens = open(); !opens) return Worry(Topic::kSecret, opens.error());
-    Praise("the secret unlocks " + request.name);
-  }
-
   const datadir::Target& target_;
   const causes::Observations& seen_;
   const etcd::Findings& findings_;
@@ -155,6 +158,13 @@ class LookAhead {
 };
 
 }  // namespace
+
+Readiness CheckSecretOnly(const session::DiskRequest& disk) {
+  Readiness ready;
+  ready.is_secret_only = true;
+  CheckSecret(disk, ready);
+  return ready;
+}
 
 Result<Readiness> CheckReadiness(const session::Request& request, const CheckOptions& options) {
   const observe::Options how{.probe = options.probe, .before_reading = options.step_back};

@@ -20,4 +20,7 @@ struct CheckOptions {
 // opened and is not one that the node's etcd needs. Every other problem is a concern.
 Result<Readiness> CheckReadiness(const session::Request& request, const CheckOptions& options);
 
+// Checks only that the secret unlocks the disk, for a machine that has no etcd.
+Readiness CheckSecretOnly(const session::DiskRequest& disk);
+
 }  // namespace rescue::diagnose

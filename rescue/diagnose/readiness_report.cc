@@ -86,6 +86,9 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
                    concerns.empty() ? "."
                    : would_lose     ? " without data loss:"
                                     : ", but:")}};
+  if (readiness.is_secret_only) {
+    lines.front().text = "This machine has no etcd, so only the disk's secret was checked.";
+  }
   for (const Concern& concern : concerns) {
     const auto cause =
         std::ranges::find(readiness.diagnosis.causes, concern.cause, &causes::Cause::code);

@@ -37,7 +37,8 @@ Concern ToConcern(const causes::Cause& cause);
 struct Readiness {
   std::string member;
   causes::Diagnosis diagnosis;
-  std::optional<Error> error;  // why the data could not be read
+  std::optional<Error> error;   // why the data could not be read
+  bool is_secret_only = false;  // the machine has no etcd, so there is no diagnosis
   std::vector<Concern> concerns;
   std::vector<std::string> fine;  // a few words each
 

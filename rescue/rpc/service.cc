@@ -356,7 +356,7 @@ Answer Service::DoJob(const unattended::Job& job, session::Observer& observer) {
     end.text = end.status.error().message;
     return Refuse(end.exit_code(), end.status.error());
   }
-  json result = {{"exit", 0}, {"text", end.text}};
+  json result = {{"exit", 0}, {"text", end.text}, {"refuses_writes", end.refuses_writes}};
   if (!end.blob_lines.empty()) result["blob"] = end.blob_lines;
   return result;
 }
@@ -415,6 +415,7 @@ void Service::Finish(const unattended::JobEnd& end, json report) {
             {"exit", end.exit_code()},
             {"text", end.text},
             {"warnings", end.warnings},
+            {"refuses_writes", end.refuses_writes},
             {"report", std::move(report)}};
   if (!end.status) {
     final_["error"] = ErrorData(end.status.error());

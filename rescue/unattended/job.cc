@@ -2,6 +2,7 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/text_encoding.h"
+#include "rescue/base/yaml.h"
 #include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::unattended {
@@ -267,6 +268,18 @@ Status CheckFields(const json& value, const json& schema, const std::string& whe
   return {};
 }
 
+// YAML also spells booleans as True and TRUE. In a field for text, such as a label, they stay text.
+void ReadYamlBooleans(json& value, const json& schema) {
+  if (schema.value("type", "") == "boolean") {
+    if (value == "True" || value == "TRUE") value = true;
+    if (value == "False" || value == "FALSE") value = false;
+  }
+  if (!value.is_object() || !schema.contains("properties")) return;
+  for (const auto& [name, inner] : schema["properties"].items()) {
+    if (value.contains(name)) ReadYamlBooleans(value[name], inner);
+  }
+}
+
 // What fits each field, but not together.
 Status CheckTogether(const json& document, const Job& job, JobUse use) {
   const session::ChangeRequest& change = job.request.change;
@@ -429,8 +442,9 @@ AtEnd AtFailureOf(std::string_view text) {
 
 Result<Job> ParseJob(std::string_view text) {
   if (Trimmed(text).empty()) return BadJob("", "the document is empty");
-  const auto parsed = ParseDocument(text);
+  auto parsed = ParseDocument(text);
   if (!parsed) return BadJob("", parsed.error().message);
+  if (!LooksLikeJson(text)) ReadYamlBooleans(*parsed, JobSchema());
   auto job = ReadJob(*parsed, JobUse::kChange);
   if (job) return job;
   // What is missing has no line, but the object that lacks it may have one.
@@ -439,7 +453,7 @@ Result<Job> ParseJob(std::string_view text) {
   for (std::size_t end = field.find_first_of(":["); end != std::string::npos;
        end = field.rfind('.')) {
     field.resize(end);
-    const std::size_t line = LineOfField(text, field);
+    const std::size_t line = LineOfDocumentField(text, field);
     if (line == 0) continue;
     message.replace(0, kReadJob.size(), fmt::format("line {} of the job: ", line));
     break;

@@ -1,7 +1,9 @@
 #include "rescue/unattended/job_run.h"
 
 #include "rescue/base/json.h"
+#include "rescue/node/quota.h"
 #include "rescue/report/lines.h"
+#include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/session/disk/auxiliary_disk.h"
 
@@ -33,6 +35,44 @@ void KeepReport(const disk::FoundDisk& disk, const std::string& path, JobEnd& en
   const Status saved = session::SaveReportOn(
       disk, path, text, JsonText(ToJson(Command::kApply, end.outcome, end.status)) + "\n");
   if (!saved) end.warnings.push_back("the report could not be saved: " + saved.error().message);
+}
+
+// Returns why etcd will refuse writes after this rescue, and what to do; "" if it will accept them.
+std::string WhyWritesAreRefused(const Outcome& outcome) {
+  const etcd::Findings* const result = outcome.result();
+  const etcd::Backend* const backend =
+      result != nullptr && result->backend ? &*result->backend : nullptr;
+  const auto& compaction = outcome.plan->compaction;
+  if (backend != nullptr && !outcome.options.clear_alarms &&
+      std::ranges::any_of(backend->alarms, [](const etcd::Alarm& alarm) {
+        return alarm.type != etcd::AlarmType::kNoSpace;
+      })) {
+    return R"(the CORRUPT alarm is set; run the job again with "clear-alarms": true)";
+  }
+  if (compaction) {
+    if (!compaction->exceeds_quota()) return {};
+    return fmt::format("the compacted database exceeds {} of {}; raise --quota-backend-bytes",
+                       compaction->is_quota_known ? "the quota" : "etcd's default quota",
+                       FormatSize(compaction->quota));
+  }
+  // Without an alarm, the first write raises one.
+  const auto quota = node::QuotaOf(outcome.node ? &outcome.node->layout : nullptr);
+  const bool exceeds_quota = quota && backend != nullptr &&
+                             backend->meta.high_water_mark * backend->meta.page_size >= *quota;
+  if (!report::IsFull(outcome) && !exceeds_quota) return {};
+  return R"(the database has reached its quota (NOSPACE); run the job again with "compact": true)";
+}
+
+// Adds to the result of a successful job that an etcd will refuse writes.
+void NoteRefusedWrites(const Outcome& outcome, bool is_one_of_several, JobEnd& end) {
+  const std::string why = WhyWritesAreRefused(outcome);
+  if (why.empty()) return;
+  const std::string where = is_one_of_several && outcome.node
+                                ? " in " + Printable(outcome.node->layout.data_directory)
+                                : "";
+  end.refuses_writes = true;
+  end.warnings.push_back(fmt::format("etcd{} will start but refuse writes: {}", where, why));
+  end.text += "; WARNING: " + end.warnings.back();
 }
 
 // One line: what a good run did.
@@ -73,6 +113,9 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
   RETURN_IF_ERROR(std::move(status));
   const bool is_again = !job.request.change.confirmed_plan.empty() && end.outcome.nothing_to_do();
   end.text = is_again ? "already done: nothing was written" : ResultText(end.outcome);
+  const std::vector<Outcome>& others = end.outcome.others;
+  NoteRefusedWrites(end.outcome, !others.empty(), end);
+  for (const Outcome& other : others) NoteRefusedWrites(other, /*is_one_of_several=*/true, end);
   return {};
 }
 

@@ -34,6 +34,8 @@ struct JobEnd {
   std::vector<std::string> blob_lines;  // of a job that seals to the console
   std::vector<std::string> warnings;    // what went wrong beside the job itself
 
+  bool refuses_writes = false;  // the job succeeded and etcd will start, but will refuse writes
+
   int exit_code() const { return status ? 0 : static_cast<int>(status.error().kind); }
 };
 

@@ -64,6 +64,48 @@ TEST_CASE("AFailedJobEndsWithItsErrorAndExitCode") {
   CHECK(end.text == "it does not open");
 }
 
+TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
+  Outcome prepared;
+  prepared.plan.emplace();
+  prepared.findings.emplace().backend.emplace();
+  std::string reason;
+  SECTION("not without a reason") {}
+  SECTION("NOSPACE") {
+    prepared.plan->refuses_writes = true;
+    reason = R"("compact": true)";
+  }
+  SECTION("NOSPACE in the second etcd of a disk") {
+    prepared.others.push_back(Outcome(prepared));
+    prepared.others.back().plan->refuses_writes = true;
+    reason = "NOSPACE";
+  }
+  SECTION("CORRUPT") {
+    prepared.findings->backend->alarms.emplace_back().type = etcd::AlarmType::kCorrupt;
+    SECTION("stays") { reason = R"("clear-alarms": true)"; }
+    SECTION("is cleared") { prepared.options.clear_alarms = true; }
+  }
+  SECTION("a compaction") {
+    prepared.plan->compaction.emplace().quota = kMiB;
+    SECTION("is enough") { prepared.plan->compaction->size_after = kKiB; }
+    SECTION("is not enough") {
+      prepared.plan->compaction->size_after = kMiB;
+      reason = "--quota-backend-bytes";
+    }
+  }
+  JobHooks hooks;
+  hooks.run = [&](const Request&, Observer&, Outcome& outcome) -> Status {
+    outcome = prepared;
+    return {};
+  };
+  Observer silent;
+  const JobEnd end = RunJob(Read(kJob), hooks, silent);
+  CHECK(end.exit_code() == 0);
+  CHECK(end.text.starts_with("nothing to do"));
+  CHECK(end.refuses_writes == !reason.empty());
+  CHECK(end.text.contains("will start but refuse writes") == !reason.empty());
+  CHECK(end.text.contains(reason));
+}
+
 TEST_CASE("AHintFitsAJob") {
   CHECK(WithFields("add --accept-loss, or --peer-url URL; never --force") ==
         "add the job's accept-loss, or the job's peer-urls URL; never --force");

@@ -42,6 +42,35 @@ clear-alarms: true
   }
 }
 
+TEST_CASE("YamlBooleansMayHaveCapitals") {
+  const auto job = ParseJob(
+      "version: 1\nconsent: {uuid: abc}\ndisk: {label: TRUE}\ncompact: TRUE\nreport:\n"
+      "  console: False\n");
+  REQUIRE(job);
+  CHECK(job->request.change.options.compact);
+  CHECK_FALSE(job->report.console);
+  CHECK(job->request.disk->name == "LABEL=TRUE");
+  CHECK_FALSE(ParseJob(R"({"version":1,"consent":{"uuid":"abc"},"compact":"TRUE"})"));
+}
+
+TEST_CASE("AnErrorInYamlHasItsLine") {
+  const std::string start = "# a job\nversion: 1\n\nconsent:\n  uuid: abc\n";
+  for (const auto& [rest, message] :
+       {std::pair{"stratgey: restore\n", "line 6 of the job: stratgey: unknown field"},
+        {"report:\n  console: maybe\n", "line 7 of the job: report.console: must be true"},
+        {"quick: true\nseal: {pin: true}\n", "line 7 of the job: seal.to: missing"},
+        {"peer-urls:\n  - 7\n", "line 6 of the job: peer-urls[0]: must be a string"}}) {
+    const auto job = ParseJob(start + rest);
+    REQUIRE_FALSE(job);
+    INFO(job.error().message);
+    CHECK(job.error().message.starts_with(message));
+  }
+  CHECK(ParseJob("version: 1\n").error().message.starts_with("invalid job: consent"));
+  for (const std::string comment : {"// a job\n", "/* a job */\n"}) {
+    CHECK(ParseJob(comment + R"({"version": 1})").error().message.contains("comments are not"));
+  }
+}
+
 TEST_CASE("WhatAPlanHasSaidIsTakenAsItStands") {
   const auto job = ParseJob(R"({"version":1,"consent":{"uuid":"abc"},"plan":"08d96118+f00d",
     "strategy":"force-new-cluster","initial-cluster-token":""})");
