@@ -69,7 +69,7 @@ std::string DescribeJob(const unattended::Job& job) {
   const session::DiskRequest& disk = *job.request.disk;
   return fmt::format("the job is valid, and will run strategy {} on {} if the disk's UUID is {}",
                      etcd::Name(job.request.change.options.strategy),
-                     disk.name.empty() ? "the only disk with etcd data" : Printable(disk.name, 80),
+                     disk.name.empty() ? "the disk with etcd data" : Printable(disk.name, 80),
                      Printable(disk.consent_uuid, 60));
 }
 
@@ -138,7 +138,10 @@ struct RunCommand {
     ShowEnd(console, end, !job || job->report.console);
     if (words.json) {
       nlohmann::json document = report::ToJson(session::Command::kApply, end.outcome, end.status);
-      document.update({{"command", "run"}, {"text", end.text}, {"warnings", end.warnings}});
+      document.update({{"command", "run"},
+                       {"text", end.text},
+                       {"warnings", end.warnings},
+                       {"refuses_writes", end.refuses_writes}});
       if (!end.blob_lines.empty()) document["blob"] = end.blob_lines;
       Console(STDOUT_FILENO).Line(JsonText(document));
     }
