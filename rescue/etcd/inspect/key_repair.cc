@@ -234,7 +234,7 @@ Result<std::optional<Told>> KeyMender::Follow(const Stretch& stretch, std::size_
       told.is_complete = false;
       return MayLack(replay.revision() + 1) ? std::optional(std::move(told)) : std::nullopt;
     }
-    if (applied.outcome == Applied::Outcome::kNothing) continue;
+    if (applied.outcome != Applied::Outcome::kWrote) continue;
     if (!Note(stretch, applied, gaps_, told)) return std::optional<Told>();
   }
   compact();

@@ -61,6 +61,8 @@ class BucketReader {
     problems_.push_back(fmt::format("bucket {}: {}", bucket, reason));
   }
 
+  std::size_t problem_count() const { return problems_.size(); }
+
  private:
   const bolt::Database& database_;
   std::vector<std::string>& problems_;
@@ -134,9 +136,9 @@ std::optional<Alarm> DecodeAlarmKey(ByteView key) {
   return alarm;
 }
 
-// A user is authpb.User{name = 1, password = 2, roles = 3}; role root may do everything.
 Users UsersOf(BucketReader& reader) {
   Users users;
+  const std::size_t earlier_problems = reader.problem_count();
   reader.Visit("auth", [&](ByteView key, ByteView value) {
     if (AsText(key) == "authEnabled") {
       users.are_in_force = value.size() == 1 && value[0] == std::byte{1};
@@ -144,13 +146,15 @@ Users UsersOf(BucketReader& reader) {
       users.revision = DecodeU64(value).value_or(0);
     }
   });
+  // The check of all records reports those that cannot be decoded.
+  bool has_all = true;
   reader.Visit("authUsers", [&](ByteView key, ByteView value) {
-    std::vector<std::string> roles;
-    // One that cannot be read is said by the check of all records.
-    if (ReadMessage(value, "user", Field{3, roles}) && std::ranges::contains(roles, "root")) {
-      users.administrators.emplace(AsText(key));
-    }
+    has_all = users.AddStoredUser(AsText(key), value) && has_all;
   });
+  reader.Visit("authRoles", [&](ByteView key, ByteView value) {
+    has_all = users.AddStoredRole(AsText(key), value) && has_all;
+  });
+  users.is_complete = has_all && reader.problem_count() == earlier_problems;
   return users;
 }
 

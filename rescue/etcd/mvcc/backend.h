@@ -8,7 +8,7 @@
 #include "rescue/base/file.h"
 #include "rescue/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
-#include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/etcd/mvcc/users.h"
 #include "rescue/raftlog/member.h"
 #include "rescue/raftlog/raft.h"
 

@@ -25,18 +25,22 @@ std::size_t CountFields(ByteView message, std::uint32_t number) {
 bool TakePut(ByteView message, Operation& put) {
   put.kind = Operation::Kind::kPut;
   return ReadMessage(message, kWriteRequest, Field{1, put.key}, Field{2, put.value},
-                     Field{3, put.lease}, Field{5, put.keeps_value}, Field{6, put.keeps_lease})
+                     Field{3, put.lease}, Field{4, put.returns_previous}, Field{5, put.keeps_value},
+                     Field{6, put.keeps_lease})
       .has_value();
 }
 
 bool TakeRange(ByteView message, Operation& range) {
   range.kind = Operation::Kind::kRange;
-  return ReadMessage(message, kWriteRequest, Field{4, range.revision}).has_value();
+  return ReadMessage(message, kWriteRequest, Field{1, range.key}, Field{2, range.range_end},
+                     Field{4, range.revision})
+      .has_value();
 }
 
 bool TakeDeletion(ByteView message, Operation& deletion) {
   deletion.kind = Operation::Kind::kDeletion;
-  return ReadMessage(message, kWriteRequest, Field{1, deletion.key}, Field{2, deletion.range_end})
+  return ReadMessage(message, kWriteRequest, Field{1, deletion.key}, Field{2, deletion.range_end},
+                     Field{3, deletion.returns_previous})
       .has_value();
 }
 
@@ -152,6 +156,8 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
     }
     wanted.kind = KindOf(tag);
     wanted.enables_users = tag == kAuthEnableField;
+    wanted.auth_field = wanted.kind == RequestKind::kAuth ? tag : 0;
+    wanted.auth_message = message;
     switch (tag) {
       case kPutField:
         return TakePut(message, wanted.operation);

@@ -34,6 +34,7 @@ struct Operation {
   std::uint64_t lease = 0;
   bool keeps_value = false;
   bool keeps_lease = false;
+  bool returns_previous = false;       // of a put or a deletion: prev_kv
   std::vector<Condition> comparisons;  // of a transaction, like what follows
   std::vector<Operation> success;
   std::vector<Operation> failure;
@@ -48,19 +49,8 @@ struct KeyRequest : AnyRequest {
   std::string_view user;             // who sent it; empty: nobody had to say
   std::uint64_t users_revision = 0;  // the users and roles that the sender was checked against
   bool enables_users = false;        // from there on they are in force
-};
-
-// Who may write where users are in force.
-struct Users {
-  bool are_in_force = false;
-  std::uint64_t revision = 0;  // each change of users and roles takes one
-  std::set<std::string, std::less<>> administrators;
-
-  // Etcd refuses what was checked against older users; an administrator may do everything.
-  bool SurelyAllow(const KeyRequest& request) const {
-    return are_in_force && request.users_revision == revision &&
-           administrators.contains(request.user);
-  }
+  std::uint32_t auth_field = 0;  // of a request about authentication (users.h), with its message
+  ByteView auth_message;
 };
 
 // Is asked for a transaction's puts of a plain value, but for the first of each branch: that one

@@ -1,14 +1,13 @@
 #include "rescue/etcd/mvcc/raft_request.h"
 
 #include "rescue/base/proto.h"
+#include "rescue/etcd/mvcc/users.h"
 #include "rescue/raftlog/member.h"
 
 namespace rescue::etcd {
 namespace {
 
 constexpr std::string_view kMessage = "request in a WAL entry";
-// Authenticate, AuthStatus, AuthUserGet, AuthUserList, AuthRoleList and AuthRoleGet.
-constexpr std::uint32_t kReadOnlyAuthFields[] = {1012, 1013, 1101, 1106, 1107, 1201};
 
 Result<PublishedAttributes> DecodeMemberAttributes(ByteView message) {
   PublishedAttributes published;
@@ -98,8 +97,7 @@ Result<Request> DecodeInternal(ByteView data) {
     } else if (tag == kCompactionField) {
       inner = ReadMessage(message, kMessage, Field{1, request.compaction});
     }
-    request.changes_users =
-        request.kind == RequestKind::kAuth && !std::ranges::contains(kReadOnlyAuthFields, tag);
+    request.changes_users = ChangesUsers(tag);
     return inner.has_value();
   }));
   // A request asks for one thing. In damaged bytes with several fields the last one counts, and

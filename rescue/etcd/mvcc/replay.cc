@@ -37,7 +37,22 @@ namespace {
 // etcd logs a grant with a longer TTL and then rejects it (lease/lessor.go, MaxLeaseTTL).
 constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
-bool IsPut(const Operation& operation) { return operation.kind == Operation::Kind::kPut; }
+Effect Rejection() { return {.records = {}, .is_rejected = true}; }
+
+// Returns whether the effect of an admitted request depends on the keys or leases before it.
+bool DependsOnState(const Operation& operation) {
+  if (operation.kind == Operation::Kind::kPut) {
+    return operation.lease != 0 || operation.keeps_value || operation.keeps_lease;
+  }
+  if (operation.kind == Operation::Kind::kRange) return operation.revision != 0;
+  return operation.kind == Operation::Kind::kDeletion || !operation.comparisons.empty() ||
+         std::ranges::any_of(operation.success, DependsOnState);
+}
+
+Applied::Outcome OutcomeOf(const Effect& effect) {
+  if (effect.writes()) return Applied::Outcome::kWrote;
+  return effect.is_rejected ? Applied::Outcome::kRejected : Applied::Outcome::kNothing;
+}
 
 // Numbers are signed in etcd, but none of these is ever negative.
 std::optional<bool> Compares(const Condition& comparison, const KeyState& state) {
@@ -121,21 +136,6 @@ std::optional<bool> KeySpace::Hold(const std::vector<Condition>& comparisons) co
     if (!one) hold.reset();
   }
   return hold;
-}
-
-// A put counts in both branches of a transaction, whatever it compares. A put in a nested
-// transaction counts only since etcd 3.5.33, 3.6.14 and 3.7.1.
-std::optional<bool> KeySpace::IsRejectedForSpace(const KeyRequest& request) const {
-  if (full_.empty()) return false;
-  const Operation& operation = request.operation;
-  if (request.kind == RequestKind::kLeaseGrant || IsPut(operation) ||
-      std::ranges::any_of(operation.success, IsPut) ||
-      std::ranges::any_of(operation.failure, IsPut)) {
-    return is_quota_in_doubt_ ? std::nullopt : std::optional(true);
-  }
-  bool has_nested_put = false;
-  ForEachWrite(request, [&](const Operation& it) { has_nested_put = has_nested_put || IsPut(it); });
-  return has_nested_put ? std::nullopt : std::optional(false);
 }
 
 void KeySpace::TryPut(const Operation& put, Attempt& attempt) const {
@@ -250,10 +250,9 @@ void KeySpace::AddRevocation(std::uint64_t lease, std::vector<Effect>& possible)
 
 std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t revision) const {
   if (!request.MayWrite()) return {Effect()};
-  const auto lacks_space = IsRejectedForSpace(request);
-  if (lacks_space == true) return {Effect()};
-  bool may_be_refused =
-      was_corrupt_ || (has_users_ && !users_.SurelyAllow(request)) || !lacks_space.has_value();
+  const Fact is_admitted = admission_.Admits(request);
+  if (is_admitted.is_no()) return {Rejection()};
+  bool may_be_refused = is_admitted.is_unknown();
 
   std::vector<Effect> possible;
   const auto add = [&](const std::vector<Operation>& operations) {
@@ -261,7 +260,7 @@ std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t 
     attempt.revision = revision;
     Try(operations, attempt);
     if (attempt.is_refused) {
-      possible.emplace_back();
+      possible.push_back(Rejection());
       return;
     }
     // Alone it is one record or none; among others it moves them.
@@ -285,38 +284,25 @@ std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t 
   return possible;
 }
 
-// Writes resume only when the NOSPACE alarms of all members are cleared. There is one exception:
-// when the last CORRUPT alarm is cleared, etcd 3.4 and 3.5 stop enforcing NOSPACE until they restart.
-void KeySpace::Set(const AlarmRequest& request) {
-  const Alarm& alarm = request.alarm;
-  if (alarm.type != AlarmType::kCorrupt && alarm.type != AlarmType::kNoSpace) return;
-  std::set<std::uint64_t>& members = alarm.type == AlarmType::kCorrupt ? corrupt_ : full_;
-  if (request.activate) members.insert(alarm.member_id);
-  const bool is_cleared = request.deactivate && members.erase(alarm.member_id) > 0;
-  if (is_cleared && members.empty()) is_quota_in_doubt_ = !full_.empty();
-  was_corrupt_ = was_corrupt_ || !corrupt_.empty();
-}
-
 void KeySpace::Grant(const KeyRequest& request) {
-  const auto lacks_space = IsRejectedForSpace(request);
+  const Fact is_admitted = admission_.Admits(request);
   const bool is_too_long = static_cast<std::int64_t>(request.lease_ttl) > kMaxLeaseTtl;
   // A rejected grant leaves an existing lease with this ID as it is.
-  if (is_too_long || lacks_space == true || IsAlive(request.lease) == true) return;
-  const bool is_certain = lacks_space.has_value() && corrupt_.empty();
-  leases_[request.lease] = is_certain ? std::optional(true) : std::nullopt;
+  if (is_too_long || is_admitted.is_no() || IsAlive(request.lease) == true) return;
+  leases_[request.lease] = is_admitted.is_yes() ? std::optional(true) : std::nullopt;
 }
 
 void KeySpace::Take(const KeyRequest& request, const Effect& effect) {
-  if (request.alarm) Set(*request.alarm);
-  has_users_ = has_users_ || request.enables_users;
   if (request.kind == RequestKind::kLeaseGrant) Grant(request);
   if (request.kind == RequestKind::kLeaseRevoke) {
-    if ((has_users_ || !corrupt_.empty()) && !effect.writes()) {
-      leases_[request.lease].reset();
-    } else {
+    const Fact is_admitted = admission_.Admits(request);
+    if (is_admitted.is_yes() || effect.writes()) {
       leases_[request.lease] = false;
+    } else if (is_admitted.is_unknown() && IsAlive(request.lease) != false) {
+      leases_[request.lease].reset();
     }
   }
+  admission_.Follow(request);
   for (const WrittenRecord& record : effect.records) {
     const auto it = keys_.find(record.key);
     if (it != keys_.end() && it->second.lease != 0) {
@@ -409,25 +395,65 @@ bool KeyReplay::MadeTheNewest(const KeyRequest& request, const Effect& effect) c
   return written == effect.records.end() && effect.records.empty() == held.empty();
 }
 
+// Returns the effect that the rules or the database prove, or null.
+Effect* KeyReplay::Choose(const KeyRequest& request, std::vector<Effect>& possible) const {
+  if (possible.size() == 1) return &possible.front();
+  const auto nothing = std::ranges::find_if_not(possible, &Effect::writes);
+  if (std::ranges::none_of(possible, &Effect::writes)) return &*nothing;
+  Effect* fitting = nullptr;
+  for (Effect& effect : possible) {
+    if (effect.writes() && FitOf(request, effect) == Fit::kSame) fitting = &effect;
+  }
+  const bool did_nothing =
+      fitting == nullptr && nothing != possible.end() && !held_.may_lack(revision_ + 1);
+  return did_nothing ? &*nothing : fitting;
+}
+
+void KeyReplay::Presume(const Effect& effect) {
+  is_presumed_ = true;
+  space_.Take({}, effect);
+}
+
+void KeyReplay::PresumeRevision(std::uint64_t revision) {
+  is_presumed_ = true;
+  revision_ = revision;
+}
+
+void KeyReplay::ApplyPresumed(const KeyRequest& request, std::vector<Effect>& possible,
+                              Applied& applied) {
+  const auto writes = std::ranges::find_if(possible, &Effect::writes);
+  Effect& effect = writes != possible.end() ? *writes : possible.front();
+  const bool depends_on_state =
+      request.kind == RequestKind::kLeaseRevoke || DependsOnState(request.operation);
+  const bool is_certain =
+      applied.is_admitted.is_no() || (is_presumed_ && applied.is_by_rules && !depends_on_state);
+  is_presumed_ = true;
+  applied.outcome = is_certain ? OutcomeOf(effect) : Applied::Outcome::kUnknown;
+  applied.is_exact = false;
+  applied.is_open = effect.is_open;
+  if (effect.writes()) applied.revision = ++revision_;
+  if (follows_) {
+    std::erase_if(effect.records, [this](const WrittenRecord& record) {
+      return !follows_(record.key, record.state.lease);
+    });
+  }
+  for (WrittenRecord& record : effect.records) record.is_exact = false;
+  space_.Take(request, effect);
+  applied.records = std::move(effect.records);
+}
+
 Applied KeyReplay::Apply(const KeyRequest& request) {
   Applied applied;
-  std::vector<Effect> possible;
-  if (!is_lost_) possible = space_.Possible(request, revision_ + 1);
+  if (request.MayWrite()) applied.is_admitted = admission().Admits(request);
+  std::vector<Effect> possible = space_.Possible(request, revision_ + 1);
   const bool is_certain = applied.is_by_rules = possible.size() == 1;
-  Effect* did = is_certain ? &possible.front() : nullptr;
-  for (Effect& effect : possible) {
-    if (!is_certain && effect.writes() && FitOf(request, effect) == Fit::kSame) did = &effect;
-  }
-  const auto nothing = std::ranges::find_if_not(possible, &Effect::writes);
-  if (did == nullptr && nothing != possible.end() && !held_.may_lack(revision_ + 1)) {
-    did = &*nothing;
-  }
+  Effect* const did = is_presumed_ ? nullptr : Choose(request, possible);
   if (did == nullptr) {
-    is_lost_ = true;
-    applied.outcome = Applied::Outcome::kUnknown;
+    ApplyPresumed(request, possible, applied);
     return applied;
   }
   if (!did->writes()) {
+    applied.outcome = OutcomeOf(*did);
     space_.Take(request, *did);
     return applied;
   }
@@ -438,8 +464,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
   const bool repeats_newest = MadeTheNewest(request, *did);
   if (repeats_newest && fit == Fit::kNotThere) {
     // This is the surplus one, or its revision was compacted.
-    is_lost_ = true;
-    applied.outcome = Applied::Outcome::kUnknown;
+    ApplyPresumed(request, possible, applied);
     return applied;
   }
   if (applied.differs && repeats_newest) {
@@ -449,6 +474,7 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
     return applied;
   }
   applied.revision = ++revision_;
+  applied.is_open = did->is_open && fit != Fit::kSame;
   // Where the rules do not say all of it, the backend does.
   if (!applied.differs) {
     const auto held = held_.Of(revision_);

@@ -1,10 +1,9 @@
-// What log entries did to the key space when etcd applied them. The log also holds every request
-// that etcd refused: a lease that had ended, a comparison that failed, a full database. This is the
-// one place that knows etcd's rules for that.
+// What a request did to the keys when etcd applied it. The WAL also holds every request that had no
+// effect, for example because its lease had expired or its comparison failed. Most callers use these
+// classes through wal_interpreter.h.
 //
-//   KeySpace   the keys as they were before an entry, and what a request may do to them
-//   KeyReplay     entry by entry, beside the records that a backend holds: they decide what the rules
-//              leave open, and show where the two differ
+//   KeySpace    the keys and leases before a request, and the effects that the request can have
+//   KeyReplay   applies requests in order; a database's records decide what the rules leave open
 //
 // The data does not record etcd's patch release. A rule that changed in one allows both outcomes.
 //
@@ -12,7 +11,7 @@
 // and 3.5); etcdserver/apply and txn (3.6 and 3.7).
 #pragma once
 
-#include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/etcd/mvcc/admission.h"
 
 namespace rescue::etcd {
 
@@ -41,6 +40,7 @@ struct WrittenRecord {
 struct Effect {
   std::vector<WrittenRecord> records;  // none: refused, or there was nothing to change
   bool is_open = false;                // it wrote, but the records cannot be listed
+  bool is_rejected = false;            // etcd returned an error
 
   bool writes() const { return is_open || !records.empty(); }
 };
@@ -50,19 +50,21 @@ class KeySpace {
   // What is known of a key before the first request. Nothing: it is not known.
   using Former = std::function<std::optional<KeyState>(std::string_view key)>;
 
-  // Before the first entry of a log nothing is there, and no users are; `users` came later.
-  explicit KeySpace(Users users = {}) : users_(std::move(users)) {}
-  // Before a later one. Somebody may have been forbidden to write.
-  KeySpace(Former former, Users users)
-      : former_(std::move(former)), users_(std::move(users)), has_users_(users_.are_in_force) {}
+  // If `former` is empty, there are no keys and no leases.
+  explicit KeySpace(Former former = {}, Admission admission = {})
+      : former_(std::move(former)), admission_(std::move(admission)) {}
+  // These two know only the users of a later time, and no alarms.
+  explicit KeySpace(Users later) : admission_(std::move(later), Fact::No()) {}
+  KeySpace(Former former, const Users& later)
+      : former_(std::move(former)),
+        admission_(later, later.are_in_force ? Fact::Unknown() : Fact::No()) {}
 
   // All that the request can have done, as the write of this revision. Only one: it is certain.
   std::vector<Effect> Possible(const KeyRequest& request, std::uint64_t revision) const;
   // What it did: from now on that is so.
   void Take(const KeyRequest& request, const Effect& effect);
 
-  // Returns whether a NOSPACE alarm makes etcd reject the request, or nullopt if either can happen.
-  std::optional<bool> IsRejectedForSpace(const KeyRequest& request) const;
+  Admission& admission() { return admission_; }
 
   // Every key that is there, if all are known.
   const std::map<std::string, KeyState, std::less<>>& keys() const { return keys_; }
@@ -78,20 +80,14 @@ class KeySpace {
   void TryPut(const Operation& put, Attempt& attempt) const;
   void TryDeletion(const Operation& deletion, Attempt& attempt) const;
   void AddRevocation(std::uint64_t lease, std::vector<Effect>& possible) const;
-  void Set(const AlarmRequest& request);
   void Grant(const KeyRequest& request);
 
   Former former_;
-  Users users_;
-  bool has_users_ = false;
+  Admission admission_;
   // Where not all are known, keys that were deleted stay in it.
   std::map<std::string, KeyState, std::less<>> keys_;
   std::map<std::uint64_t, std::set<std::string, std::less<>>> attached_;  // keys of each lease
   std::map<std::uint64_t, std::optional<bool>> leases_;                   // whether it is there
-  std::set<std::uint64_t> full_;     // members with alarm NOSPACE
-  std::set<std::uint64_t> corrupt_;  // members with alarm CORRUPT
-  bool is_quota_in_doubt_ = false;   // NOSPACE is set, but etcd may not enforce it
-  bool was_corrupt_ = false;         // alarm CORRUPT was set at some time
 };
 
 // A record as a backend holds it.
@@ -130,41 +126,64 @@ struct HeldRecords {
 
 struct Applied {
   enum class Outcome {
-    kWrote,
-    kNothing,
-    kUnknown,  // neither the log nor the backend tells; nor do they for any later entry
+    kWrote,     // it took a revision
+    kNothing,   // it changed no key: its comparison failed, or it is not a write
+    kRejected,  // etcd returned an error: an alarm, a denied permission, a missing lease or key
+    kUnknown,   // neither the rules nor the database tell
   };
   Outcome outcome = Outcome::kNothing;
-  std::uint64_t revision = 0;          // that it made
-  std::vector<WrittenRecord> records;  // of it, when it wrote
-  bool differs = false;                // the backend holds others there
-  bool is_by_rules = true;             // false: the backend decided what etcd's rules leave open
+  Fact is_admitted = Fact::Yes();  // by alarms, users and permissions
+
+  // With kUnknown, these three describe the presumed effect: a request that can have written did.
+  std::uint64_t revision = 0;  // that it took, or 0
+  std::vector<WrittenRecord> records;
+  bool is_open = false;  // it changed keys that `records` lacks
+
+  bool is_exact = true;     // false from the first kUnknown on, because revisions are then presumed
+  bool differs = false;     // the database has other records at this revision
+  bool is_by_rules = true;  // false if the rules allow several effects
 };
 
+// After a request with an unknown outcome, the replay goes on from its presumed effect. Every later
+// outcome that depends on keys or leases is then unknown, too.
 class KeyReplay {
  public:
-  // From the state after `revision`; `held` must outlive it.
-  KeyReplay(KeySpace space, std::uint64_t revision, const HeldRecords& held)
-      : space_(std::move(space)), revision_(revision), held_(held) {}
+  using KeyFilter = std::function<bool(std::string_view key, std::uint64_t lease)>;
 
-  // A request that cannot be decoded changes nothing: etcd ends at it.
+  // Starts from the state after `revision`; `held` must outlive it. If `follows` is given, only those
+  // keys are kept and reported, and no revision is exact.
+  KeyReplay(KeySpace space, std::uint64_t revision, const HeldRecords& held, KeyFilter follows = {})
+      : space_(std::move(space)),
+        revision_(revision),
+        held_(held),
+        follows_(std::move(follows)),
+        is_presumed_(follows_ != nullptr) {}
+
   Applied Apply(const KeyRequest& request);
+
+  // These two add what a caller has inferred from other evidence.
+  void Presume(const Effect& effect);
+  void PresumeRevision(std::uint64_t revision);
 
   std::uint64_t revision() const { return revision_; }
   const KeySpace& space() const { return space_; }
+  Admission& admission() { return space_.admission(); }
 
  private:
   enum class Fit { kSame, kDiffers, kNotThere };
   Fit FitOf(const KeyRequest& request, const Effect& effect) const;
   bool MadeTheNewest(const KeyRequest& request, const Effect& effect) const;
+  Effect* Choose(const KeyRequest& request, std::vector<Effect>& possible) const;
+  void ApplyPresumed(const KeyRequest& request, std::vector<Effect>& possible, Applied& applied);
 
   KeySpace space_;
   std::uint64_t revision_;
   const HeldRecords& held_;
+  KeyFilter follows_;
+  bool is_presumed_;
   // In the run of equal requests up to the newest revision, so many may have been rejected.
   std::uint64_t doubtful_ = 0;
   Bytes doubtful_transaction_;  // the newest of that run, encoded; empty if it is not a transaction
-  bool is_lost_ = false;
 };
 
 }  // namespace rescue::etcd

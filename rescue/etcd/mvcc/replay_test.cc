@@ -113,14 +113,9 @@ TEST_CASE("ARangeIsDeletedAsOneRevision") {
 
 // What the rules leave open the backend decides; without one nothing later can be told.
 TEST_CASE("WhatAUserMayWriteTheLogDoesNotTell") {
-  Log log;
-  log.Apply(Field(1000, Text()));
-  CHECK(log.Apply(Field(4, Put("a", "1"))).outcome == Applied::Outcome::kUnknown);
-  CHECK(log.Apply(Field(4, Put("a", "1"))).outcome == Applied::Outcome::kUnknown);
-
   const HeldRecord written{{2, 0}, "a", {2, 2, 1, 0, DigestOf(AsBytes("2"))}};
   const HeldRecords held{{written}, [](std::uint64_t) { return false; }};
-  KeyReplay replay(KeySpace(), 1, held);
+  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
   std::vector<std::uint64_t> made;
   for (const Text& request :
        {Field(1000, Text()), Field(4, Put("a", "1")), Field(4, Put("a", "2"))}) {
@@ -143,9 +138,10 @@ TEST_CASE("AnAdministratorsWriteIsCertain") {
   CHECK(made(Field(4, Put("a", "1"))) == 2);
   CHECK(made(Field(1000, Text())) == 0);  // from here on they are in force
   CHECK(made(put_by("root", 3)) == 3);
-  // Checked against older users, and by somebody whose rights are not known: nothing tells.
-  CHECK(made(put_by("root", 2)) == 0);
-  CHECK(made(put_by("root", 3)) == 0);
+  // Whether these users were still the current ones is not known.
+  const Text outdated = put_by("root", 2);
+  CHECK(replay.Apply(DecodeKeyRequest(AsBytes(outdated)).value()).outcome ==
+        Applied::Outcome::kUnknown);
 }
 
 // InternalRaftRequest{alarm = 10: {action: 1 sets it, 2 clears it; memberID; alarm = 1: NOSPACE}}.

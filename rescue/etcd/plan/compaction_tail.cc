@@ -1,7 +1,7 @@
 #include "rescue/etcd/plan/compaction_tail.h"
 
 #include "rescue/base/proto.h"
-#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/etcd/mvcc/admission.h"
 
 namespace rescue::etcd {
 namespace {
@@ -29,16 +29,16 @@ class TailExaminer {
   void Add(std::uint64_t index, const KeyRequest& request, bool lease_exists) {
     if (request.alarm) return AddAlarm(index, *request.alarm);
     tail_.needs_alarm = tail_.needs_alarm || (Has(AlarmType::kCorrupt) && MayChangeState(request));
-    const std::optional<bool> is_rejected = rules_.IsRejectedForSpace(request);
+    const Fact has_space = rules_.HasSpaceFor(request);
     // etcd 3.4 stores a lease, and a later alarm, without advancing the consistent index. Granting
     // the lease again changes nothing.
     if (request.kind == RequestKind::kLeaseGrant && lease_exists) return;
-    if (is_rejected == true) {
+    if (has_space.is_no()) {
       tail_.replaced[index] = {};
       ++tail_.rejected;
       return;
     }
-    tail_.needs_alarm = tail_.needs_alarm || !is_rejected || MaySkipPermissions(request);
+    tail_.needs_alarm = tail_.needs_alarm || has_space.is_unknown() || MaySkipPermissions(request);
     has_users_ = has_users_ || request.enables_users;
     if (!change_.compacts) return;
     if (request.kind == RequestKind::kCompaction) AddCompaction(request.encoded);
@@ -78,7 +78,7 @@ class TailExaminer {
     KeyRequest request;
     request.kind = RequestKind::kAlarm;
     request.alarm = alarm;
-    rules_.Take(request, {});
+    rules_.Follow(request);
     if (!Clears(alarm.alarm)) return;
     if (alarm.activate || alarm.deactivate) std::erase(tail_.alarms, alarm.alarm);
     if (alarm.activate) tail_.alarms.push_back(alarm.alarm);
@@ -113,7 +113,7 @@ class TailExaminer {
   std::uint64_t readable_from_;
   const Users& users_;
   bool has_users_ = users_.are_in_force;
-  KeySpace rules_;  // sees only the alarms
+  Admission rules_;  // sees only the alarms
   std::vector<std::uint64_t> activations_;
   CompactionTail tail_;
 };
