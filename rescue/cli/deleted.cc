@@ -416,9 +416,11 @@ struct DeletedCommand {
     undelete::Missing missing;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
+    nlohmann::json written = nlohmann::json::array();
     std::vector<undelete::VersionList> versions;
     const Status status = Read([&](const OpenedData& data) -> Status {
       commands.clear();  // the read may be repeated
+      written.clear();
       std::unique_ptr<RealFileSystem> directory;
       std::optional<undelete::ValueFiles> files;
       if (!folder.empty()) {
@@ -431,6 +433,9 @@ struct DeletedCommand {
         if (!files) return {};
         ASSIGN_OR_RETURN(const std::string file, files->Write(value));
         commands.push_back(PutCommand(data, key, file, value.empty()));
+        written.push_back({{"key", key.key},
+                           {"path", (fs::path(folder) / file).string()},
+                           {"command", commands.back()}});
         return {};
       };
       ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(data.source, *prefix, take));
@@ -448,7 +453,7 @@ struct DeletedCommand {
                   "versions of an existing key, use --older without --value");
     });
     if (status && show_value) return PrintValue(values.begin()->first, values.begin()->second);
-    if (status && !commands.empty()) {
+    if (status && !commands.empty() && !places.json) {
       return Finish({}, /*has_written=*/true, [&](Console& out) { out.Lines(commands); });
     }
     report::TextLines lines =
@@ -461,6 +466,7 @@ struct DeletedCommand {
                   older ? " --older" : "");
     }
     nlohmann::json result = places.json ? undelete::ToJson(missing) : nlohmann::json();
+    if (!folder.empty()) result["files"] = std::move(written);
     if (older) result["versions"] = undelete::ToJson(versions);
     return Show(status, lines, result);
   }

@@ -2,6 +2,8 @@
 
 #include <ranges>
 
+#include "rescue/etcd/mvcc/wal_interpreter.h"
+
 namespace rescue::rejoin {
 namespace {
 
@@ -54,16 +56,16 @@ Status ForEachStoredWrite(const bolt::Database& database, WriteOrder order,
   return ForEachRecordBack(database, visit_record);
 }
 
-// Visits the requests after the entry `after`, until `visit` returns false.
-Status ForEachLoggedRequest(
-    const FileView& data, const etcd::Findings& findings, std::uint64_t after,
-    const std::function<bool(std::uint64_t index, const etcd::KeyRequest&)>& visit) {
+// Visits the requests after the entry `after`, whatever their outcome was.
+Status ForEachLoggedRequest(const FileView& data, const etcd::Findings& findings,
+                            std::uint64_t after,
+                            const std::function<void(const etcd::KeyRequest&)>& visit) {
   if (!findings.log) return {};
   raftlog::EntryReader reader(data, *findings.log);
   for (const raftlog::EntryRef& entry : findings.log->entries) {
     if (entry.index <= after) continue;
     ASSIGN_OR_RETURN(const auto request, etcd::ReadKeyRequest(reader, entry));
-    if (request && !visit(entry.index, *request)) break;
+    if (request) visit(*request);
   }
   return {};
 }
@@ -72,10 +74,9 @@ Status ForEachLoggedRequest(
 Result<KeyStates> ReadStatesBeforeTail(const FileView& data, const etcd::Findings& findings,
                                        const bolt::Database& database) {
   std::set<std::string, std::less<>> wanted;
-  const auto note_keys = [&](std::uint64_t, const etcd::KeyRequest& request) {
+  const auto note_keys = [&](const etcd::KeyRequest& request) {
     etcd::ForEachWrite(request, [&](const etcd::Operation& write) { wanted.emplace(write.key); });
     for (const etcd::Condition& each : request.operation.comparisons) wanted.emplace(each.key);
-    return true;
   };
   RETURN_IF_ERROR(ForEachLoggedRequest(data, findings, findings.ConsistentIndex(), note_keys));
   KeyStates states;
@@ -91,43 +92,21 @@ Result<KeyStates> ReadStatesBeforeTail(const FileView& data, const etcd::Finding
   return states;
 }
 
-// A request that an alarm has rejected stays in the WAL, but was never a write.
-bool IsRejected(const etcd::KeyRequest& request, const std::vector<etcd::Alarm>& alarms) {
-  return std::ranges::any_of(alarms, [&](const etcd::Alarm& alarm) {
-    return alarm.type == etcd::AlarmType::kCorrupt ||
-           (alarm.type == etcd::AlarmType::kNoSpace && request.kind == etcd::RequestKind::kPut);
-  });
-}
-
-// Returns the last write of each key after the entry `after`, newest first. A request whose outcome
-// the WAL does not determine is assumed to have succeeded. So is one above the commit index on
-// disk, because it may have been acknowledged.
+// Returns the last write of each key after `start`, newest first. A write whose outcome is unknown is
+// included, but is not exact. The same holds above the commit index on disk, because such a write
+// may have been acknowledged.
 Result<std::vector<LocalWrite>> ReplayEntries(const FileView& data, const etcd::Findings& findings,
-                                              etcd::KeySpace space, std::uint64_t after,
-                                              std::uint64_t revision) {
-  bool is_exact = true;
+                                              etcd::WalStart start) {
+  if (!findings.log) return {};
   std::map<std::string, LocalWrite> last;
-  std::vector<etcd::Alarm> alarms;
-  if (after > 0) alarms = findings.backend->alarms;
-  const auto apply = [&](std::uint64_t index, const etcd::KeyRequest& request) {
-    if (const auto& change = request.alarm) {
-      if (change->activate || change->deactivate) std::erase(alarms, change->alarm);
-      if (change->activate) alarms.push_back(change->alarm);
-    } else if (IsRejected(request, alarms)) {
-      return true;
+  ASSIGN_OR_RETURN(auto wal, etcd::WalInterpreter::Open(data, *findings.log, std::move(start)));
+  RETURN_IF_ERROR(wal.ForEach([&](const etcd::InterpretedEntry& entry) {
+    const bool is_exact = entry.is_exact && entry.index <= findings.CommitIndex();
+    for (const etcd::WrittenRecord& record : entry.records) {
+      last[record.key] = {record.key, record.state, entry.revision, is_exact && record.is_exact};
     }
-    const std::vector<etcd::Effect> possible = space.Possible(request, revision + 1);
-    const auto writes = std::ranges::find_if(possible, &etcd::Effect::writes);
-    const etcd::Effect& effect = writes != possible.end() ? *writes : possible.front();
-    is_exact = is_exact && possible.size() == 1 && index <= findings.CommitIndex();
-    if (effect.writes()) ++revision;
-    for (const etcd::WrittenRecord& record : effect.records) {
-      last[record.key] = {record.key, record.state, revision, is_exact && record.is_exact};
-    }
-    space.Take(request, effect);
     return last.size() <= kMaxReplayedKeys;
-  };
-  RETURN_IF_ERROR(ForEachLoggedRequest(data, findings, after, apply));
+  }));
   if (last.size() > kMaxReplayedKeys) {
     return Fail(ErrorKind::kRefused, "too-many-keys", "the WAL has too many keys to replay");
   }
@@ -146,8 +125,11 @@ Result<std::vector<LocalWrite>> ReplayTail(const FileView& data, const etcd::Fin
     const auto found = before.find(key);
     return found == before.end() ? std::nullopt : std::optional(found->second);
   };
-  return ReplayEntries(data, findings, etcd::KeySpace(former, findings.backend->users),
-                       findings.ConsistentIndex(), database_revision);
+  etcd::StoredRules rules = etcd::RulesOf(*findings.backend);
+  rules.index = findings.ConsistentIndex();
+  return ReplayEntries(
+      data, findings,
+      {.after = rules.index, .revision = database_revision, .keys = former, .rules = rules});
 }
 
 // The WAL may have held writes that the database does not have yet.
@@ -201,13 +183,12 @@ LocalHistory ReadHistory(const FileView& data, const etcd::Findings& findings) {
     return wal;
   };
   history.for_each_logged_put = [&data, &findings](const auto& visit) {
-    (void)ForEachLoggedRequest(data, findings, 0, [&](std::uint64_t, const auto& request) {
+    (void)ForEachLoggedRequest(data, findings, 0, [&](const auto& request) {
       etcd::ForEachWrite(request, [&](const etcd::Operation& write) {
         if (write.kind != etcd::Operation::Kind::kPut) return;
         visit(write.key,
               write.keeps_value ? std::nullopt : std::optional(etcd::DigestOf(write.value)));
       });
-      return true;
     });
   };
   history.hash = [&data, &findings](std::optional<std::uint64_t> compact_revision) {
@@ -220,7 +201,7 @@ LocalHistory ReadHistory(const FileView& data, const etcd::Findings& findings) {
 
 std::optional<LocalHistory> ReplayWholeWal(const FileView& data, const etcd::Findings& findings) {
   if (!BeginsWithEmptyCluster(findings)) return std::nullopt;
-  auto writes = ReplayEntries(data, findings, etcd::KeySpace(), 0, 1);
+  auto writes = ReplayEntries(data, findings, {});
   if (!writes) return std::nullopt;
   LocalHistory history;
   history.for_each = [writes = *std::move(writes)](WriteOrder, const auto& visit) -> Status {

@@ -16,7 +16,8 @@ NEW = ["--name", "cp-0", "--peer-url", "http://127.0.0.1:2380"]
 COMMANDS = [
     ["diagnose"], ["inspect"], ["plan"], ["verify"], ["hash"], ["status"], ["members"], ["keys", "--values", "--limit", "5"], ["keys", "--limit", "5"],
     ["keys", "--usage"], ["plan", "--compact"],
-    ["check"], ["deleted"], ["compare", "etcd"], ["snapshot", "save", "--out", "snapshot.db"], ["backups", "--from", "snapshot.db"],
+    ["check"], ["deleted"], ["deleted", "--prefix", "/", "--to", "values"],
+    ["compare", "etcd"], ["snapshot", "save", "--out", "snapshot.db"], ["backups", "--from", "snapshot.db"],
     ["apply"], ["apply", "--yes"], ["inspect"], ["report"], ["next"], ["undo", "--yes"], ["undo", "--yes"], ["apply", "--yes", "--strategy", "restore"],
     ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
 ]

@@ -32,6 +32,7 @@ Result<Missing> FindMissingKeys(
   missing.scope = {.prefix = prefix, .coverage = values->coverage()};
   KeyCopies copies;
   for (const DeletedKey& key : values->wal().keys) {
+    if (key.lives.empty()) continue;
     MissingObject row = RowOfKey(*values, key.key);
     const std::vector<PastValue>& old = key.lives.back().values;
     const bool is_in_wal = !old.empty() && old.back().entry != PastValue::kElsewhere;
@@ -55,10 +56,14 @@ Result<Missing> FindMissingKeys(
   RETURN_IF_ERROR(values->Search(copies));
   for (const auto& [key, copy] : copies) {
     MissingObject& row = missing.objects.emplace_back(RowOfKey(*values, key));
+    const DeletedKey* const history = values->HistoryOf(key);
+    if (!copy.is_last && history != nullptr && history->lives.back().values.size() > 1) {
+      row.detail = "--prefix KEY --older lists the values in the WAL";
+    }
     if (copy.found == 0) continue;
     row.state = copy.is_last ? ObjectState::kLast : ObjectState::kOlder;
     row.had_lease = copy.had_lease;
-    if (values->HistoryOf(key) == nullptr) row.revision = copy.found;
+    if (history == nullptr) row.revision = copy.found;
     RETURN_IF_ERROR(take(row, copy.value));
   }
   FinishListing(missing, *values, prefix);

@@ -7,7 +7,9 @@
 #include "rescue/backup/snapshot_file.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 #include "rescue/session/open_backups.h"
+#include "rescue/undelete/doubtful_writes.h"
 
 namespace rescue::undelete {
 namespace {
@@ -35,6 +37,19 @@ Status RefuseOtherPast(const FileView& data, const ReadableFile& snapshot, std::
                           "that was discarded by an earlier restore",
                           name),
               "specify a backup of this cluster");
+}
+
+// Returns nullopt for a database that cannot be read.
+std::optional<etcd::Backend> ReadBackendBeside(const FileView& data) {
+  Result<etcd::Backend> backend;
+  while (true) {
+    const auto stable = etcd::LookAtOnce(data, etcd::kBackendPath, [&](const auto& file, auto&) {
+      backend = etcd::ReadBackend(file, etcd::kBackendPath);
+      return !backend;
+    });
+    if (!stable) return std::nullopt;
+    if (*stable) return backend ? std::optional(*std::move(backend)) : std::nullopt;
+  }
 }
 
 class BorrowedFile final : public ReadableFile {
@@ -124,11 +139,13 @@ Status LostValues::ReadWal() {
   ASSIGN_OR_RETURN(bounds_, ReadBoundsBeside(source_.data, etcd::kBackendPath));
   if (!source_.has_wal) return {};
   const std::uint64_t applied = ReadAppliedIndex(source_.data, etcd::kBackendPath);
+  const auto backend = ReadBackendBeside(source_.data);
   ASSIGN_OR_RETURN(log_, raftlog::ReadLog(source_.data, "member/wal"));
   // A WAL that etcd appends to during the read also appears to have records after its end.
   is_wal_corrupt_ = log_.end.kind == raftlog::LogEndKind::kDamaged && log_.last_index() < applied;
   ASSIGN_OR_RETURN(reader_, PastValueReader::Open(source_.data, log_));
-  ASSIGN_OR_RETURN(wal_, FindDeletions(source_.data, log_, filter_));
+  ASSIGN_OR_RETURN(wal_, FindDeletions(source_.data, log_, filter_, backend));
+  RETURN_IF_ERROR(SettleDoubts(source_.data, log_, backend, wal_.keys));
   for (const DeletedKey& key : wal_.keys) by_name_[key.key] = &key;
   return {};
 }

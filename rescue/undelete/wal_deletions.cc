@@ -5,13 +5,16 @@
 
 #include "rescue/base/proto.h"
 #include "rescue/etcd/mvcc/key_filter.h"
-#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::undelete {
 namespace {
 
 // Some keys, such as locks, are deleted and created again all the time.
 constexpr std::size_t kMaxLives = 8;
+// A WAL that begins with its cluster is replayed with all keys, up to these limits.
+constexpr std::uint64_t kMaxReplayedBytes = 64 * kMiB;
+constexpr std::size_t kMaxReplayedKeys = 50'000;
 
 // The highest revision that a request compares with; 0: none.
 std::uint64_t RevisionNamedBy(const etcd::KeyRequest& request) {
@@ -28,34 +31,35 @@ struct Course {
   bool is_there = false;
   std::vector<PastValue> values;  // of the present life
   std::uint64_t lease = 0;
-  std::uint64_t replaced = 0;  // the revision that its last write has named
-  std::uint64_t since = 0;     // that write's own is this one at least
+  std::uint64_t replaced = 0;        // the revision that its last write has named
+  std::uint64_t since = 0;           // that write's own is this one at least
+  bool was_written_blindly = false;  // its last write compared no revision
 };
+
+// Kubernetes writes a key only if it still has the revision that the writer has seen.
+bool ComparesOnlyRevisionOf(std::string_view key, const etcd::KeyRequest& request) {
+  const auto& comparisons = request.operation.comparisons;
+  return comparisons.size() == 1 && comparisons.front().key == key &&
+         comparisons.front().target == etcd::Condition::Target::kModification &&
+         comparisons.front().relation == etcd::Condition::Relation::kEqual;
+}
+
+bool HasComparisons(const etcd::Operation& operation) {
+  return !operation.comparisons.empty() || std::ranges::any_of(operation.success, HasComparisons);
+}
 
 class DeletionFinder {
  public:
-  DeletionFinder(const FileView& data, const raftlog::Log& log, const WalFilter& filter)
-      : log_(log), reader_(data, log), filter_(filter) {}
+  DeletionFinder(const FileView& data, const raftlog::Log& log, const WalFilter& filter,
+                 const std::optional<etcd::Backend>& backend)
+      : data_(data), log_(log), filter_(filter), backend_(backend) {}
 
   Result<Deletions> Run() {
     RETURN_IF_ERROR(LookThrough());
-    const auto may_be_deleted = etcd::SieveOfHashes(deleted_);
-    const auto is_deleted = [&](std::uint32_t key) {
-      return may_be_deleted(key) && deleted_.contains(key);
-    };
-    const etcd::PutMatters is_followed = [&](std::string_view key) {
-      return (!ranges_.empty() || may_be_deleted(etcd::QuickHash(key))) && IsFollowed(key);
-    };
-    auto keys = mentioned_.begin();
-    for (const Mention& mention : mentions_) {
-      const auto first = std::exchange(keys, keys + mention.keys);
-      const bool matters = !ranges_.empty() || !revoked_.empty() || mention.keys == 0 ||
-                           std::any_of(first, keys, is_deleted);
-      if (!matters) continue;
-      ASSIGN_OR_RETURN(const auto request,
-                       etcd::ReadKeyRequest(reader_, log_.entries[mention.entry], is_followed));
-      if (request) Follow(mention, *request);
-    }
+    ASSIGN_OR_RETURN(const bool is_replayed, ReplayFromNewCluster());
+    if (!is_replayed) RETURN_IF_ERROR(FollowDeletedKeys());
+    std::erase_if(found_.ranges,
+                  [this](const RangeDeletion& range) { return rejected_.contains(range.entry); });
     for (auto& [key, course] : courses_) {
       const bool is_watched = course.is_there && watched_.contains(etcd::QuickHash(key));
       if (course.lives.empty() && !is_watched) continue;
@@ -72,12 +76,13 @@ class DeletionFinder {
   // A request that may name wanted keys. There are millions.
   struct Mention {
     std::uint64_t named = 0;  // the highest revision that anybody has named up to there
-    std::uint32_t keys = 0;   // so many in mentioned_; none: a lease or an alarm
+    std::uint32_t keys = 0;   // so many in mentioned_; none: it changes leases, alarms or users
     std::uint32_t entry = 0;
   };
 
   // Most keys are never deleted: only of those that are, the requests are looked at again.
   Status LookThrough() {
+    raftlog::EntryReader reader(data_, log_);
     mentions_.reserve(log_.entries.size());
     // Of one among many: asking whether it is wanted would cost more than it saves.
     const etcd::PutMatters mark_at_once = [this](std::string_view key) {
@@ -87,7 +92,7 @@ class DeletionFinder {
     for (std::uint32_t entry = 0; entry < log_.entries.size(); ++entry) {
       const std::size_t before = mentioned_.size();
       ASSIGN_OR_RETURN(const auto request,
-                       etcd::ReadKeyRequest(reader_, log_.entries[entry], mark_at_once));
+                       etcd::ReadKeyRequest(reader, log_.entries[entry], mark_at_once));
       if (request) Mark(entry, *request);
       const auto keys = static_cast<std::uint32_t>(mentioned_.size() - before);
       if (keys > 0) mentions_.push_back({named_, keys, entry});
@@ -98,11 +103,11 @@ class DeletionFinder {
   void Mark(std::uint32_t entry, const etcd::KeyRequest& request) {
     named_ = std::max(named_, RevisionNamedBy(request));
     if (request.MayWrite()) ++found_.writes;
-    if (filter_.includes_leased_keys) TrackLease(entry, request);
-    if (request.alarm) mentions_.push_back({named_, 0, entry});
-    if (request.kind == etcd::RequestKind::kLeaseRevoke && leases_.contains(request.lease)) {
+    const bool is_about_lease = request.kind == etcd::RequestKind::kLeaseGrant ||
+                                request.kind == etcd::RequestKind::kLeaseRevoke;
+    if (is_about_lease) TrackLease(entry, request);
+    if (is_about_lease || request.alarm || etcd::ChangesUsers(request.auth_field)) {
       mentions_.push_back({named_, 0, entry});
-      revoked_.insert(request.lease);
     }
     etcd::ForEachWrite(request, [&](const etcd::Operation& write) {
       const bool is_put = write.kind == etcd::Operation::Kind::kPut;
@@ -125,8 +130,10 @@ class DeletionFinder {
   }
 
   void TrackLease(std::uint32_t entry, const etcd::KeyRequest& request) {
-    if (request.kind == etcd::RequestKind::kLeaseGrant) granted_.insert(request.lease);
-    if (request.kind == etcd::RequestKind::kLeaseRevoke && granted_.insert(request.lease).second) {
+    const bool is_first_mention = real_leases_.insert(request.lease).second;
+    if (request.kind != etcd::RequestKind::kLeaseRevoke) return;
+    if (leases_.contains(request.lease)) revoked_.insert(request.lease);
+    if (is_first_mention && filter_.includes_leased_keys) {
       found_.old_lease = {"", "", entry, found_.writes};
     }
   }
@@ -140,35 +147,103 @@ class DeletionFinder {
            filter_.wants(key);
   }
 
-  void Follow(const Mention& mention, const etcd::KeyRequest& request) {
-    for (const etcd::Condition& comparison : request.operation.comparisons) {
-      if (IsFollowed(comparison.key)) Learn(comparison);
-    }
-    auto possible = space_.Possible(request, mention.named + 1);
-    // Where nothing is known against it, it was carried out: who asked had looked.
-    const auto found = std::ranges::find_if(possible, &etcd::Effect::writes);
-    etcd::Effect did = found == possible.end() ? etcd::Effect() : std::move(*found);
-    std::erase_if(did.records, [this](const etcd::WrittenRecord& record) {
-      return !IsFollowed(record.key, record.state.lease);
+  std::optional<etcd::StoredRules> rules() const {
+    return backend_ ? std::optional(etcd::RulesOf(*backend_)) : std::nullopt;
+  }
+
+  // Returns false unless every outcome is known and the replay arrives at the database's revision.
+  Result<bool> ReplayFromNewCluster() {
+    std::uint64_t bytes = 0;
+    for (const raftlog::EntryRef& entry : log_.entries) bytes += entry.data_size;
+    if (!backend_ || log_.Find(1) == nullptr || bytes > kMaxReplayedBytes) return false;
+    ASSIGN_OR_RETURN(auto wal, etcd::WalInterpreter::Open(data_, log_, {.rules = rules()}));
+    std::uint64_t applied_revision = 1;
+    bool is_exact = true;
+    RETURN_IF_ERROR(wal.ForEach([&](const etcd::InterpretedEntry& entry) {
+      if (entry.index <= backend_->consistent_index) applied_revision = wal.state().revision();
+      is_exact = entry.is_exact && wal.state().space().keys().size() <= kMaxReplayedKeys;
+      if (is_exact) Record(entry);
+      return is_exact;
+    }));
+    const std::uint64_t stored_revision =
+        std::max({backend_->latest.main, backend_->compacted, std::uint64_t{1}});
+    if (is_exact && applied_revision == stored_revision) return true;
+    courses_.clear();
+    rejected_.clear();
+    return false;
+  }
+
+  // Nothing is known of the keys before the WAL, so revisions are inferred from comparisons.
+  Status FollowDeletedKeys() {
+    const auto may_be_deleted = etcd::SieveOfHashes(deleted_);
+    const auto is_deleted = [&](std::uint32_t key) {
+      return may_be_deleted(key) && deleted_.contains(key);
+    };
+    auto mention = mentions_.begin();
+    auto keys = mentioned_.begin();
+    etcd::WalFocus focus;
+    focus.visits = [&](std::size_t position) {
+      if (mention == mentions_.end() || mention->entry != position) return false;
+      const Mention& current = *mention++;
+      const auto first = std::exchange(keys, keys + current.keys);
+      named_ = current.named;
+      return !ranges_.empty() || !revoked_.empty() || current.keys == 0 ||
+             std::any_of(first, keys, is_deleted);
+    };
+    focus.follows = [&](std::string_view key, std::uint64_t lease) {
+      const bool may_be_followed =
+          !ranges_.empty() || lease != 0 || may_be_deleted(etcd::QuickHash(key));
+      return may_be_followed && IsFollowed(key, lease);
+    };
+    focus.prepare = [this](const etcd::KeyRequest& request, etcd::KeyReplay& state) {
+      state.PresumeRevision(named_);
+      if (state.admission().Admits(request).is_no()) return;
+      for (const etcd::Condition& comparison : request.operation.comparisons) {
+        if (IsFollowed(comparison.key)) Learn(comparison, state);
+      }
+    };
+    const etcd::WalStart start{.keys = [](std::string_view) { return std::nullopt; },
+                               .rules = rules()};
+    ASSIGN_OR_RETURN(auto wal, etcd::WalInterpreter::Open(data_, log_, start, focus));
+    return wal.ForEach([&](const etcd::InterpretedEntry& entry) {
+      Record(entry);
+      if (entry.is_open) DeleteKnown(entry, wal.state());
+      return true;
     });
-    space_.Take(request, did);
-    for (const etcd::WrittenRecord& record : did.records) {
+  }
+
+  void Record(const etcd::InterpretedEntry& entry) {
+    if (entry.outcome == etcd::Applied::Outcome::kRejected && !ranges_.empty()) {
+      rejected_.insert(static_cast<std::uint32_t>(entry.position));
+    }
+    for (const etcd::WrittenRecord& record : entry.records) {
+      if (!courses_.contains(record.key) && !IsFollowed(record.key, record.state.lease)) continue;
       Course& course = courses_[record.key];
       if (record.deletes()) {
-        Delete(course, mention, request);
+        Delete(course, entry, record.key);
       } else {
-        Put(course, mention, request, record);
+        Put(course, entry, record);
       }
     }
-    if (did.is_open) DeleteKnown(mention, request);
+  }
+
+  // Returns whether a presumed write of this key may not have happened. Among writers that all name
+  // the revision they have seen, Learn tells who came too late.
+  static bool IsDoubtful(const Course& course, const etcd::InterpretedEntry& entry,
+                         std::string_view key) {
+    if (entry.outcome == etcd::Applied::Outcome::kWrote) return false;
+    if (!entry.is_admitted.is_yes()) return true;
+    if (!HasComparisons(entry.request.operation)) return false;
+    return course.was_written_blindly || !ComparesOnlyRevisionOf(key, entry.request);
   }
 
   // Which keys a range or a lease has deleted is known of those that the log has.
-  void DeleteKnown(const Mention& mention, const etcd::KeyRequest& request) {
+  void DeleteKnown(const etcd::InterpretedEntry& entry, etcd::KeyReplay& state) {
+    const etcd::KeyRequest& request = entry.request;
     etcd::Effect gone;
     const auto remove = [&](const std::string& key, Course& course) {
       if (!course.is_there) return;
-      Delete(course, mention, request);
+      Delete(course, entry, key);
       gone.records.emplace_back().key = key;
     };
     if (request.kind == etcd::RequestKind::kLeaseRevoke) {
@@ -183,12 +258,12 @@ class DeletionFinder {
         remove(it->first, it->second);
       }
     });
-    space_.Take({}, gone);
+    state.Presume(gone);
   }
 
   // Who names a revision has seen the key with it. Numbers that the log does not tell are taken from
   // there: the log's own writes are known by what they replaced.
-  void Learn(const etcd::Condition& comparison) {
+  void Learn(const etcd::Condition& comparison, etcd::KeyReplay& replay) {
     using Target = etcd::Condition::Target;
     const std::uint64_t seen = comparison.number;
     if (comparison.target == Target::kValue || comparison.target == Target::kLease || seen == 0 ||
@@ -197,8 +272,9 @@ class DeletionFinder {
     }
     auto [it, is_new] = courses_.try_emplace(std::string(comparison.key));
     Course& course = it->second;
-    const auto known = space_.keys().find(comparison.key);
-    etcd::KeyState state = known == space_.keys().end() ? etcd::KeyState() : known->second;
+    const auto& keys = replay.space().keys();
+    const auto known = keys.find(comparison.key);
+    etcd::KeyState state = known == keys.end() ? etcd::KeyState() : known->second;
     if (comparison.target == Target::kModification) {
       if (!is_new && seen <= course.replaced) return;  // it comes too late
       if (!is_new && seen < course.since) {
@@ -218,63 +294,72 @@ class DeletionFinder {
     state.version = comparison.target == Target::kVersion ? seen : std::max(state.version, 1UL);
     etcd::Effect effect;
     effect.records.push_back({it->first, state, {}, false});
-    space_.Take({}, effect);
+    replay.Presume(effect);
   }
 
-  void Put(Course& course, const Mention& mention, const etcd::KeyRequest& request,
-           const etcd::WrittenRecord& record) {
+  void Put(Course& course, const etcd::InterpretedEntry& entry, const etcd::WrittenRecord& record) {
     PastValue value;
     if (record.value) {
-      value.entry = mention.entry;
-      value.offset = static_cast<std::uint32_t>(OffsetIn(request.encoded, *record.value));
+      value.entry = static_cast<std::uint32_t>(entry.position);
+      value.offset = static_cast<std::uint32_t>(OffsetIn(entry.request.encoded, *record.value));
       value.digest = record.state.value;
     } else if (!course.values.empty()) {  // it only gets another lease
       value = course.values.back();
-      value.revision = 0;
     }
+    value.revision = entry.is_exact ? entry.revision : 0;
+    const bool may_lack_lease =
+        !entry.is_exact && record.state.lease != 0 && !real_leases_.contains(record.state.lease);
+    value.is_doubtful =
+        value.is_doubtful || may_lack_lease || IsDoubtful(course, entry, record.key);
     if (!course.is_there) course.values.clear();
     course.values.push_back(value);
     course.is_there = true;
     course.lease = record.state.lease;
-    course.replaced = RevisionNamedBy(request);
-    course.since = mention.named + 1;
+    course.replaced = RevisionNamedBy(entry.request);
+    course.since = named_ + 1;
+    course.was_written_blindly = !ComparesOnlyRevisionOf(record.key, entry.request);
   }
 
-  void Delete(Course& course, const Mention& mention, const etcd::KeyRequest& request) {
+  void Delete(Course& course, const etcd::InterpretedEntry& entry, std::string_view key) {
     // A second deletion of a key that is already gone changes nothing.
     if (course.is_there || course.lives.empty()) {
       if (course.lives.size() == kMaxLives) course.lives.erase(course.lives.begin());
-      course.lives.push_back({std::exchange(course.values, {}), mention.entry, course.lease != 0});
+      course.lives.push_back({std::exchange(course.values, {}),
+                              static_cast<std::uint32_t>(entry.position), course.lease != 0,
+                              IsDoubtful(course, entry, key)});
     }
     course.is_there = false;
-    course.replaced = std::max(course.replaced, RevisionNamedBy(request));
-    course.since = mention.named + 1;
+    course.replaced = std::max(course.replaced, RevisionNamedBy(entry.request));
+    course.since = named_ + 1;
+    course.was_written_blindly = false;
   }
 
+  const FileView& data_;
   const raftlog::Log& log_;
-  raftlog::EntryReader reader_;
   const WalFilter& filter_;
+  const std::optional<etcd::Backend>& backend_;
 
   Deletions found_;
-  std::uint64_t named_ = 0;
+  std::uint64_t named_ = 0;  // as Mention::named, of the current entry
   std::vector<Mention> mentions_;
   std::deque<std::uint32_t> mentioned_;        // hashes of their keys
   std::unordered_set<std::uint32_t> deleted_;  // hashes of deleted and watched keys
   std::unordered_set<std::uint32_t> watched_;
-  std::unordered_set<std::uint64_t> granted_;
+  std::unordered_set<std::uint64_t> real_leases_;         // that the WAL grants or revokes
   std::set<std::pair<std::string, std::string>> ranges_;  // that were deleted at once
   std::unordered_set<std::uint64_t> leases_;              // of wanted keys
   std::unordered_set<std::uint64_t> revoked_;             // of these
 
-  etcd::KeySpace space_{[](std::string_view) { return std::nullopt; }, etcd::Users()};
+  std::unordered_set<std::uint32_t> rejected_;  // entries; only collected if there are ranges
   std::map<std::string, Course, std::less<>> courses_;
 };
 
 }  // namespace
 
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
-                                const WalFilter& filter) {
-  return DeletionFinder(data, log, filter).Run();
+                                const WalFilter& filter,
+                                const std::optional<etcd::Backend>& backend) {
+  return DeletionFinder(data, log, filter, backend).Run();
 }
 
 Result<PastValueReader> PastValueReader::Open(const FileView& data, const raftlog::Log& log) {

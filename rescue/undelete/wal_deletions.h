@@ -7,6 +7,7 @@
 #pragma once
 
 #include "rescue/base/file.h"
+#include "rescue/etcd/mvcc/backend.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/undelete/wal_clock.h"
 
@@ -18,14 +19,17 @@ struct PastValue {
   std::uint32_t entry = kElsewhere;  // in Log::entries: the one that has the value
   std::uint32_t offset = 0;          // in that entry's data
   std::uint64_t digest = 0;          // as DigestOf gives it
+  bool is_doubtful = false;          // the WAL does not show whether etcd applied this write
 };
 
 // A key from its creation to its deletion.
 struct KeyLife {
-  // Oldest first. Only the first can be elsewhere. It is empty if the WAL refers to no value.
+  // Oldest first. It is empty if the WAL refers to no value. The first can be elsewhere, and so can
+  // the last if the one before it is doubtful.
   std::vector<PastValue> values;
   std::uint32_t deleted = 0;  // in Log::entries
   bool had_lease = false;
+  bool is_deletion_doubtful = false;
 };
 
 struct DeletedKey {
@@ -60,9 +64,11 @@ struct WalFilter {
   bool includes_leased_keys = false;  // whether wanted keys may expire with a lease
 };
 
-// An etcd may write to the WAL meanwhile. Fails when something could not be read.
+// An etcd may write to the WAL meanwhile. Fails when something could not be read. `backend`
+// supplies the users and alarms, and must have been read before the WAL.
 Result<Deletions> FindDeletions(const FileView& data, const raftlog::Log& log,
-                                const WalFilter& filter);
+                                const WalFilter& filter,
+                                const std::optional<etcd::Backend>& backend = {});
 
 // Reads values that the log has, each by itself: its entry may hold 10,000 others.
 class PastValueReader {

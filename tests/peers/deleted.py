@@ -8,9 +8,11 @@ import gzip
 import hashlib
 import json
 import os
+import pathlib
 import pty
 import random
 import re
+import shutil
 import subprocess
 import threading
 
@@ -100,6 +102,8 @@ def plain_keys(bench, version):
     folder = bench.path("new", "values")
     commands = look("--to", folder)
     check(look("--to", folder) == commands, "the same directory gives other commands")
+    files = json.loads(look("--to", folder, "--json"))["deleted"]["files"]
+    check([file["command"] for file in files] == commands.splitlines(), "--json lists %s" % files)
     check(re.findall(r"put -- (\S+) .*had a lease", commands) == ["/service/lock"], commands)
     check(said.count("had a lease") == 1, said)
     for line in commands.splitlines():
@@ -114,6 +118,83 @@ def plain_keys(bench, version):
     said = look()
     check("the WAL is corrupt" in said and "Nothing" not in said, "a corrupt WAL proves nothing: " + said)
     return "%d values are back" % len(there)
+
+
+def add_user(root, name, prefix=None):
+    """Returns a client of a new user, who may read and write below `prefix`, if there is one."""
+    root.call("/v3/auth/user/add", {"name": name, "password": "secret"})
+    root.call("/v3/auth/role/add", {"name": name})
+    root.call("/v3/auth/user/grant", {"user": name, "role": name})
+    if prefix:
+        keys = {"permType": "READWRITE", "key": b64(prefix), "range_end": b64(prefix + b"~")}
+        root.call("/v3/auth/role/grant", {"name": name, "perm": keys})
+    client = EtcdClient("http://%s:%d" % (root.host, root.port))
+    client.user = (name, "secret")
+    return client
+
+
+def write_with_rejections(root, guest, app):
+    """Returns the last value that etcd accepted for each key that it then deleted."""
+    def rejected(request, *arguments):
+        with contextlib.suppress(EtcdError):
+            request(*arguments)
+            check(False, "the test itself: etcd accepted %s" % (arguments,))
+
+    names = ("denied", "permitted", "revoked", "no-lease", "stale", "full", "kept")
+    keys = {name: b"/app/" + name.encode() for name in names}
+    revision = [root.put(key, b"first") for key in keys.values()][0]
+    rejected(guest.put, keys["denied"], b"wrong")
+    rejected(guest.delete, keys["kept"])
+    rejected(guest.call, "/v3/kv/deleterange", {"key": b64(b"/app/"), "range_end": b64(b"/app0")})
+    app.put(keys["permitted"], b"second")
+    rejected(root.put, keys["no-lease"], b"wrong", 4711)
+    put = {"request_put": {"key": b64(keys["stale"]), "value": b64(b"wrong")}}
+    check(not root.txn(compare(keys["stale"], revision), [put]).get("succeeded"), "the test itself")
+    root.call("/v3/auth/user/revoke", {"name": "app", "role": "app"})
+    rejected(app.put, keys["revoked"], b"wrong")
+    alarm = {"memberID": "1", "alarm": "NOSPACE"}
+    root.call("/v3/maintenance/alarm", {"action": "ACTIVATE", **alarm})
+    rejected(root.put, keys["full"], b"wrong")
+    root.call("/v3/maintenance/alarm", {"action": "DEACTIVATE", **alarm})
+    del keys["kept"]
+    values = {key: root.get(key)["value"] for key in keys.values()}
+    for key in values:
+        root.delete(key)
+    return values
+
+
+def rejected_writes(bench, version):
+    """The WAL also holds what etcd rejected, which is neither a value nor a deletion."""
+    for is_restored in (False, True):
+        server = Member(bench, version, "restored" if is_restored else "new", "--bcrypt-cost=4")
+        server.start()
+        root = add_user(server.client, "root")
+        guest, app = add_user(root, "guest"), add_user(root, "app", b"/app/")
+        root.put(b"/other", b"x")
+        root.call("/v3/auth/enable", {})
+        if is_restored:  # Then the WAL shows neither the users nor the revisions.
+            with open(bench.path("snapshot.db"), "wb") as file:
+                root.reads()
+                file.write(root.snapshot())
+            server.kill()
+            root.close()
+            root.token = None  # etcd would wait for the WAL index that the token names.
+            shutil.rmtree(server.data_dir)
+            bench.snapshot_restore(bench.path("snapshot.db"), version, server.data_dir, NAME,
+                                   server.peer_url, "--skip-hash-check")
+            server.start()
+        expected = write_with_rejections(root, guest, app)
+        if not is_restored:  # Only the WAL is left.
+            root.compact(root.put(b"/other", b"y"), physical=True)
+            root.call("/v3/maintenance/defragment", {})
+        server.stop()
+        answer = json.loads(bench.tool(bench.program, "deleted", server.data_dir, "--prefix", "/app/",
+                                       "--to", server.data_dir + ".values", "--json"))["deleted"]
+        found = {file["key"].encode(): pathlib.Path(file["path"]).read_bytes()
+                 for file in answer["files"]}
+        check(found == expected, "found %s, not %s" % (found, expected))
+        check(len(answer["objects"]) == len(expected), "listed: %s" % answer["objects"])
+    return "%d values are those that etcd accepted" % len(expected)
 
 
 def from_store(bench, version):
@@ -213,6 +294,6 @@ def earlier_secrets(bench, version):
 
 def groups():
     cases = {"deleted-beside-writes": beside_writes, "deleted-keys": plain_keys, "deleted-from-store": from_store,
-             "deleted-secrets": earlier_secrets}
+             "deleted-secrets": earlier_secrets, "deleted-rejected": rejected_writes}
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
             for name, case in cases.items()]
