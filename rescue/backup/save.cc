@@ -9,9 +9,8 @@
 
 #include "rescue/base/signals_wait.h"
 #include "rescue/base/unique_fd.h"
-#include "rescue/base/watched_view.h"
-#include "rescue/bolt/check.h"
-#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::backup {
 namespace {
@@ -49,16 +48,14 @@ Status RefuseTail(const SavedSnapshot& saved) {
       "--with-tail to save a snapshot without these entries");
 }
 
-Status CheckPages(const ReadableFile& backend, const SaveRequest& request,
-                  const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
-  if (!request.check_backend) return {};
-  ASSIGN_OR_RETURN(const auto check, bolt::Check(backend, {.progress = progress}));
-  if (check.clean()) return {};
-  return Fail(
-      ErrorKind::kDataDamaged, "backend-damaged",
-      fmt::format("save a snapshot: the database has {} corrupt page(s); the first is page {}: {}",
-                  check.problem_count, check.problems.front().page, check.problems.front().reason),
-      "use another member or a backup; run plan to see what a recovery would lose");
+// The database may be right in these cases, so they do not prevent a snapshot.
+std::string DoubtAbout(const etcd::Findings& findings, const SaveRequest& request) {
+  if (!request.check_backend)
+    return "the database was not checked (--quick), and is saved as it is";
+  if (etcd::LogIsForeign(findings)) {
+    return "the database does not match the WAL, and is saved as it is; run plan for details";
+  }
+  return findings.newer_past;
 }
 
 // OUT.part: gone again unless it was renamed.
@@ -162,20 +159,35 @@ Status Copy(const ReadableFile& backend, std::uint64_t size, PartFile& part, Sha
 
 }  // namespace
 
+std::string DescribeTornDatabase(const etcd::Findings& findings) {
+  constexpr std::string_view kCodes[] = {"backend-damaged", "bolt-truncated", "record-unreadable",
+                                         "values-damaged"};
+  for (const etcd::Diagnosis& found : etcd::Diagnose(findings)) {
+    if (std::ranges::contains(kCodes, found.code)) return found.text;
+  }
+  return findings.amends.empty() ? "" : "the database needs a repair";
+}
+
 Result<SavedSnapshot> SaveSnapshot(
     const FileView& files, const SaveRequest& request,
     const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
-  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(files, {false, {}}));
+  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(files, {request.check_backend, progress}));
   if (findings.backend_error) return Fail(*findings.backend_error);
+  const std::string damage = request.check_backend ? DescribeTornDatabase(findings) : "";
+  if (!damage.empty()) {
+    return Fail(ErrorKind::kDataDamaged, "backend-damaged",
+                fmt::format("save a snapshot: {}; a snapshot would hold this damage, not the "
+                            "recovered state",
+                            damage),
+                "run plan and apply to recover the member, then save the snapshot; or add --quick "
+                "to save the database as it is");
+  }
   SavedSnapshot saved;
   saved.out = request.out;
+  saved.doubt = DoubtAbout(findings, request);
   NoteTail(findings, saved);
   if (request.with_tail) RETURN_IF_ERROR(RefuseTail(saved));
-  const WatchedView data(files);
-  ASSIGN_OR_RETURN(const auto backend, data.Open(findings.backend_path));
-  const Status sound = CheckPages(*backend, request, progress);
-  RETURN_IF_ERROR(data.WasRead());
-  RETURN_IF_ERROR(sound);
+  ASSIGN_OR_RETURN(const auto backend, files.Open(findings.backend_path));
   // The pages in use, as bbolt's Tx.WriteTo copies them (tx.go): what lies after is allocated
   // ahead.
   const auto& meta = findings.backend->meta;

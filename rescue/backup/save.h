@@ -6,12 +6,16 @@
 #include "rescue/base/checksum.h"
 #include "rescue/base/file.h"
 
+namespace rescue::etcd {
+struct Findings;
+}
+
 namespace rescue::backup {
 
 struct SaveRequest {
   std::string out;            // on this machine; must not exist
   bool with_tail = false;     // refuse when entries are in the log only
-  bool check_backend = true;  // look at every page first
+  bool check_backend = true;  // first check every page, and compare the database with the WAL
 };
 
 // What the snapshot holds, and what it does not.
@@ -27,7 +31,12 @@ struct SavedSnapshot {
   std::uint64_t entries = 0;
   std::uint64_t committed = 0;  // of these, known to be committed
   std::uint64_t may_write = 0;  // of these, requests that may change keys
+  std::string doubt;            // why the snapshot may not hold the member's state; may be empty
 };
+
+// Returns why the database file is not the state that a recovery would produce, or an empty string.
+// The findings must be those of a full inspection.
+std::string DescribeTornDatabase(const etcd::Findings& findings);
 
 // Writes to OUT.part, flushes, renames: OUT is whole or not there. Errors: kUsage "exists",
 // "not-found"; kDataDamaged "backend-damaged"; kRefused "no-space", "tail-not-in-snapshot" (with

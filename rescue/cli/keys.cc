@@ -38,10 +38,11 @@ struct KeysCommand {
   int Run(const Typed&) const {
     if (usage) {
       return LookAtBackend(places, "keys", std::bind_front(&KeysCommand::ShowUsage, this),
-                           /*while_running=*/true);
+                           BackendReading::kWhileRunning);
     }
-    return LookAtBackend(places, "keys",
-                         [&](const auto& file, Found& found) { return Show(file, found); });
+    return LookAtBackend(
+        places, "keys", [&](const auto& file, Found& found) { return Show(file, found); },
+        BackendReading::kChecked);
   }
   Status ShowUsage(const ReadableFile& file, Found& found) const {
     ASSIGN_OR_RETURN(auto measured, etcd::MeasureUsage(file, {.within = prefix}));

@@ -4,13 +4,28 @@
 
 #include <filesystem>
 
+#include "rescue/backup/save.h"
 #include "rescue/base/json.h"
 #include "rescue/base/watched_view.h"
+#include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/changing_files.h"
 #include "rescue/report/disk.h"
 #include "rescue/session/open_file.h"
 
 namespace rescue::cli {
+namespace {
+
+Status RefuseTornDatabase(const etcd::Findings& findings) {
+  const std::string damage = backup::DescribeTornDatabase(findings);
+  if (damage.empty()) return {};
+  return Fail(
+      ErrorKind::kDataDamaged, "backend-damaged",
+      fmt::format("{}; any keys shown are those of the damaged file, not the recovered state",
+                  damage),
+      "run plan to see what a recovery keeps; after apply, list the keys again");
+}
+
+}  // namespace
 
 Status Looking::Into(PlaceWords words, Look look) {
   words.request.change.backup = {};  // of `backups`; nothing is restored here
@@ -65,16 +80,24 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
 
 int LookAtBackend(const PlaceWords& words, const char* name,
                   const std::function<Status(const ReadableFile&, Found&)>& look,
-                  bool while_running) {
+                  BackendReading reading) {
   return ShowFound(words, name, /*has_written=*/false, [&](Looking& looking, Found& found) {
     const auto at_file = [&](const ReadableFile& file) { return look(file, found); };
     if (!OnlyFile(words).empty()) return session::LookAtFile(OnlyFile(words), at_file);
     const auto read = [&](const datadir::Target& target) -> Result<std::string> {
-      ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
+      const bool checks = reading == BackendReading::kChecked;
+      ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {checks, {}}));
       if (findings.backend_error) return Fail(*findings.backend_error);
       return ReadAll(*target.data, [&](const FileView& data) -> Result<std::string> {
         ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
-        RETURN_IF_ERROR(at_file(*file));
+        const Status looked = at_file(*file);
+        if (checks) RETURN_IF_ERROR(RefuseTornDatabase(findings));
+        RETURN_IF_ERROR(looked);
+        if (checks && etcd::LogIsForeign(findings)) {
+          report::Row(
+              found.lines, "warning",
+              "the database does not match the WAL, and is shown as it is; run plan for details");
+        }
         if (findings.log) {
           const etcd::LogTail& tail = findings.tail;
           found.document["log_only"] = {{"entries", tail.entries}, {"may_write", tail.may_write}};
@@ -83,7 +106,7 @@ int LookAtBackend(const PlaceWords& words, const char* name,
         return fmt::format("{}: {} read", findings.backend_path, FormatSize(file->size()));
       });
     };
-    if (!while_running) return looking.Into(words, read);
+    if (reading != BackendReading::kWhileRunning) return looking.Into(words, read);
     return looking.Beside(words, [&](const datadir::Target& target) -> Result<std::string> {
       Result<std::string> done;
       if (live::ReadConsistently(target, [&] { return (done = read(target)).has_value(); })) {

@@ -49,11 +49,16 @@ struct Looking {
 int ShowFound(const PlaceWords& words, const char* name, bool has_written,
               const std::function<Status(Looking&, Found&)>& look);
 
-// The same of a file, or of the backend that etcd would use at its next start. With `while_running`
-// it takes no lock, and calls `look` again if that fails while etcd is writing.
+enum class BackendReading {
+  kAsItIs,
+  kWhileRunning,  // takes no lock, and calls `look` again if that fails while etcd is writing
+  kChecked,       // shows what `look` found in a torn database, and then fails
+};
+
+// The same of a file, or of the backend that etcd would use at its next start.
 int LookAtBackend(const PlaceWords& words, const char* name,
                   const std::function<Status(const ReadableFile&, Found&)>& look,
-                  bool while_running = false);
+                  BackendReading reading = BackendReading::kAsItIs);
 
 // The same after a rescue, when an etcd may run there again.
 int ShowAfterwards(const PlaceWords& words, const char* name,

@@ -186,6 +186,7 @@ nlohmann::json ToJson(const backup::SavedSnapshot& saved) {
           {"size", saved.size},
           {"sha256", ToHex(saved.digest)},
           {"revision", saved.revision},
+          {"doubt", saved.doubt},
           {"log_only",
            {{"known", saved.log_known},
             {"entries", saved.entries},
@@ -198,10 +199,12 @@ nlohmann::json ToJson(const backup::SavedSnapshot& saved) {
 std::vector<std::string> ToText(const backup::SavedSnapshot& saved) {
   TextLines lines;
   Row(lines, "saved", "{}: {}, revision {}", saved.out, FormatSize(saved.size), saved.revision);
+  if (!saved.doubt.empty()) Row(lines, "warning", "{}", saved.doubt);
   if (!saved.log_known) {
     Row(lines, "not included", "unknown: the WAL cannot be read, so writes may be missing");
   } else if (saved.entries == 0) {
-    Row(lines, "not included", "nothing: the database contains every write");
+    Row(lines, "not included", "{}",
+        saved.doubt.empty() ? "nothing: the database contains every write" : "no WAL entry");
   } else {
     Row(lines, "not included",
         "WAL entries {} to {} ({} of {} are known to be committed; {} may write keys)",
