@@ -1,6 +1,5 @@
 // Where the wizard goes when a task has ended.
 
-#include "rescue/report/diagnosis_text.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -9,30 +8,27 @@ namespace {
 constexpr int kTries = 3;
 
 void ArriveAtDisks(Model& model, Finished finished) {
-  model.found = finished.status.has_value();
   if (!finished.status) {
     model.notice = ErrorLines(finished.status.error());
     return;
   }
-  // What can be chosen comes first: a machine may show twenty others.
+  // A machine may show twenty disks that cannot be chosen.
   std::ranges::stable_partition(finished.disks, std::identity(), &disk::FoundDisk::is_candidate);
-  // Marks survive a second look as long as the disk does.
+  // Every candidate is marked, unless the operator has cleared its mark before.
   std::vector<bool> marks;
   for (const auto& disk : finished.disks) {
-    const auto before = std::ranges::find(model.disks, disk.path, &disk::FoundDisk::path);
+    const auto before = std::ranges::find_if(model.disks, [&](const disk::FoundDisk& known) {
+      return known.is_candidate && known.path == disk.path && known.inside.uuid == disk.inside.uuid;
+    });
     const auto position = static_cast<std::size_t>(before - model.disks.begin());
-    marks.push_back(before != model.disks.end() && disk.is_candidate && model.marks[position]);
+    marks.push_back(disk.is_candidate && (before == model.disks.end() || model.marks[position]));
   }
   model.disks = std::move(finished.disks);
-  model.sealed = std::move(finished.sealed);
   model.marks = std::move(marks);
-  // The only state disk is the one that is meant.
-  const auto chosen = disk::ChooseDisk(model.disks);
-  if (!chosen || std::ranges::count(model.marks, true) > 0) return;
-  for (std::size_t i = 0; i < model.disks.size(); ++i) {
-    model.marks[i] = model.disks[i].path == chosen->path;
-    if (model.marks[i]) model.spots[Screen::kDisks].focus = static_cast<int>(i);
-  }
+  model.devices = std::move(finished.devices);
+  model.backups = std::move(finished.backups);
+  model.sealed = std::move(finished.sealed);
+  model.spots.erase(Screen::kDisks);
 }
 
 // Whether the TPM wants a PIN, for the first time or again. Only a wrong one is a try.
@@ -42,7 +38,7 @@ bool AsksForPin(Model& model, const Error& error) {
   } else if (error.code == "tpm-last-try") {
     model.spend_last_try = true;
     model.notice = {
-        Text("error: " + error.message, Style::kBad),
+        Text("Error: " + error.message, Style::kBad),
         Text("This is the last attempt. Type the PIN only if you are sure of it, or press Esc to "
              "go back. The TPM's count of failed attempts decreases over time.",
              Style::kWarn)};
@@ -53,88 +49,126 @@ bool AsksForPin(Model& model, const Error& error) {
   return true;
 }
 
-// Wrong secrets are counted; everything else is said where the operator stands.
-Effects Refused(Model& model, const Error& error) {
+// Stays on the Secret screen, but for the third wrong secret.
+Effects RefuseSecret(Model& model, const Error& error) {
+  if (model.screen != Screen::kSecret) (void)AskForSecret(model, model.purpose);
   model.notice = ErrorLines(error);
-  if (model.screen != Screen::kSecret || error.kind != ErrorKind::kCannotUnlock) return {};
   WipeSecret(model);
   if (AsksForPin(model, error)) return {};
-  if (error.code == "wrong-secret") {
-    // Unlike the hint, the steps name no option of the command line.
-    Error said = error;
-    if (!error.steps.empty()) said.hint = TextOf(error.steps);
-    model.notice = ErrorLines(said);
-    if (model.setup.appliance && model.step == SecretStep::kTyping) {
-      model.notice.push_back(
-          Text("The machine's local console uses the US keyboard layout.", Style::kWarn));
-    }
+  if (std::exchange(model.may_lack_salt, false)) {
+    model.notice.push_back(Text(
+        "A master secret needs both its key and its salt: enter the whole file.", Style::kWarn));
+  }
+  if (error.code == "wrong-secret" && model.setup.appliance) {
+    model.notice.push_back(Text("The machine's local console uses the US keyboard layout."));
   }
   if (error.code == "tpm-wrong-pin") model.spend_last_try = false;
   if (++model.tries < kTries) return {};
-  model.tries = 0;
-  model.step = SecretStep::kSource;
-  const std::vector<Line> notice = model.notice;
-  const bool for_undo = std::exchange(model.for_undo, false);
-  GoTo(model, for_undo ? Screen::kReport : Screen::kDisks);
-  model.notice = notice;
-  model.notice.push_back(
+  std::vector<Line> notice = model.notice;
+  (void)GoBack(model);
+  notice.push_back(
       Text("Three attempts to unlock the disk failed. Check that you have the right secret and the "
            "right disk.",
            Style::kWarn));
-  return With(ForgetKeys{});
-}
-
-Effects ArriveAtLook(Model& model, Finished finished) {
-  if (finished.comparison) {
-    model.comparison = std::move(finished.comparison);
-    GoTo(model, Screen::kCompare);
-    model.spots[Screen::kCompare].focus =
-        static_cast<int>(model.comparison->recommended.value_or(0));
-    return {};
-  }
-  // Without findings there is nothing to show: the disk did not open, or etcd still runs.
-  if (!finished.status && !finished.outcome.findings) {
-    Effects effects = Refused(model, finished.status.error());
-    if (const auto& diagnosis = finished.outcome.diagnosis) {
-      std::vector<report::AnswerLine> lines = report::CauseLines(*diagnosis);
-      report::SayCure(diagnosis->first(), lines);
-      std::vector<Line> notice = FromAnswer(lines);
-      if (!diagnosis->serves) std::ranges::move(model.notice, std::back_inserter(notice));
-      model.notice = std::move(notice);
-    }
-    return effects;
-  }
-  model.look = std::move(finished.outcome);
-  model.look_status = std::move(finished.status);
-  model.place = model.places.front();
-  if (model.look.disk) {
-    for (const auto& place : model.places) {
-      if (disk::LiesOn(model.look.disk->found, place.disk)) model.place = place;
-    }
-  } else if (model.screen == Screen::kCompare) {
-    model.place = model.places[static_cast<std::size_t>(model.spots[Screen::kCompare].focus)];
-  }
-  model.alternative.reset();
-  model.spots.erase(Screen::kDiagnosis);
-  GoTo(model, Screen::kDiagnosis);
+  model.notice = std::move(notice);
   return {};
 }
 
-Effects ArriveAtReport(Model& model, Finished finished, bool undo) {
+// Returns why the operator has to stay on the Secret screen, or null.
+const Error* FindUnlockError(const Model& model, const std::vector<Examined>& all) {
+  const auto locked = std::ranges::find_if(all, &Examined::is_locked);
+  if (locked == all.end()) return nullptr;
+  const Error& error = locked->status.error();
+  if (std::ranges::all_of(all, &Examined::is_locked)) return &error;
+  if (model.screen != Screen::kSecret || error.code == "no-secret") return nullptr;
+  const bool has_unlocked_one = std::ranges::any_of(all, [&](const Examined& one) {
+    return IsEncrypted(one.place) && !one.is_locked() &&
+           !model.unlocked.contains(one.place.luks_uuid);
+  });
+  return has_unlocked_one ? nullptr : &error;
+}
+
+void LearnNames(Model& model) {
+  std::set<std::string> names;
+  for (const Examined& examined : model.examined) {
+    names.insert(examined.member.name);
+    for (const raftlog::Member& other : examined.others) names.insert(other.name);
+  }
+  if (model.proposal) {
+    const etcd::Plan& plan = *model.proposal->outcome.plan;
+    names.insert(plan.survivor.name);
+    for (const raftlog::Member& removed : plan.removed) names.insert(removed.name);
+  }
+  model.names = ShortNames(std::move(names));
+}
+
+Effects ArriveAtSituation(Model& model, std::vector<Examined> all) {
+  for (const Examined& examined : all) {
+    if (!examined.status) Log(model, ErrorLines(examined.status.error()).front().text);
+  }
+  if (const Error* const error = FindUnlockError(model, all)) return RefuseSecret(model, *error);
+  for (const Examined& examined : all) {
+    if (!examined.is_locked()) model.unlocked.insert(examined.place.luks_uuid);
+  }
+  model.examined = std::move(all);
+  model.preference = {};
+  model.proposal.reset();
+  LearnNames(model);
+  (void)ShowSituation(model);
+  // The operator should first see that the disks are better than a backup.
+  const Verdict verdict = model.assessment.verdict;
+  const bool goes_on = std::exchange(model.wants_backup, false) &&
+                       (model.examined.size() == 1 || verdict == Verdict::kNoData);
+  return goes_on ? Open(model, Screen::kBackups) : Effects{};
+}
+
+Effects ArriveAtPlan(Model& model, Finished finished) {
+  if (finished.status && finished.outcome.apply_refusal) {
+    finished.status = Fail(*finished.outcome.apply_refusal);
+  }
+  if (!finished.status) {
+    const Error& error = finished.status.error();
+    const bool lacks_setting = error.code == "no-name" || error.code == "no-peer-url";
+    if (lacks_setting && model.screen != Screen::kSettings) (void)Open(model, Screen::kSettings);
+    model.notice = ErrorLines(error);
+    return {};
+  }
+  if (finished.outcome.nothing_to_do()) {
+    model.notice = {Text("With these settings there is nothing to do.", Style::kGood)};
+    return {};
+  }
+  model.proposal = MakeProposal(model.form.request.change, std::move(finished.outcome));
+  LearnNames(model);
+  return AskToConfirm(model, Purpose::kRescue);
+}
+
+Effects ArriveAtDone(Model& model, Finished finished, bool undo) {
   if (undo && !finished.status && finished.status.error().kind == ErrorKind::kCannotUnlock) {
-    return Refused(model, finished.status.error());
+    return RefuseSecret(model, finished.status.error());
   }
   model.result = std::move(finished.outcome);
   model.result_status = std::move(finished.status);
   model.applied = model.applied || !undo;
   model.undone = undo && model.result_status.has_value();
-  model.for_undo = false;
-  model.review_undo = false;
-  model.report_saved = false;
-  if (model.report_path.empty()) model.report_path = model.setup.report_path;
-  GoTo(model, Screen::kReport);
-  model.spots.erase(Screen::kReport);
-  return With(ForgetKeys{});
+  model.purpose = Purpose::kRescue;
+  Jump(model, Screen::kDone, {});
+  return WipeKeys(model);
+}
+
+Effects ArriveAfterSealing(Model& model, const Status& status) {
+  model.purpose = Purpose::kRescue;
+  Jump(model, Screen::kDisks, {});
+  if (!status) {
+    model.notice = ErrorLines(status.error());
+    model.notice.push_back(Text("Nothing was sealed.", Style::kWarn));
+    return {};
+  }
+  model.sealed = "the TPM";
+  model.notice = {
+      Text("The secret is sealed to this machine's TPM. The wizard will offer it "
+           "whenever this image boots here.",
+           Style::kGood)};
+  return {};
 }
 
 }  // namespace
@@ -145,19 +179,18 @@ Effects Arrive(Model& model, Finished finished) {
     case TaskKind::kFind:
       ArriveAtDisks(model, std::move(finished));
       return {};
-    case TaskKind::kLook:
-      return ArriveAtLook(model, std::move(finished));
-    case TaskKind::kPlan:
+    case TaskKind::kExamine:
       if (!finished.status) break;
-      model.plan = std::move(finished.outcome);
-      GoToReview(model, /*undo=*/false);
-      return {};
+      return ArriveAtSituation(model, std::move(finished.examined));
+    case TaskKind::kPlan:
+      return ArriveAtPlan(model, std::move(finished));
     case TaskKind::kApply:
-      return ArriveAtReport(model, std::move(finished), false);
+      return ArriveAtDone(model, std::move(finished), /*undo=*/false);
     case TaskKind::kUndo:
-      return ArriveAtReport(model, std::move(finished), true);
+      return ArriveAtDone(model, std::move(finished), /*undo=*/true);
+    case TaskKind::kSeal:
+      return ArriveAfterSealing(model, finished.status);
     case TaskKind::kSave:
-      model.report_saved = finished.status.has_value();
       if (!finished.status) break;
       model.notice = {Text("The report was saved.", Style::kGood)};
       return {};

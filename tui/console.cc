@@ -21,7 +21,7 @@ const std::string& Product() {
 }
 // Cursor to the far corner, and where is it? The line drawing character before tells whether the
 // terminal takes UTF-8: it is one column wide then, and three otherwise.
-constexpr std::string_view kAsk = "\r\xe2\x94\x80\x1b[6n\r\x1b[K\x1b[999;999H\x1b[6n\x1b[H";
+constexpr std::string_view kAsk = "\r\xe2\x94\x80\x1b[6n\r\x1b[K\x1b[999;999H\x1b[6n\r";
 
 // As people call it: "ttyS0", "pts/3"; of a name outside /dev the last part.
 std::string NameOf(const std::string& path) {
@@ -103,7 +103,7 @@ void Console::HangUp() {
   out_ = UniqueFd();
   pending_.clear();
   sent_ = 0;
-  current_ = 0;
+  has_asked_ = false;
   keys = KeyReader();
   asks_takeover = false;
   mirror_shown.clear();
@@ -164,21 +164,19 @@ bool Console::CheckSize() {
 
 void Console::AskSize() {
   if (lines_ || size_known_) return;
-  current_ = 2;
+  has_asked_ = true;
   Send(std::string(kAsk));
 }
 
 bool Console::HearCursor(int row, int column) {
-  if (current_ == 0) return false;
-  --current_;
-  if (current_ == 1) {
-    options_.utf8 = column == 2;
-    return true;
-  }
+  if (!has_asked_) return false;
+  // Questions may go unanswered, so the two answers are told apart by their columns.
+  constexpr int kAfterThreeBytes = 4;
+  if (column <= kAfterThreeBytes) return std::exchange(options_.utf8, column == 2) != (column == 2);
   constexpr int kLargest = 500;
-  if (row < 2 || column < 2 || row > kLargest || column > kLargest) return true;
-  size_ = {row, column};
-  return true;
+  if (row < 2 || row > kLargest || column > kLargest) return false;
+  const Size size{row, column};
+  return std::exchange(size_, size) != size;
 }
 
 bool Console::CanShowScreen() const {
@@ -187,6 +185,13 @@ bool Console::CanShowScreen() const {
 
 void Console::FitFace() {
   if (lines_by_size_ && CanShowScreen()) SetLines(false);
+}
+
+void Console::TryScreen() {
+  SetLines(false);
+  if (lines_) return Send("This terminal cannot show the full screen.\n");
+  (void)CheckSize();
+  AskSize();
 }
 
 void Console::SetLines(bool lines) {
@@ -208,6 +213,8 @@ void Console::ShowView(const View& view, Model* in_charge, bool everything) {
   if (!CanShowScreen() && !lines_) {
     SetLines(true);
     lines_by_size_ = true;
+    Send(fmt::format("The full screen needs {}x{}. Enlarge the terminal, then press Ctrl-L.\n",
+                     kSmallest.columns, kSmallest.rows));
     return;
   }
   if (!terminal_) {

@@ -40,6 +40,8 @@ class Console {
   bool is_pipe() const { return lines_ && !is_terminal_; }
   // A line of limited speed: fewer pictures a second.
   bool is_serial() const { return serial_; }
+  // The terminal at its other end may be attached at any time, and then shows nothing.
+  bool is_detachable() const { return !options_.path.empty() && options_.type != "linux"; }
   bool is_busy() const { return sent_ < pending_.size(); }
 
   // Opens the line, or opens it again after a hangup. False when it is not there.
@@ -52,12 +54,15 @@ class Console {
 
   // Asks the line for its size, and takes it when the line's driver knows. True when it changed.
   bool CheckSize();
-  // The answer of a terminal to "where is the cursor?". True when something was learned.
+  // The answer of a terminal to "where is the cursor?". True when the picture has to change.
   bool HearCursor(int row, int column);
   void AskSize();
 
   // Leaves the full screen for line mode, or comes back.
   void SetLines(bool lines);
+  // Returns to the full screen if the terminal can show it, and otherwise says why it cannot.
+  void TryScreen();
+  bool is_too_small() const { return lines_by_size_; }
   // Terminals that are too small, and types that nobody knows, get line mode.
   bool CanShowScreen() const;
   // After a change of size: back to the screen when only its size was in the way.
@@ -93,7 +98,7 @@ class Console {
   std::optional<termios> original_;
   Size size_;
   bool size_known_ = false;
-  int current_ = 0;  // answers that are still to come
+  bool has_asked_ = false;  // for the size
   std::unique_ptr<Terminal> terminal_;
   std::string pending_;
   std::size_t sent_ = 0;

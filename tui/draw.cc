@@ -1,11 +1,12 @@
+// Draws a view as a box in the middle of the screen, between a header and a line of keys.
 #include "tui/screens.h"
 #include "tui/view.h"
 
 namespace rescue::tui {
 namespace {
 
-constexpr int kMargin = 2;
-constexpr int kWidestText = 110;  // longer lines are hard to read
+constexpr int kWidestBox = 96;  // longer lines are hard to read
+constexpr int kFieldColumn = 24;
 
 // A row of wrapped text, in up to two styles.
 struct Row {
@@ -13,29 +14,35 @@ struct Row {
   Style label_style = Style::kLabel;
   std::u32string text = {};
   Style style = Style::kPlain;
-  int indent = 0;   // of the text
-  int item = -1;    // the choice or field that it belongs to
-  int cursor = -1;  // column in the text, when the cursor stands here
+  int indent = 0;        // of the text
+  int item = -1;         // the choice or field that it belongs to
+  int cursor = -1;       // column in the text, when the cursor stands here
+  bool is_bare = false;  // it has the whole row of the screen, without the box's borders
 };
 
-int Columns(Size size) { return std::min(size.columns - 2 * kMargin, kWidestText); }
+std::u32string Repeated(char32_t glyph, int count) {
+  return std::u32string(static_cast<std::size_t>(std::max(count, 0)), glyph);
+}
 
-// A command is read by a shell. Where its column has no room it stands at the margin; and one that
-// needs several rows has all of them, with marks that make them one line again when they are
-// pasted.
+int WidthOf(std::u32string_view text) { return static_cast<int>(text.size()); }
+
+// A command that needs several rows is folded so that it can be copied into a shell.
 void AddCommand(const Line& line, int width, std::vector<Row>& rows) {
-  if (!line.label.empty()) rows.push_back({.label = ToCells(line.label), .style = line.style});
   const std::u32string text = ToCells(line.text);
-  const bool whole = text.size() <= static_cast<std::size_t>(width);
-  const int room = width + (whole ? 0 : 2 * kMargin);
-  for (auto& part : FoldCommand(text, static_cast<std::size_t>(room))) {
-    rows.push_back({.text = std::move(part), .style = line.style, .indent = whole ? 0 : -kMargin});
+  if (WidthOf(text) <= width - line.column) {
+    rows.push_back({ToCells(line.label), Style::kLabel, text, line.style, line.column});
+    return;
+  }
+  if (!line.label.empty()) rows.push_back({.label = ToCells(line.label)});
+  for (auto& part : FoldCommand(text, static_cast<std::size_t>(width))) {
+    rows.push_back({.text = std::move(part), .style = line.style, .is_bare = true});
   }
 }
 
 void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
-  const int text_indent = indent + (line.labelled ? kLabelColumn : 0);
-  std::u32string label = line.labelled ? ToCells(line.label) : U"";
+  if (line.style == Style::kCommand) return AddCommand(line, width, rows);
+  const int text_indent = indent + line.column;
+  std::u32string label = ToCells(line.label);
   const Style label_style = line.style == Style::kPlain ? Style::kLabel : line.style;
   for (auto& text : Wrap(ToCells(line.text), static_cast<std::size_t>(width - text_indent))) {
     rows.push_back(
@@ -45,112 +52,77 @@ void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
 
 std::vector<Row> Lay(const std::vector<Line>& lines, int width) {
   std::vector<Row> rows;
-  bool at_margin = false;  // commands that follow each other stand in one column
-  for (auto line = lines.begin(); line != lines.end(); ++line) {
-    if (line->to_type && (line == lines.begin() || !std::prev(line)->to_type)) {
-      const auto end = std::find_if(line, lines.end(), [](const Line& l) { return !l.to_type; });
-      at_margin = std::any_of(line, end, [&](const Line& command) {
-        return command.text.size() > static_cast<std::size_t>(width - kLabelColumn);
-      });
-    }
-    if (line->to_type && at_margin) {
-      AddCommand(*line, width, rows);
-    } else {
-      AddLine(*line, width, 0, rows);
-    }
-  }
+  for (const Line& line : lines) AddLine(line, width, 0, rows);
+  while (!rows.empty() && rows.back().text.empty() && rows.back().label.empty()) rows.pop_back();
   return rows;
 }
 
-std::u32string MarkOf(const Choice& choice, bool multiple) {
-  if (!choice.selectable) return multiple ? U"    " : U"";
-  if (!choice.marked) return {};
-  return *choice.marked ? U"[x] " : U"[ ] ";
-}
-
-constexpr int kFieldIndent = 24;
-
-// A label, and room for `value`: of a long one its end, where it is typed.
-Row FieldRow(const std::string& label, std::u32string value, bool focused, int width) {
-  const auto room = static_cast<std::size_t>(width - kFieldIndent - 1);
-  if (value.size() > room) value = value.substr(value.size() - room);
-  Row row;
-  row.label = (focused ? U"> " : U"  ") + ToCells(label);
-  row.label_style = focused ? Style::kStrong : Style::kLabel;
-  row.indent = kFieldIndent;
-  if (focused) row.cursor = static_cast<int>(value.size());
-  row.style = Style::kField;
-  value.resize(room + 1, U' ');
-  row.text = std::move(value);
-  return row;
-}
-
-void AddChoice(const Choice& choice, int item, bool focused, bool multiple, int width,
-               std::vector<Row>& rows) {
-  const std::size_t begin = rows.size();
-  const std::u32string mark = MarkOf(choice, multiple);
-  const int indent = static_cast<int>(mark.size());
-  std::vector<std::u32string> texts;
-  if (choice.takes_secret) {
-    rows.push_back(FieldRow(choice.label, {}, focused, width));
-  } else {
-    texts = Wrap(ToCells(choice.label), static_cast<std::size_t>(width - indent - 2));
-  }
-  for (auto& text : texts) {
-    Row row;
-    const bool first = rows.size() == begin;
-    row.text = (focused ? U"> " : U"  ") +
-               (first ? mark : std::u32string(static_cast<std::size_t>(indent), U' ')) + text;
-    if (!first && focused) row.text[0] = U' ';
+void AddChoice(const Choice& choice, bool focused, int width, std::vector<Row>& rows) {
+  std::u32string prefix = focused ? U"> " : U"  ";
+  if (choice.marked) prefix += *choice.marked ? U"[x] " : U"[ ] ";
+  const int indent = WidthOf(prefix);
+  for (const auto& text : Wrap(ToCells(choice.label), static_cast<std::size_t>(width - indent))) {
+    Row row{.text = std::exchange(prefix, Repeated(U' ', indent)) + text};
     row.style = focused ? Style::kFocus : choice.selectable ? Style::kPlain : Style::kDim;
     if (focused) row.text.resize(static_cast<std::size_t>(width), U' ');
     rows.push_back(std::move(row));
   }
-  for (const auto& detail : choice.details) AddLine(detail, width, indent + 4, rows);
-  for (std::size_t i = begin; i < rows.size(); ++i) {
-    rows[i].item = item;
-    if (!choice.selectable && rows[i].style == Style::kPlain) rows[i].style = Style::kDim;
-  }
+  for (const auto& detail : choice.details) AddLine(detail, width, 6, rows);
 }
 
-std::u32string ShownValue(const Field& field) {
-  if (field.kind == Field::Kind::kToggle) return field.on ? U"[x] yes" : U"[ ] no";
-  if (field.kind == Field::Kind::kSecret) return {};
-  return ToCells(field.hidden ? HiddenText(field.value) : field.value);
-}
-
-void AddField(const Field& field, int item, bool focused, int width, std::vector<Row>& rows) {
-  const std::size_t begin = rows.size();
-  Row row = FieldRow(field.label, ShownValue(field), focused, width);
-  // A label that has no room beside the field stands above it.
-  if (row.label.size() >= static_cast<std::size_t>(kFieldIndent)) {
-    rows.push_back({std::exchange(row.label, {}), row.label_style});
-  }
+// Of a long value the end is shown, where it is typed.
+Row FieldRow(const Field& field, bool focused, int width) {
+  Row row{.label = (focused ? U"> " : U"  ") + ToCells(field.label),
+          .label_style = focused ? Style::kStrong : Style::kLabel,
+          .style = focused ? Style::kFocus : Style::kField,
+          .indent = kFieldColumn};
   if (field.kind == Field::Kind::kToggle) {
-    row.text = ShownValue(field);
-    row.style = focused ? Style::kFocus : Style::kPlain;
+    row.text = field.on ? U"[x] yes" : U"[ ] no";
     if (focused) row.cursor = 1;
+    return row;
+  }
+  constexpr int kWordRoom = 20;
+  std::u32string value = ToCells(field.hidden ? HiddenText(field.value) : field.value);
+  int room = width - kFieldColumn - 3;
+  if (field.kind == Field::Kind::kConfirm)
+    room = std::min(room, std::max(kWordRoom, WidthOf(value)));
+  if (WidthOf(value) > room) value.erase(0, value.size() - static_cast<std::size_t>(room));
+  if (focused) row.cursor = 1 + WidthOf(value);
+  row.text = U"[" + value + Repeated(U' ', room + 1 - WidthOf(value)) + U"]";
+  return row;
+}
+
+void AddField(const Field& field, bool focused, int width, std::vector<Row>& rows) {
+  Row row = FieldRow(field, focused, width);
+  // A label that has no room beside the field stands above it.
+  if (WidthOf(row.label) >= kFieldColumn) {
+    rows.push_back({std::exchange(row.label, {}), row.label_style});
   }
   rows.push_back(std::move(row));
   if (!field.error.empty()) {
-    AddLine(Text(field.error, Style::kBad), width, kFieldIndent, rows);
+    AddLine(Text(field.error, Style::kBad), width, kFieldColumn, rows);
   } else if (!field.note.empty()) {
-    AddLine(Text(field.note, Style::kDim), width, kFieldIndent, rows);
+    AddLine(Text(field.note, Style::kDim), width, kFieldColumn, rows);
   }
-  for (std::size_t i = begin; i < rows.size(); ++i) rows[i].item = item;
 }
 
 std::vector<Row> LayItems(const View& view, int width) {
   std::vector<Row> rows;
   int item = 0;
-  for (const auto& field : view.fields) {
-    AddField(field, item, item == view.focus, width, rows);
+  const auto add = [&](const auto& lay) {
+    const std::size_t begin = rows.size();
+    lay(item == view.focus);
+    for (std::size_t i = begin; i < rows.size(); ++i) rows[i].item = item;
     ++item;
+  };
+  for (const Field& field : view.fields) {
+    add([&](bool focused) { AddField(field, focused, width, rows); });
   }
-  if (!view.fields.empty() && !view.choices.empty()) rows.emplace_back();
-  for (const auto& choice : view.choices) {
-    AddChoice(choice, item, item == view.focus, view.multiple, width, rows);
-    ++item;
+  bool follows_input = !view.fields.empty();
+  for (const Choice& choice : view.choices) {
+    if (follows_input && !choice.marked) rows.emplace_back();
+    follows_input = choice.marked.has_value();
+    add([&](bool focused) { AddChoice(choice, focused, width, rows); });
   }
   return rows;
 }
@@ -169,156 +141,154 @@ std::vector<Row> LayGauge(const Gauge& gauge, int width) {
   return rows;
 }
 
-std::u32string Repeated(char32_t glyph, int count) {
-  return std::u32string(static_cast<std::size_t>(count), glyph);
+std::string KeyName(Action action) {
+  if (action == Action::kContinue) return "Enter";
+  if (action == Action::kBack) return "Esc";
+  return action == Action::kMenu ? "Ctrl-C" : fmt::format("F{}", FunctionKeyOf(action));
 }
+
+int Count(const std::vector<Row>& rows) { return static_cast<int>(rows.size()); }
 
 class Painter {
  public:
-  Painter(const View& view, Size size, std::string_view product)
-      : view_(view), size_(size), width_(Columns(size)), frame_{Cells(size)} {
-    Bar(0, std::string(product),
-        view.step > 0 ? fmt::format("step {} of {}", view.step, view.steps) : "", view.title);
-    Footer();
-    if (view.boxed) Box();
-  }
+  Painter(const View& view, Size size)
+      : view_(view),
+        size_(size),
+        box_width_(size.columns > 84 ? std::min(size.columns - 8, kWidestBox) : size.columns),
+        left_((size.columns - box_width_) / 2),
+        padding_(box_width_ > 84 ? 3 : 1),
+        width_(box_width_ - 2 - 2 * padding_),
+        frame_{Cells(size)} {}
 
-  Frame Paint() {
-    std::vector<Row> body = Lay(view_.body, width_);
-    std::vector<Row> below;
-    if (view_.gauge) below = LayGauge(*view_.gauge, width_);
-    Append(below, Lay(view_.notice, width_));
-    Append(below, LayItems(view_, width_));
-    const int top = 2;
-    const int room = size_.rows - 1 - top - (view_.boxed ? 1 : 0);
-    const auto wanted = static_cast<int>(body.size());
-    int items = static_cast<int>(below.size());
-    const int gap = items > 0 && wanted > 0 ? 1 : 0;
-    int text = wanted;
-    if (wanted + gap + items > room) {
-      // Fields and choices come first, but some of the text always stays in sight.
-      text = std::min(wanted, std::max(room - gap - items, std::min(wanted, room / 3)));
-      items = std::min(items, room - gap - text);
-    }
-    PaintBody(body, top, text);
-    if (items > 0) PaintBelow(below, top + text + gap, items);
+  Frame Paint(std::string_view product) {
+    PaintBackdrop(product);
+    const std::vector<Row> body = Lay(view_.body, width_);
+    const int room = size_.rows - 4;
+    std::vector<Row> below = LayBelow(/*is_airy=*/true);
+    const int gap = !below.empty() && !body.empty() ? 1 : 0;
+    if (Count(body) + gap + Count(below) > room) below = LayBelow(/*is_airy=*/false);
+    // Fields and choices come first, but some of the text always stays in sight.
+    const int text = std::min(Count(body), std::max(room - gap - Count(below), room / 3));
+    const int items = std::min(Count(below), room - gap - text);
+    const int margin = text + gap + items + 2 <= room ? 1 : 0;
+    const int height = text + gap + items + 2 * margin + 2;
+    const int top = (size_.rows - height) / 2;
+    PaintBox(top, height);
+    PaintBody(body, top + 1 + margin, text, top + height - 1);
+    PaintBelow(below, top + 1 + margin + text + gap, items);
     return std::move(frame_);
   }
 
  private:
-  static void Append(std::vector<Row>& rows, std::vector<Row> more) {
-    if (!rows.empty() && !more.empty()) rows.emplace_back();
-    std::ranges::move(more, std::back_inserter(rows));
+  std::vector<Row> LayBelow(bool is_airy) const {
+    std::vector<Row> rows;
+    const auto append = [&](std::vector<Row> more) {
+      if (is_airy && !rows.empty() && !more.empty()) rows.emplace_back();
+      std::ranges::move(more, std::back_inserter(rows));
+    };
+    if (view_.gauge) append(LayGauge(*view_.gauge, width_));
+    append(Lay(view_.notice, width_));
+    append(Lay({Text(view_.question, Style::kStrong)}, width_));
+    append(LayItems(view_, width_));
+    return rows;
   }
 
-  void Bar(int row, const std::string& left, const std::string& right, const std::string& middle) {
-    frame_.cells.Put(row, 0, Repeated(U' ', size_.columns), Style::kBar);
-    frame_.cells.Put(row, 1, ToCells(left), Style::kBar);
-    const std::u32string title = ToCells(middle);
-    frame_.cells.Put(row, (size_.columns - static_cast<int>(title.size())) / 2, title, Style::kBar);
-    const std::u32string end = ToCells(right);
-    frame_.cells.Put(row, size_.columns - 1 - static_cast<int>(end.size()), end, Style::kBar);
+  void Put(int row, int column, std::u32string_view text, Style style) {
+    frame_.cells.Put(row, column, text, style);
   }
 
-  void Box() {
-    const int bottom = size_.rows - 2;
-    const int right = size_.columns - 1;
-    for (int row = 2; row < bottom; ++row) {
-      frame_.cells.Put(row, 0, U"│", Style::kRule);
-      frame_.cells.Put(row, right, U"│", Style::kRule);
+  void PaintBackdrop(std::string_view product) {
+    for (int row = 0; row < size_.rows; ++row) {
+      const bool is_bar = row == 0 || row == size_.rows - 1;
+      Put(row, 0, Repeated(U' ', size_.columns), is_bar ? Style::kBar : Style::kBackdrop);
     }
-    const std::u32string rule = Repeated(U'─', size_.columns - 2);
-    frame_.cells.Put(1, 0, U"┌" + rule + U"┐", Style::kRule);
-    frame_.cells.Put(bottom, 0, U"└" + rule + U"┘", Style::kRule);
+    Put(0, left_ + 1, ToCells(product), Style::kBar);
+    if (view_.step > 0) {
+      const std::u32string step = ToCells(fmt::format("step {} of {}", view_.step, view_.steps));
+      Put(0, left_ + box_width_ - 1 - WidthOf(step), step, Style::kBar);
+    }
+    // What does not fit is in the menu.
+    std::u32string keys;
+    for (const Command& command : view_.commands) {
+      if (command.label.empty()) continue;
+      const std::u32string key = ToCells(KeyName(command.action) + " " + command.label);
+      if (WidthOf(keys + key) > box_width_ - 2) continue;
+      keys += key + U"  ";
+    }
+    Put(size_.rows - 1, left_ + 1, keys, Style::kBar);
   }
 
-  // Only what works now; what does not fit is on the help screen.
-  void Footer() {
-    std::u32string text;
-    for (const auto& command : view_.commands) {
-      std::string key;
-      if (command.action == Action::kContinue) {
-        key = "Enter";
-      } else if (view_.TypesText() || command.letter == 0) {
-        if (command.action == Action::kBack) key = "Esc";
-        if (command.function_key > 0) key = fmt::format("F{}", command.function_key);
-      } else {
-        key = std::string(1, command.letter);
-      }
-      if (key.empty() || command.label.empty()) continue;
-      const std::u32string word = ToCells(fmt::format("{} {}", key, command.label));
-      if (text.size() + word.size() + 2 > static_cast<std::size_t>(size_.columns - 2)) continue;
-      if (!text.empty()) text += U"  ";
-      text += word;
+  void PaintBox(int top, int height) {
+    const std::u32string rule = Repeated(U'─', box_width_ - 2);
+    Put(top, left_, U"┌" + rule + U"┐", Style::kRule);
+    for (int row = top + 1; row < top + height - 1; ++row) {
+      Put(row, left_, U"│" + Repeated(U' ', box_width_ - 2) + U"│", Style::kRule);
     }
-    Bar(size_.rows - 1, ToUtf8(text), "", "");
+    Put(top + height - 1, left_, U"└" + rule + U"┘", Style::kRule);
+    const std::u32string title = ToCells(" " + view_.title + " ");
+    Put(top, left_ + (box_width_ - WidthOf(title)) / 2, title, Style::kStrong);
   }
 
   void PaintRows(const std::vector<Row>& rows, int first, int count, int top) {
+    const int margin = left_ + 1 + padding_;
     for (int i = 0; i < count; ++i) {
       const Row& row = *(rows.begin() + first + i);
-      const int column = kMargin + row.indent;
-      frame_.cells.Put(top + i, kMargin, row.label, row.label_style);
-      frame_.cells.Put(top + i, column, row.text, row.style);
+      if (row.is_bare) Put(top + i, 0, Repeated(U' ', size_.columns), Style::kPlain);
+      const int column = row.is_bare ? 0 : margin + row.indent;
+      Put(top + i, margin, row.label, row.label_style);
+      Put(top + i, column, row.text, row.style);
       if (row.cursor >= 0) frame_.cells.cursor = Position{top + i, column + row.cursor};
     }
   }
 
-  void PaintBody(const std::vector<Row>& rows, int top, int height) {
-    const int all = static_cast<int>(rows.size());
-    const int last = std::max(0, all - height);
+  // `border` is the row that says how much of the body is out of sight.
+  void PaintBody(const std::vector<Row>& rows, int top, int height, int border) {
+    const int last = Count(rows) - height;
     const int first =
         view_.at_end ? std::max(0, last - view_.scroll) : std::clamp(view_.scroll, 0, last);
     PaintRows(rows, first, height, top);
     frame_.page = height;
-    frame_.body_rows = all;
+    frame_.body_rows = Count(rows);
     frame_.first_row = first;
-    if (all > height) More(top - 1, first, all - first - height);
-  }
-
-  // On the row above the body: how much of it is out of sight.
-  void More(int row, int above, int below) {
-    std::string text;
-    if (above > 0) text += fmt::format("{} above (PgUp, k)", above);
-    if (below > 0) text += fmt::format("{}{} below (PgDn, j)", text.empty() ? "" : ", ", below);
-    const std::u32string cells = ToCells(" more lines: " + text + " ");
-    frame_.cells.Put(row, kMargin, Repeated(U'─', width_), Style::kRule);
-    frame_.cells.Put(row, kMargin + width_ - static_cast<int>(cells.size()) - 1, cells,
-                     Style::kDim);
+    if (last == 0) return;
+    std::vector<std::string> hidden;
+    if (first > 0) hidden.push_back(fmt::format("{} above (PgUp)", first));
+    if (first < last) hidden.push_back(fmt::format("{} below (PgDn)", last - first));
+    const std::u32string more = ToCells(fmt::format(" more lines: {} ", fmt::join(hidden, ", ")));
+    Put(border, left_ + box_width_ - 2 - WidthOf(more), more, Style::kWarn);
   }
 
   // Scrolls by itself, so that all of the focused item is in sight.
   void PaintBelow(const std::vector<Row>& rows, int top, int height) {
-    const int all = static_cast<int>(rows.size());
-    int first = 0;
-    if (all > height && view_.focus >= 0) {
-      int begin = all;
-      int end = 0;
-      for (int i = 0; i < all; ++i) {
-        if (rows[static_cast<std::size_t>(i)].item != view_.focus) continue;
-        begin = std::min(begin, i);
-        end = i + 1;
-      }
-      // The notice and the items before it stay as long as there is room.
-      if (end > height) first = std::min(begin, end - height);
-      first = std::min(first, all - height);
+    const int all = Count(rows);
+    int begin = all;
+    int end = 0;
+    for (int i = 0; i < all && view_.focus >= 0; ++i) {
+      if (rows[static_cast<std::size_t>(i)].item != view_.focus) continue;
+      begin = std::min(begin, i);
+      end = i + 1;
     }
-    PaintRows(rows, first, std::min(height, all), top);
-    if (first > 0) frame_.cells.Put(top, size_.columns - 2, U"^", Style::kDim);
-    const int hidden = all - height - first;
-    if (hidden > 0) frame_.cells.Put(top + height - 1, size_.columns - 2, U"v", Style::kDim);
+    // The notice and the items before it stay as long as there is room.
+    const int first = end > height ? std::min(begin, end - height) : 0;
+    PaintRows(rows, first, height, top);
+    const int right = left_ + box_width_ - 1;
+    if (first > 0) Put(top, right, U"^", Style::kWarn);
+    if (first + height < all) Put(top + height - 1, right, U"v", Style::kWarn);
   }
 
   const View& view_;
   Size size_;
-  int width_;
+  int box_width_;
+  int left_;
+  int padding_;
+  int width_;  // of the text
   Frame frame_;
 };
 
 }  // namespace
 
 Frame Draw(const View& view, Size size, std::string_view product) {
-  return Painter(view, size, product).Paint();
+  return Painter(view, size).Paint(product);
 }
 
 }  // namespace rescue::tui

@@ -3,8 +3,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <filesystem>
+
 #include "rescue/base/exception.h"
 #include "rescue/report/report.h"
+#include "rescue/secret/tpm_places.h"
+#include "rescue/secret/tpm_seal.h"
 #include "rescue/session/disk/choose_disk.h"
 
 namespace rescue::tui {
@@ -21,7 +25,30 @@ void StepBack() {
 // The slowest emulated machine needs a tenth of it.
 constexpr std::chrono::minutes kToStart(2);
 
+Status SealToTpm(const secret::Secret& secret, const SecretBytes& pin) {
+  if (kIsOneFile) return NeedsFullProgram("use a TPM");
+  const secret::SecretSources sources = secret::DefaultSources();
+  ASSIGN_OR_RETURN(const secret::Tpm tpm, secret::Tpm::Open(sources.tpm));
+  secret::SealOptions options;
+  ASSIGN_OR_RETURN(options.key, secret::ReadImageKey(sources.image_key));
+  ASSIGN_OR_RETURN(options.signatures, secret::ReadPcrSignatures(sources.image_signature));
+  options.secure_boot = secret::SecureBootIsOn();
+  options.pin = pin.Copy();
+  ASSIGN_OR_RETURN(const Bytes blob, secret::SealSecret(tpm, secret, options));
+  return secret::StoreInNv(tpm, blob, /*replace=*/true);
+}
+
 }  // namespace
+
+std::set<std::string> ListBlockDevices() {
+  std::set<std::string> names;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator("/sys/class/block", error)) {
+    std::string name = entry.path().filename();
+    if (!name.starts_with("dm-") && !name.starts_with("loop")) names.insert(std::move(name));
+  }
+  return names;
+}
 
 void Engine::Start(Task task) {
   worker_.Start(
@@ -33,6 +60,7 @@ void Engine::Start(Task task) {
         } catch (const std::exception& error) {
           finished_.status = Fail(ErrorFromException(error));
         }
+        read_.reset();
       });
 }
 
@@ -52,6 +80,7 @@ std::vector<Report> Engine::Take() {
 void Engine::Forget() {
   worker_.Join();
   unlocked_.Clear();
+  unsealed_.reset();
 }
 
 void Engine::Shutdown() {
@@ -66,36 +95,75 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
         ErrorKind::kOther, "machine-not-ready",
         fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",
                     task.after),
-        "press l to check the boot messages, then r to scan again");
+        "check the boot messages in the log, then scan again");
   }
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
+  finished_.devices = ListBlockDevices();
   ASSIGN_OR_RETURN(finished_.disks, session::FindDisks(task.disks));
+  if (task.disks.empty()) finished_.backups = FindBackups(finished_.disks);
+  return {};
+}
+
+// A task may unlock several disks, and a wrong PIN must not cost an attempt for each of them.
+Result<secret::Secret> Engine::ReadOnce(const SecretFrom& from) {
+  if (from.tpm && unsealed_) return secret::CopyOf(*unsealed_);
+  if (!read_) read_ = session::ReadSecret(from, finished_.pin_tries);
+  if (!*read_) return Fail(read_->error());
+  if (from.tpm) {
+    unsealed_ = secret::CopyOf(**read_);
+    finished_.has_unsealed = true;
+  }
+  return secret::CopyOf(**read_);
+}
+
+session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secret) {
+  session::Request request;
+  request.journal_directory = journal_directory_;
+  request.data_directory = place.data_directory;
+  if (!place.is_disk()) return request;
+  session::DiskRequest& disk = request.disk.emplace();
+  disk.name = place.disk;
+  disk.consent_uuid = place.luks_uuid;
+  disk.unlocked = &unlocked_;
+  disk.secret = session::NoSecretKept;
+  if (secret != nullptr) disk.secret = [this, secret] { return ReadOnce(*secret); };
+  return request;
+}
+
+Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
+  const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
+  const auto request_for = [&](const Place& place) { return MakeRequest(place, secret); };
+  finished_.examined = Examine(task.places, request_for, observer);
   return {};
 }
 
 Status Engine::Do(const RunTask& task, session::Observer& observer) {
-  std::vector<session::Request> requests;
-  for (const auto& place : task.places) {
-    session::Request& request = requests.emplace_back();
-    request.command = task.command;
-    request.change = task.change;
-    request.diagnose = task.diagnose && task.places.size() == 1;
-    request.journal_directory = journal_directory_;
-    request.data_directory = place.data_directory;
-    if (!place.is_disk()) continue;
-    session::DiskRequest& disk = request.disk.emplace();
-    disk.name = place.disk;
-    disk.consent_uuid = place.luks_uuid;
-    disk.unlocked = &unlocked_;
-    disk.secret = session::NoSecretKept;
-    if (task.secret) {
-      disk.secret = [&] { return session::ReadSecret(*task.secret, finished_.pin_tries); };
-    }
+  session::Request request = MakeRequest(task.place, task.secret ? &*task.secret : nullptr);
+  request.command = task.command;
+  request.change = task.change;
+  return session::Run(request, observer, finished_.outcome);
+}
+
+Status Engine::Do(const SealTask& task, session::Observer& observer) {
+  ASSIGN_OR_RETURN(const secret::Secret secret, ReadOnce(task.secret));
+  const auto* const passphrase = std::get_if<secret::Passphrase>(&secret);
+  if (passphrase != nullptr && passphrase->instead) return Fail(*passphrase->instead);
+  // A mistyped secret would otherwise be noticed only in the outage.
+  Status unlocks;
+  for (const Place& place : task.disks) {
+    session::Request request = MakeRequest(place, &task.secret);
+    request.disk->unlocked = nullptr;
+    request.command = session::Command::kReadOnlyTask;
+    request.look = [](const datadir::Target&) {
+      return std::string("the secret unlocks the disk");
+    };
+    session::Outcome outcome;
+    unlocks = session::Run(request, observer, outcome);
+    if (outcome.disk && outcome.disk->key_slot >= 0) unlocks = {};
+    if (unlocks) break;
   }
-  if (requests.size() == 1) return session::Run(requests.front(), observer, finished_.outcome);
-  std::vector<session::Outcome> outcomes;
-  ASSIGN_OR_RETURN(finished_.comparison, session::CompareSurvivors(requests, observer, outcomes));
-  return {};
+  RETURN_IF_ERROR(unlocks);
+  return SealToTpm(secret, task.pin);
 }
 
 Status Engine::Do(const SaveTask& task, session::Observer&) {

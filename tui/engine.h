@@ -12,39 +12,39 @@
 #include "rescue/session/disk/secret_source.h"
 #include "rescue/session/open_file.h"
 #include "rescue/session/pipeline.h"
-#include "rescue/session/survivors.h"
 #include "rescue/session/worker.h"
+#include "tui/examine.h"
 
 namespace rescue::tui {
 
 using session::SecretFrom;
 
-// One data directory, or one disk.
-struct Place {
-  std::string data_directory;  // empty for a disk
-  std::string disk;            // path
-  std::string luks_uuid;
-  std::string Name() const { return data_directory.empty() ? disk : data_directory; }
-  bool is_disk() const { return data_directory.empty(); }
-  // To be typed when the wizard has ended.
-  std::string CommandFor(std::string_view verb) const {
-    return fmt::format("etcd-rescue {} {}{}", verb, is_disk() ? "--disk " : "", ShellWord(Name()));
-  }
-};
+// Returns the names of the kernel's disks and partitions, without those that we set up ourselves.
+std::set<std::string> ListBlockDevices();
 
-// Which disks are there, and is a secret sealed to the TPM?
+// Which disks and backups are there, and is a secret sealed to the TPM?
 struct FindTask {
   std::vector<std::string> disks;  // these only, when there are any
   bool tpm = false;                // the machine has one
   std::string after;               // a file that is to be there first; none when empty
 };
-// One run of the pipeline; a comparison where there are several places.
+// Without a secret, these two use the keys that have unlocked the disks before.
+struct ExamineTask {
+  std::vector<Place> places;
+  std::optional<SecretFrom> secret;
+};
+// One run of the pipeline.
 struct RunTask {
   session::Command command = session::Command::kPlan;
-  std::vector<Place> places;
+  Place place;
   session::ChangeRequest change;
-  std::optional<SecretFrom> secret;  // nothing: what opened the disks before opens them again
-  bool diagnose = false;
+  std::optional<SecretFrom> secret;
+};
+// Stores the secret in the TPM, in place of the one that is there.
+struct SealTask {
+  SecretFrom secret;
+  SecretBytes pin;           // may be empty with Secure Boot
+  std::vector<Place> disks;  // if there are any, the secret must unlock one of them
 };
 // The report as PATH.txt and PATH.json, on this machine or on another disk.
 struct SaveTask {
@@ -53,7 +53,7 @@ struct SaveTask {
   std::string text;
   std::string json;
 };
-using Task = std::variant<FindTask, RunTask, SaveTask>;
+using Task = std::variant<FindTask, ExamineTask, RunTask, SealTask, SaveTask>;
 
 // ---- what comes back ----
 
@@ -65,9 +65,12 @@ struct Finished {
   Status status;
   std::optional<session::PinTries> pin_tries;  // a PIN is wanted
   std::vector<disk::FoundDisk> disks;
+  std::set<std::string> devices;  // when the scan began
+  std::vector<FoundBackup> backups;
   std::optional<Result<std::string>> sealed;  // where, when the TPM was looked at
   session::Outcome outcome;
-  std::optional<etcd::Comparison> comparison;
+  std::vector<Examined> examined;
+  bool has_unsealed = false;  // the TPM has released its secret, which it does once per boot
 };
 using Report = std::variant<StageBegan, StageEnded, Progressed, Finished>;
 
@@ -91,13 +94,19 @@ class Engine {
 
  private:
   Status Do(const FindTask& task, session::Observer& observer);
+  Status Do(const ExamineTask& task, session::Observer& observer);
   Status Do(const RunTask& task, session::Observer& observer);
+  Status Do(const SealTask& task, session::Observer& observer);
   Status Do(const SaveTask& task, session::Observer& observer);
+  session::Request MakeRequest(const Place& place, const SecretFrom* secret);
+  Result<secret::Secret> ReadOnce(const SecretFrom& from);
 
   std::string journal_directory_;
   std::stop_source shutdown_;
-  // These two are the worker's while its task runs.
+  // These are the worker's while its task runs.
   disk::UnlockCache unlocked_;
+  std::optional<Result<secret::Secret>> read_;  // by the running task
+  std::optional<secret::Secret> unsealed_;
   Finished finished_;
   session::Worker worker_;  // last: it ends first
 };

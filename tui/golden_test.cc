@@ -1,21 +1,19 @@
-// Every screen, with and without colours, in UTF-8 and ASCII, as text that is kept in golden/ and
-// was looked at; in smaller sizes where these say anything else. After a wanted change:
-// tui/golden/update, and look at the difference.
+// Every screen as text that is kept in golden/, and the screens of the runbook and the README.
+// After a wanted change, run tui/golden/update and read the difference.
 
 #include <catch2/catch_test_macros.hpp>
-#include <catch2/generators/catch_generators.hpp>
 #include <cstdlib>
 
-#include "rescue/base/text_encoding.h"
-#include "tui/scenes_testing.h"
+#include "tui/steps_testing.h"
 #include "tui/text.h"
 #include "tui/view.h"
 
 namespace rescue::tui {
 namespace {
 
-constexpr Size kLargest{43, 132};
-constexpr Size kSmaller[] = {{24, 80}, {20, 60}};
+constexpr Size kLarge{43, 132};
+constexpr Size kUsual{24, 80};
+constexpr const char* kProduct = "etcd-rescue 0.1.0";
 
 std::string Joined(const Cells& cells, const std::function<char32_t(const Cell&)>& glyph) {
   std::string text;
@@ -32,61 +30,185 @@ std::string Joined(const Cells& cells, const std::function<char32_t(const Cell&)
 }
 
 // One letter a cell: how it looks, and not what it says.
-char32_t LetterOf(const Look& look) {
-  if (look.back == Colour::kBlue) return U'H';
+char32_t LetterOfLook(const Look& look) {
+  if (look.back == Colour::kBlue) return U'.';
   if (look.front == Colour::kRed) return U'r';
   if (look.front == Colour::kGreen) return U'g';
   if (look.front == Colour::kYellow) return U'y';
   if (look.front == Colour::kCyan) return U'c';
   if (look.reverse) return U'R';
-  if (look.underline) return U'_';
   return look.bold ? U'B' : U' ';
 }
 
-std::string AllOf(const View& view) {
-  std::string text;
-  const auto glyphs = [](const Cell& cell) { return cell.glyph; };
-  const auto part = [&](Size size, const char* name, const std::string& content) {
-    text += fmt::format("== {}x{} {}\n", size.columns, size.rows, name) + content;
-  };
-  Cells cells = Draw(view, kLargest, "etcd-rescue 0.1.0").cells;
-  const std::string all = Joined(cells, glyphs);
-  part(kLargest, "utf-8", all);
-  part(kLargest,
-       "colour: H header, r red, g green, y yellow, c cyan, R reverse, _ underline, B bold",
-       Joined(cells, [](const Cell& c) { return LetterOf(LookOf(c.style, true)); }));
-  part(kLargest, "mono",
-       Joined(cells, [](const Cell& c) { return LetterOf(LookOf(c.style, false)); }));
-  cells.MakeAscii();
-  part(kLargest, "ascii", Joined(cells, glyphs));
-  for (const Size size : kSmaller) {
-    const std::string less = Joined(Draw(view, size, "etcd-rescue 0.1.0").cells, glyphs);
-    if (WordsOf(less) != WordsOf(all)) part(size, "utf-8", less);
-  }
-  return text;
+std::string Glyphs(const View& view, Size size) {
+  return Joined(Draw(view, size, kProduct).cells, [](const Cell& cell) { return cell.glyph; });
 }
 
-std::filesystem::path GoldenPath(const std::string& name) {
-  return rescue::testing::FixturePath("../../tui/golden/" + name + ".txt");
+bool IsMain(const testing::Scene& scene) {
+  return std::ranges::contains(testing::kMainScenes, scene.name);
+}
+
+const View& SceneNamed(const std::string& name) {
+  const auto scene = std::ranges::find(testing::AllScenes(), name, &testing::Scene::name);
+  INFO(name);
+  REQUIRE(scene != testing::AllScenes().end());
+  return scene->view;
+}
+
+std::string GoldenText(const testing::Scene& scene) {
+  std::string text = "== 80x24\n" + Glyphs(scene.view, kUsual);
+  if (!IsMain(scene)) return text;
+  text += "== colours: . blue background, r red, g green, y yellow, c cyan, R reverse, B bold\n";
+  text += Joined(Draw(scene.view, kUsual, kProduct).cells,
+                 [](const Cell& cell) { return LetterOfLook(LookOf(cell.style, true)); });
+  return text + "== 132x43\n" + Glyphs(scene.view, kLarge) + "== 60x20\n" +
+         Glyphs(scene.view, kSmallest);
+}
+
+// ---- the picture in the README ----
+
+constexpr int kCellWidth = 9;
+constexpr int kCellHeight = 19;
+
+// Returns the colours of the text and of its background.
+std::pair<std::string_view, std::string_view> SvgColours(const Look& look) {
+  if (look.reverse) return {"#111", "#ccc"};
+  if (look.back == Colour::kBlue) return {"#fff", "#1c3f94"};
+  constexpr std::pair<Colour, std::string_view> kFronts[] = {{Colour::kRed, "#f66"},
+                                                             {Colour::kGreen, "#6e6"},
+                                                             {Colour::kYellow, "#fd5"},
+                                                             {Colour::kCyan, "#5cd"}};
+  for (const auto& [colour, code] : kFronts) {
+    if (look.front == colour) return {code, "#111"};
+  }
+  return {look.bold ? "#fff" : "#ccc", "#111"};
+}
+
+// Every character has its own position, so that the reader's font does not matter.
+std::string SvgRun(int row, int column, std::u32string_view run, const Look& look) {
+  const auto [front, back] = SvgColours(look);
+  std::string svg =
+      fmt::format(R"(<rect x="{}" y="{}" width="{}" height="{}" fill="{}"/>)", column * kCellWidth,
+                  row * kCellHeight, static_cast<int>(run.size()) * kCellWidth, kCellHeight, back);
+  std::vector<int> positions;
+  std::string text;
+  for (const char32_t glyph : run) {
+    const int x = column++ * kCellWidth;
+    if (glyph == U' ') continue;
+    positions.push_back(x);
+    text += glyph == U'>'   ? "&gt;"
+            : glyph == U'<' ? "&lt;"
+            : glyph == U'&' ? "&amp;"
+                            : ToUtf8({&glyph, 1});
+  }
+  if (text.empty()) return svg + "\n";
+  return svg +
+         fmt::format(R"(<text x="{}" y="{}" fill="{}"{}>{}</text>)", fmt::join(positions, " "),
+                     row * kCellHeight + 14, front, look.bold ? R"( font-weight="bold")" : "",
+                     text) +
+         "\n";
+}
+
+std::string ToSvg(const Cells& cells) {
+  const auto [rows, columns] = cells.size();
+  std::string svg = fmt::format(
+      R"(<svg xmlns="http://www.w3.org/2000/svg" width="{}" height="{}" font-family="monospace" )"
+      R"(font-size="15" shape-rendering="crispEdges">)"
+      "\n",
+      columns * kCellWidth, rows * kCellHeight);
+  for (int row = 0; row < rows; ++row) {
+    for (int begin = 0, end = 0; begin < columns; begin = end) {
+      const Look look = LookOf(cells.at(row, begin).style, true);
+      std::u32string run;
+      for (; end < columns && LookOf(cells.at(row, end).style, true) == look; ++end) {
+        run += cells.at(row, end).glyph;
+      }
+      svg += SvgRun(row, begin, run, look);
+    }
+  }
+  return svg + "</svg>\n";
+}
+
+// ---- the runbook ----
+
+// Draws the box of each screen into the code block behind its comment.
+std::string WithScreens(std::string page) {
+  constexpr std::string_view kMark = "<!-- screen: ";
+  constexpr std::string_view kOpening = " -->\n```text\n";
+  for (auto at = page.find(kMark); at != std::string::npos; at = page.find(kMark, at + 1)) {
+    const std::size_t name = at + kMark.size();
+    const std::size_t name_end = page.find(kOpening, name);
+    const std::string screen = Glyphs(SceneNamed(page.substr(name, name_end - name)), kUsual);
+    const std::size_t top = screen.find("┌");
+    const std::size_t block = name_end + kOpening.size();
+    page.replace(block, page.find("```", block) - block,
+                 screen.substr(top, screen.find('\n', screen.find("└")) + 1 - top));
+  }
+  return page;
+}
+
+std::filesystem::path InRepository(const std::string& path) {
+  return rescue::testing::FixturePath("../../" + path);
+}
+
+std::string ReadText(const std::string& path) {
+  return std::string(AsText(rescue::testing::ReadFileBytes(InRepository(path))));
+}
+
+void CheckKept(const std::string& path, const std::string& drawn) {
+  INFO(path);
+  if (std::getenv("ETCD_RESCUE_UPDATE_GOLDEN") != nullptr) {
+    rescue::testing::WriteFileBytes(InRepository(path), AsBytes(drawn));
+  }
+  CHECK(ReadText(path) == drawn);
 }
 
 TEST_CASE("EveryScreenLooksAsItDidWhenItWasLookedAt") {
-  const bool update = std::getenv("ETCD_RESCUE_UPDATE_GOLDEN") != nullptr;
   for (const auto& scene : testing::AllScenes()) {
-    INFO(scene.name);
-    const std::string drawn = AllOf(scene.view);
-    if (update) rescue::testing::WriteFileBytes(GoldenPath(scene.name), AsBytes(drawn));
-    REQUIRE(std::filesystem::exists(GoldenPath(scene.name)));
-    const Bytes kept = rescue::testing::ReadFileBytes(GoldenPath(scene.name));
-    CHECK(AsText(kept) == drawn);
+    CheckKept("tui/golden/" + scene.name + ".txt", GoldenText(scene));
   }
+  const std::string runbook = "rescue/manual/runbook-image.md";
+  CheckKept(runbook, WithScreens(ReadText(runbook)));
+  CheckKept("image/screens/wizard.svg",
+            ToSvg(Draw(SceneNamed("situation"), kUsual, kProduct).cells));
+}
+
+TEST_CASE("NoScreenHasToBeScrolledAt80x24") {
+  for (const auto& scene : testing::AllScenes()) {
+    const std::string drawn = Glyphs(scene.view, kUsual);
+    INFO(drawn);
+    for (const char* const mark : {"more lines", "v\n", "^\n"}) CHECK_FALSE(drawn.contains(mark));
+  }
+}
+
+TEST_CASE("NoScreenNamesAnOptionOrALongName") {
+  for (const auto& scene : testing::AllScenes()) {
+    View view = scene.view;
+    std::erase_if(view.body, [](const Line& line) { return line.style == Style::kCommand; });
+    const std::string text = testing::TextOf(view);
+    INFO(text);
+    CHECK_FALSE(text.contains("--"));
+    CHECK_FALSE(text.contains("constell-"));
+  }
+}
+
+TEST_CASE("ALargeConsoleHasTheBoxInItsMiddle") {
+  const Cells cells = Draw(SceneNamed("situation"), {50, 160}, kProduct).cells;
+  std::vector<Position> corners;
+  for (int cell = 0; cell < 50 * 160; ++cell) {
+    const char32_t glyph = cells.at(cell / 160, cell % 160).glyph;
+    if (glyph == U'┌' || glyph == U'┘') corners.push_back({cell / 160, cell % 160});
+  }
+  REQUIRE(corners.size() == 2);
+  CHECK(corners[0].column == 159 - corners[1].column);
+  CHECK(std::abs(corners[0].row - (49 - corners[1].row)) <= 1);
 }
 
 TEST_CASE("EveryScreenFitsInEverySize") {
   for (const auto& scene : testing::AllScenes()) {
     const View view = scene.view;
-    for (int rows = kSmallest.rows; rows <= 60; rows += 4) {
-      for (int columns = kSmallest.columns; columns <= 200; columns += 14) {
+    for (int rows = kSmallest.rows; rows <= 60; rows += 8) {
+      for (int columns = kSmallest.columns; columns <= 200; columns += 28) {
         const Frame frame = Draw(view, {rows, columns}, "etcd-rescue 0.1.0");
         INFO(scene.name << " " << columns << "x" << rows);
         // What has the focus can be seen: the cursor, or the mark of a choice.

@@ -12,13 +12,14 @@ constexpr std::int64_t kProgressMilliseconds = 10000;
 constexpr std::uint64_t kProgressParts = 20;  // a line every 5 %
 
 void Print(const Line& line, std::size_t indent, std::size_t width, std::string& out) {
-  const std::size_t column = indent + (line.labelled ? kLabelColumn : 0);
+  const std::size_t column = indent + static_cast<std::size_t>(line.column);
   std::string_view label = line.label;
   // A terminal folds what is too long, and gives it back as one line.
-  for (const auto& text :
-       line.to_type ? std::vector{ToCells(line.text)} : Wrap(ToCells(line.text), width - column)) {
+  for (const auto& text : line.style == Style::kCommand
+                              ? std::vector{ToCells(line.text)}
+                              : Wrap(ToCells(line.text), width - column)) {
     std::string row(indent, ' ');
-    if (line.labelled) row += fmt::format("{:<{}}", std::exchange(label, ""), kLabelColumn);
+    if (line.column > 0) row += fmt::format("{:<{}}", std::exchange(label, ""), line.column);
     row += ToUtf8(ToAscii(text));
     row.erase(row.find_last_not_of(' ') + 1);
     out += row + "\n";
@@ -30,30 +31,34 @@ void Print(const std::vector<Line>& lines, std::size_t width, std::string& out) 
 }
 
 // A form asks for its fields one after the other; elsewhere the choices come first.
-bool IsForm(const View& view) { return !view.fields.empty() && view.choices.size() <= 1; }
+bool IsForm(const View& view) {
+  return !view.fields.empty() && (view.choices.size() <= 1 || view.takes_secret);
+}
+
+bool HasBoxes(const View& view) { return !view.choices.empty() && view.choices.front().marked; }
 
 std::string Value(const Field& field) {
   if (field.kind == Field::Kind::kToggle) return field.on ? "yes" : "no";
   return field.hidden ? HiddenText(field.value) : field.value;
 }
 
-std::string CommandsText(const View& view, std::string_view before) {
-  std::string text;
-  for (const auto& command : view.commands) {
-    if (command.letter == 0 || command.label.empty() || command.action == Action::kLines) continue;
-    text +=
-        fmt::format("{}{}{} {}", text.empty() ? "" : ", ", before, command.letter, command.label);
+std::string CommandsText(const View& view) {
+  std::vector<std::string> commands;
+  for (const auto& [action, label] : view.commands) {
+    if (LetterOf(action) == 0 || label.empty()) continue;
+    commands.push_back(
+        fmt::format("/{} {}", LetterOf(action), action == Action::kLines ? "Full screen" : label));
   }
-  return text;
+  return fmt::format("{}", fmt::join(commands, ", "));
 }
 
+// The slash may be left out where no text is asked for.
 std::optional<Action> CommandFor(const View& view, std::string_view word) {
   if (word.starts_with('/')) word.remove_prefix(1);
-  for (const auto& command : view.commands) {
-    if (command.letter == 0) continue;
-    if ((word.size() == 1 && word[0] == command.letter) || word == LowerCase(command.label)) {
-      return command.action;
-    }
+  for (const auto& [action, label] : view.commands) {
+    if (LetterOf(action) == 0 || word.empty()) continue;
+    if ((word.size() == 1 && word[0] == LetterOf(action)) || word == LowerCase(label))
+      return action;
   }
   return std::nullopt;
 }
@@ -68,7 +73,7 @@ std::string Identity(const Model& model, const View& view) {
     text += choice.label + (choice.marked ? (*choice.marked ? "x" : "o") : "");
   }
   if (!view.body.empty()) text += view.body.front().text;
-  return text;
+  return text + view.question;
 }
 
 std::vector<std::size_t> Numbers(std::string_view text) {
@@ -104,7 +109,7 @@ void LineMode::FitTo(int columns) {
 
 std::string LineMode::PrintView(const View& view) {
   std::string out = "\n";
-  if (view.step > 0 && !view.boxed) {
+  if (view.step > 0) {
     out += fmt::format("[{}/{}] {}\n\n", view.step, view.steps, view.title);
   } else {
     out += fmt::format("-- {} --\n\n", view.title);
@@ -114,7 +119,11 @@ std::string LineMode::PrintView(const View& view) {
     out += "\n";
     Print(view.notice, width_, out);
   }
-  if (!IsForm(view) && !view.choices.empty()) {
+  if (!view.question.empty()) {
+    out += "\n";
+    Print(Text(view.question), 0, width_, out);
+  }
+  if ((!IsForm(view) || view.takes_secret) && !view.choices.empty()) {
     out += "\n";
     for (std::size_t i = 0; i < view.choices.size(); ++i) {
       const auto& choice = view.choices[i];
@@ -124,8 +133,9 @@ std::string LineMode::PrintView(const View& view) {
       for (const auto& detail : choice.details) Print(detail, 5, width_, out);
     }
     for (const auto& field : view.fields) {
+      if (view.takes_secret) continue;
       out += fmt::format("     {}: {} (to change it, type /{} TEXT)\n", field.label, Value(field),
-                         field.label);
+                         LowerCase(field.label));
     }
   }
   return out;
@@ -137,28 +147,26 @@ std::string LineMode::Prompt(const Model& model, const View& view) {
   if (IsForm(view) && field_ < view.fields.size()) {
     const auto& field = view.fields[field_];
     std::string out = "\n";
-    if (field.kind == Field::Kind::kConfirm || field.kind == Field::Kind::kSecret) {
-      return out + view.question + ": ";
+    if (field.kind == Field::Kind::kConfirm) return out + field.label + ", or /b to go back: ";
+    if (field.kind == Field::Kind::kSecret) {
+      const auto choice = view.focused_choice();
+      return fmt::format("\n{} (input is hidden){}{}: ", field.label,
+                         view.choices.empty() ? "" : ", or a number",
+                         choice ? fmt::format(" [{}]", *choice + 1) : "");
     }
     if (!field.note.empty()) Print(Text(field.note), 0, width_, out);
     if (!field.error.empty()) Print(Text("! " + field.error), 0, width_, out);
     return out + fmt::format("{} [{}] ({}): ", field.label, Value(field),
                              field.kind == Field::Kind::kToggle
-                                 ? "yes or no, /b back, /q quit"
-                                 : "Enter to keep, - to clear, /b back, /q quit");
+                                 ? "yes or no, /b back"
+                                 : "Enter to keep, - to clear, /b back");
   }
-  const std::string commands = CommandsText(view, "");
-  std::string fallback;
-  const bool takes_enter = std::ranges::any_of(
-      view.commands, [](const auto& c) { return c.action == Action::kContinue; });
-  if (view.choices.empty() || IsForm(view)) {
-    if (takes_enter) fallback = " [Enter]";
-  } else if (takes_enter && view.multiple) {
-    fallback = " [Enter: those marked]";
-  } else if (view.focused_choice() && takes_enter) {
-    fallback = fmt::format(" [{}]", *view.focused_choice() + 1);
-  }
-  return fmt::format("\n({})\n{}{}: ", commands, view.question, fallback);
+  const auto choice = view.focused_choice();
+  const std::string question =
+      choice ? fmt::format("{} [{}]", HasBoxes(view) ? "Number, or the numbers to mark" : "Number",
+                           *choice + 1)
+             : "Continue [Enter]";
+  return fmt::format("\n({})\n{}: ", CommandsText(view), question);
 }
 
 std::string LineMode::PrintWork(const Model& model) {
@@ -232,21 +240,21 @@ bool LineMode::IsAnswer(const Model& model, std::string_view line) const {
   if (in_field && view.fields[field_].kind == Field::Kind::kText) return !LooksLikeSecret(line);
   std::vector<std::string> answers = {std::string(kToScreen), "yes", "no"};
   if (in_field) std::ranges::copy(view.fields[field_].words, std::back_inserter(answers));
-  for (const auto& command : view.commands) {
-    if (command.letter == 0) continue;
-    for (const auto& word : {std::string(1, command.letter), LowerCase(command.label)}) {
+  for (const auto& [action, label] : view.commands) {
+    if (LetterOf(action) == 0) continue;
+    for (const auto& word : {std::string(1, LetterOf(action)), LowerCase(label)}) {
       answers.push_back(word);
       answers.push_back("/" + word);
     }
   }
   for (const auto& field : view.fields) {
-    answers.push_back("/" + field.label + " ");
+    answers.push_back("/" + LowerCase(field.label) + " ");
     if (line.starts_with(answers.back())) {
       return !LooksLikeSecret(line.substr(answers.back().size()));
     }
   }
   for (std::size_t i = 1; i <= view.choices.size(); ++i) answers.push_back(std::to_string(i));
-  if (view.multiple && !line.empty() && line.size() <= 4 * view.choices.size()) {
+  if (HasBoxes(view) && !line.empty() && line.size() <= 4 * view.choices.size()) {
     const auto numbers = Numbers(line.substr(0, line.find_last_not_of(", ") + 1));
     const auto known = [&](std::size_t number) { return number < view.choices.size(); };
     if (!numbers.empty() && std::ranges::all_of(numbers, known)) return true;
@@ -266,7 +274,9 @@ Effects LineMode::Press(Model& model, const Key& key, std::string& out) {
       return EndPaste(model, key.number != 0, out);
     case Key::Kind::kControlC:
     case Key::Kind::kControlD:
-      return key.kind == Key::Kind::kControlC || is_empty ? Do(model, Action::kQuit) : Effects{};
+      return key.kind == Key::Kind::kControlC || is_empty ? Do(model, Action::kMenu) : Effects{};
+    case Key::Kind::kFunction:
+      return key.number == FunctionKeyOf(Action::kLines) ? With(UseScreen{}) : Effects{};
     case Key::Kind::kTab:
       return Press(model, Key{Key::Kind::kCharacter, U' '}, out);
     case Key::Kind::kEnter:
@@ -279,6 +289,8 @@ Effects LineMode::Press(Model& model, const Key& key, std::string& out) {
       return {};
   }
   out += "\n";
+  // A further line of a secret needs no prompt of its own.
+  prompt_due_ = model.secret.empty() && input_.line().empty();
   Effects effects =
       WantsSecret(model) ? AnswerSecret(model, input_.line()) : Answer(model, input_.line(), out);
   input_.Clear();
@@ -318,8 +330,18 @@ bool LineMode::WantsSecret(const Model& model) {
 }
 
 Effects LineMode::AnswerSecret(Model& model, std::string_view line) {
-  if (line == "/b" || line == "/b\r") return Do(model, Action::kBack);
-  if (line == "/q" || line == "/q\r") return Do(model, Action::kQuit);
+  const View view = Show(model);
+  if (const auto action = line.starts_with('/') ? CommandFor(view, line) : std::nullopt) {
+    return *action == Action::kLines ? With(UseScreen{}) : Do(model, *action);
+  }
+  if (model.secret.empty() && line.size() == 1) {
+    const auto number = static_cast<std::size_t>(line.front() - '1');
+    if (number < view.choices.size()) return Choose(model, number);
+  }
+  if (!line.empty()) {
+    model.notice.clear();
+    model.spots[Screen::kSecret].focus = 0;
+  }
   model.secret.Add(line);
   return tui::Press(model, Key{Key::Kind::kEnter});
 }
@@ -363,33 +385,29 @@ Effects LineMode::AnswerField(Model& model, const View& view, std::string_view l
 Effects LineMode::AnswerChoices(Model& model, const View& view, std::string_view line,
                                 std::string& text) {
   for (std::size_t i = 0; i < view.fields.size(); ++i) {
-    const std::string name = "/" + view.fields[i].label + " ";
+    const std::string name = "/" + LowerCase(view.fields[i].label) + " ";
     if (line.starts_with(name)) return Fill(model, i, Trimmed(line.substr(name.size())));
   }
   if (line.empty()) {
     const auto choice = view.focused_choice();
-    const bool takes_it = choice && !view.multiple;
-    return takes_it ? Choose(model, *choice) : Do(model, Action::kContinue);
+    return choice ? Choose(model, *choice) : Do(model, Action::kContinue);
   }
   const auto numbers = Numbers(line);
   const bool valid = !numbers.empty() && std::ranges::all_of(numbers, [&](std::size_t i) {
     return i < view.choices.size() && view.choices[i].selectable;
   });
-  if (!valid || (!view.multiple && numbers.size() > 1)) {
-    // The secret itself, where its source is asked for.
-    if (view.takes_secret && LooksLikeSecret(line)) {
-      BeginSecret(model);
-      return AnswerSecret(model, line);
-    }
+  const bool are_boxes = valid && std::ranges::all_of(numbers, [&](std::size_t i) {
+                           return view.choices[i].marked.has_value();
+                         });
+  if (!valid || (!are_boxes && numbers.size() > 1)) {
     text += "That is not a valid answer.\n";
     return {};
   }
-  if (!view.multiple) return Choose(model, numbers.front());
-  for (std::size_t i = 0; i < view.choices.size(); ++i) {
-    const bool wanted = std::ranges::find(numbers, i) != numbers.end();
+  for (std::size_t i = 0; are_boxes && i < view.choices.size(); ++i) {
+    const bool wanted = std::ranges::contains(numbers, i);
     if (view.choices[i].marked && *view.choices[i].marked != wanted) (void)Mark(model, i);
   }
-  return Do(model, Action::kContinue);
+  return Choose(model, numbers.front());
 }
 
 Effects LineMode::Answer(Model& model, std::string_view line, std::string& typed_text) {
@@ -400,9 +418,10 @@ Effects LineMode::Answer(Model& model, std::string_view line, std::string& typed
   const bool in_field = IsForm(view) && field_ < view.fields.size();
   const bool named = line.starts_with('/') || !in_field;
   if (const auto action = named ? CommandFor(view, line) : std::nullopt) {
+    if (*action == Action::kLines) return With(UseScreen{});
     Effects effects = Do(model, *action);
     // Help, log and details are printed where they are asked for; then the question comes again.
-    if (model.overlay != Overlay::kNone && model.overlay != Overlay::kQuit) {
+    if (model.overlay != Overlay::kNone && model.overlay != Overlay::kMenu) {
       typed_text += PrintView(Show(model));
       (void)Do(model, Action::kBack);
     }

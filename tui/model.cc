@@ -7,133 +7,181 @@ namespace {
 
 constexpr std::size_t kLogLines = 2000;
 
-const ScreenFunctions& FunctionsOf(Screen screen) {
-  static constexpr const ScreenFunctions* kScreens[] = {
-      &kWelcomeScreen, &kDisksScreen,    &kSecretScreen, &kCompareScreen, &kDiagnosisScreen,
-      &kWaysScreen,    &kSettingsScreen, &kReviewScreen, &kApplyScreen,   &kReportScreen};
-  static_assert(std::size(kScreens) == CountOf<Screen>());
-  return *kScreens[static_cast<std::size_t>(screen)];
-}
-
 bool Offers(const View& view, Action action) {
-  return std::ranges::any_of(view.commands, [&](const auto& c) { return c.action == action; });
+  return std::ranges::contains(view.commands, action, &Command::action);
 }
 
-// The commands of every screen behind its own.
-void AddUsual(View& view) {
-  view.commands.push_back({Action::kHelp, 'h', 1, "Help"});
-  view.commands.push_back({Action::kLog, 'l', 2, "Log"});
-  view.commands.push_back({Action::kQuit, 'q', 10, "Quit"});
-  view.commands.push_back({Action::kLines, 't', 9, "Line mode"});
-  // A focus that is out of range or rests on nothing moves to the first thing that can have it.
-  if (view.CanHaveFocus(view.focus)) return;
-  view.focus = -1;
-  for (int item = 0; item < view.items() && view.focus < 0; ++item) {
-    if (view.CanHaveFocus(item)) view.focus = item;
-  }
-}
-
-void OpenOverlay(Model& model, Overlay overlay) {
-  model.overlay = overlay;
-  model.overlay_spot = {};
-  // Nothing starts by itself behind it.
-  model.secret_ends = 0;
-  // The safe answer.
-  if (overlay == Overlay::kQuit) model.overlay_spot.focus = 1;
-}
-
-Effects LeaveOrWelcome(Model& model) {
-  if (!model.setup.appliance) return With(ForgetKeys{}, Leave{.exit_code = ExitCodeOf(model)});
-  // There is nothing behind the wizard on an appliance: it begins anew.
-  Model anew;
-  anew.setup = std::move(model.setup);
-  anew.log = std::move(model.log);
-  anew.now = model.now;
-  model = std::move(anew);
-  return With(ForgetKeys{});
-}
-
-Effects DoInOverlay(Model& model, Action action) {
-  const Overlay closed = std::exchange(model.overlay, Overlay::kNone);
-  // Ctrl-C twice leaves.
-  if (closed == Overlay::kQuit && (action == Action::kYes || action == Action::kQuit)) {
-    return LeaveOrWelcome(model);
-  }
-  if (closed == Overlay::kQuit && action == Action::kPowerOff) {
-    return With(ForgetKeys{}, Leave{host::AtEnd::kPowerOff, 0});
-  }
-  return {};
-}
-
-}  // namespace
-
-std::string_view Title(Screen screen) {
-  return WordFor(screen, {"Welcome", "Disks", "Secret", "Compare", "Diagnosis", "Strategies",
-                          "Settings", "Review", "Apply", "Report"});
-}
-
-int ExitCodeOf(const Model& model) {
-  if (!model.result_status) return static_cast<int>(model.result_status.error().kind);
-  const bool is_done = model.applied || model.undone || model.screen == Screen::kReport;
-  return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
-}
-
-View Show(const Model& model) {
-  if (model.overlay != Overlay::kNone) return ShowOverlay(model);
-  if (model.work.running) return ShowWork(model);
-  View view = FunctionsOf(model.screen).show(model);
-  AddUsual(view);
+Page ScreenPage(const Model& model) {
+  constexpr Page (*kPages[])(const Model&) = {
+      DisksPage,        SecretPage,  SituationPage, ConfirmPage, DonePage,
+      OthersMayRunPage, OptionsPage, SettingsPage,  BackupsPage, MorePage};
+  static_assert(std::size(kPages) == CountOf<Screen>());
+  Page page = kPages[static_cast<std::size_t>(model.screen)](model);
+  View& view = page.view;
+  std::vector<Command> commands = {{Action::kContinue, "Continue"}};
+  if (!model.history.empty()) commands.push_back({Action::kBack, "Back"});
+  commands.push_back({Action::kHelp, "Help"});
+  std::ranges::move(view.commands, std::back_inserter(commands));
+  commands.push_back({Action::kMenu, "Menu"});
+  commands.push_back({Action::kLog, "Log"});
+  commands.push_back({Action::kLines, "Line mode"});
+  view.commands = std::move(commands);
   for (std::size_t i = 0; i < view.fields.size(); ++i) {
     Field& field = view.fields[i];
     field.hidden = !field.value.empty() && model.hidden_fields.contains({model.screen, i});
     // The reason would quote it.
     if (field.hidden && !field.error.empty()) field.error = "the pasted text is not a valid value";
   }
-  return view;
+  return page;
+}
+
+// Much of the text comes from libraries, which write for a wide terminal with a shell.
+void AdaptText(const ShortNames& names, View& view) {
+  const auto adapt = [&](std::string& text) { text = names.In(WithoutOptions(text)); };
+  const auto adapt_lines = [&](std::vector<Line>& lines) {
+    for (Line& line : lines) {
+      if (line.style != Style::kCommand) adapt(line.text);
+    }
+  };
+  adapt_lines(view.body);
+  adapt_lines(view.notice);
+  adapt(view.question);
+  for (Field& field : view.fields) {
+    adapt(field.note);
+    adapt(field.error);
+  }
+  for (Choice& choice : view.choices) {
+    adapt(choice.label);
+    adapt_lines(choice.details);
+  }
+}
+
+void PlaceFocus(const Spot& spot, View& view) {
+  view.scroll = spot.scroll;
+  if (spot.focus && view.CanHaveFocus(*spot.focus)) view.focus = *spot.focus;
+  for (int item = 0; item < view.items() && !view.CanHaveFocus(view.focus); ++item) {
+    view.focus = item;
+  }
+  if (!view.CanHaveFocus(view.focus)) view.focus = -1;
+}
+
+Page CurrentPage(const Model& model) {
+  Page page = model.work.running ? WorkPage(model) : ScreenPage(model);
+  const auto spot = model.spots.find(model.screen);
+  if (model.overlay != Overlay::kNone) {
+    page = OverlayPage(model, page);
+    PlaceFocus(model.overlay_spot, page.view);
+  } else if (!model.work.running) {
+    PlaceFocus(spot == model.spots.end() ? Spot() : spot->second, page.view);
+  }
+  // The log and the details keep the full names.
+  const bool keeps_names = model.overlay == Overlay::kLog || model.overlay == Overlay::kDetails;
+  AdaptText(keeps_names ? ShortNames() : model.names, page.view);
+  return page;
+}
+
+Effects OpenOverlay(Model& model, Overlay overlay) {
+  model.overlay = overlay;
+  model.overlay_spot = {};
+  // Nothing starts by itself behind it.
+  model.secret_ends = 0;
+  return {};
+}
+
+}  // namespace
+
+int FunctionKeyOf(Action action) {
+  constexpr int kKeys[] = {0, 0, 1, 2, 3, 4, 9, 10};
+  static_assert(std::size(kKeys) == CountOf<Action>());
+  return kKeys[static_cast<std::size_t>(action)];
+}
+
+char LetterOf(Action action) {
+  constexpr char kLetters[] = {0, 'b', 'h', 'l', 'd', 0, 't', 'q'};
+  static_assert(std::size(kLetters) == CountOf<Action>());
+  return kLetters[static_cast<std::size_t>(action)];
+}
+
+std::string_view Title(Screen screen) {
+  return WordFor(screen, {"Disks", "Secret", "What happened", "Confirm", "What to do next",
+                          "Check the other machines", "Other repairs", "Settings",
+                          "Restore a backup", "Report and undo"});
+}
+
+int ExitCodeOf(const Model& model) {
+  if (!model.result_status) return static_cast<int>(model.result_status.error().kind);
+  const Verdict verdict = model.assessment.verdict;
+  const bool is_done = model.applied || model.undone || verdict == Verdict::kNothingToDo ||
+                       verdict == Verdict::kStartMajority;
+  return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
+}
+
+View Show(const Model& model) { return CurrentPage(model).view; }
+
+Effects Begin(Model& model) {
+  model.report_path = model.setup.report_path;
+  if (UsesDisks(model)) return Scan(model);
+  model.marks.assign(model.setup.data_directories.size(), true);
+  return {};
+}
+
+void SeeDevices(Model& model, const std::set<std::string>& devices) {
+  if (!model.devices || !model.setup.disks.empty()) return;
+  const bool is_on_disks = model.screen == Screen::kDisks;
+  model.has_new_devices =
+      is_on_disks ? devices != *model.devices : !std::ranges::includes(*model.devices, devices);
 }
 
 Effects Do(Model& model, Action action) {
-  const View view = Show(model);
-  if (!Offers(view, action)) return {};
-  if (model.overlay != Overlay::kNone) return DoInOverlay(model, action);
-  constexpr std::pair<Action, Overlay> kOverlays[] = {{Action::kHelp, Overlay::kHelp},
-                                                      {Action::kLog, Overlay::kLog},
-                                                      {Action::kDetails, Overlay::kDetails},
-                                                      {Action::kQuit, Overlay::kQuit}};
-  for (const auto& [opens, overlay] : kOverlays) {
-    if (action != opens) continue;
-    OpenOverlay(model, overlay);
-    return {};
+  const Page page = CurrentPage(model);
+  if (!Offers(page.view, action)) return {};
+  switch (action) {
+    case Action::kContinue:
+      return page.on_enter ? page.on_enter(model) : Effects{};
+    case Action::kBack:
+      return page.on_back ? page.on_back(model) : GoBack(model);
+    case Action::kHelp:
+      return OpenOverlay(model, Overlay::kHelp);
+    case Action::kLog:
+      return OpenOverlay(model, Overlay::kLog);
+    case Action::kDetails:
+      return OpenOverlay(model, Overlay::kDetails);
+    case Action::kShowInput:
+      model.shows_secret = !model.shows_secret;
+      return {};
+    case Action::kLines:
+      return With(UseLines{});
+    case Action::kMenu:
+      break;
   }
-  if (action == Action::kLines) return With(UseLines{});
-  if (model.work.running) {
-    if (action == Action::kBack) model.work.abandoned = true;
-    return {};
-  }
-  return FunctionsOf(model.screen).act(model, action);
+  if (model.overlay != Overlay::kMenu) return OpenOverlay(model, Overlay::kMenu);
+  // Ctrl-C twice leaves. The rescue image has nothing behind the wizard, so it begins anew.
+  if (model.setup.appliance) return StartOver(model);
+  return With(ForgetKeys{}, Leave{.exit_code = ExitCodeOf(model)});
 }
 
 Effects Choose(Model& model, std::size_t choice) {
-  const View view = Show(model);
-  if (choice >= view.choices.size() || !view.choices[choice].selectable) return {};
-  if (model.overlay == Overlay::kQuit) {
-    constexpr Action kAnswers[] = {Action::kYes, Action::kNo, Action::kPowerOff};
-    return DoInOverlay(model, kAnswers[choice]);
+  const Page page = CurrentPage(model);
+  if (choice >= page.view.choices.size() || !page.view.choices[choice].selectable) return {};
+  if (model.overlay == Overlay::kNone) {
+    model.spots[model.screen].focus = static_cast<int>(page.view.fields.size() + choice);
   }
-  const auto function = FunctionsOf(model.screen).choose;
-  if (model.work.running || function == nullptr) return {};
-  model.spots[model.screen].focus = static_cast<int>(view.fields.size() + choice);
-  return function(model, choice);
+  return page.on_choose[choice](model);
 }
 
 Effects Mark(Model& model, std::size_t choice) {
-  const auto function = FunctionsOf(model.screen).mark;
-  return function == nullptr ? Effects{} : function(model, choice);
+  const View view = Show(model);
+  if (choice >= view.choices.size() || !view.choices[choice].marked) return {};
+  // Only the Disks screen has boxes, and they come first.
+  model.marks[choice] = !model.marks[choice];
+  model.notice.clear();
+  return {};
 }
 
 Effects Fill(Model& model, std::size_t field, std::string_view value) {
-  const auto function = FunctionsOf(model.screen).fill;
-  return function == nullptr ? Effects{} : function(model, field, value);
+  const Page page = CurrentPage(model);
+  if (field < page.on_fill.size() && page.on_fill[field]) page.on_fill[field](model, value);
+  return {};
 }
 
 Effects Hear(Model& model, Report report) {
@@ -163,6 +211,7 @@ Effects Hear(Model& model, Report report) {
   }
   work.running = false;
   work.stage.reset();
+  model.is_unsealed = model.is_unsealed || finished.has_unsealed;
   if (work.abandoned) {
     model.notice = {Text("Stopped. Nothing was changed.")};
     return {};
@@ -178,10 +227,11 @@ Effects Tick(Model& model) {
         Text("The pasted text is not a valid answer here. The text was discarded and not shown.",
              Style::kWarn)};
   }
+  const bool is_idle = !model.work.running && model.overlay == Overlay::kNone && !model.pasting;
+  if (model.has_new_devices && is_idle && model.screen == Screen::kDisks) return Scan(model);
   if (model.secret_ends == 0 || model.now < model.secret_ends) return {};
   model.secret_ends = 0;
-  const bool is_typed = model.screen == Screen::kSecret && model.step == SecretStep::kTyping;
-  return is_typed ? kSecretScreen.act(model, Action::kContinue) : Effects{};
+  return model.screen == Screen::kSecret ? Do(model, Action::kContinue) : Effects{};
 }
 
 void BeginPauseAgain(Model& model) {
@@ -201,33 +251,80 @@ void Log(Model& model, std::string line) {
 
 // ---- what the screens share ----
 
-View Blank(const Model& model) {
-  View view;
-  view.title = Title(model.screen);
-  // The same for screens that belong together; without a disk there is no secret.
-  constexpr int kSteps[] = {1, 2, 3, 4, 4, 4, 4, 5, 6, 7};
-  const int less = NeedsSecret(model) ? 0 : 1;
+Page Blank(const Model& model) {
+  Page page;
+  page.view.title = Title(model.screen);
+  page.view.notice = model.notice;
+  if (model.purpose == Purpose::kSeal) return page;
+  constexpr int kSteps[] = {1, 2, 3, 4, 5, 3, 3, 3, 3, 5};
+  static_assert(std::size(kSteps) == CountOf<Screen>());
   const int step = kSteps[static_cast<std::size_t>(model.screen)];
-  view.step = step - (step > 3 ? less : 0);
-  view.steps = 7 - less;
-  const Spot spot = model.spots.contains(model.screen) ? model.spots.at(model.screen) : Spot();
-  view.focus = spot.focus;
-  view.scroll = spot.scroll;
-  view.notice = model.notice;
-  return view;
+  const std::vector<Place> places = MarkedPlaces(model);
+  const bool has_secret =
+      UsesDisks(model) && (places.empty() || std::ranges::any_of(places, IsEncrypted));
+  page.view.step = has_secret || step == 1 ? step : step - 1;
+  page.view.steps = has_secret ? 5 : 4;
+  return page;
 }
 
-void GoTo(Model& model, Screen screen) {
+void Jump(Model& model, Screen screen, std::vector<Screen> history) {
+  model.history = std::move(history);
   model.screen = screen;
   model.notice.clear();
-  model.spots[screen].scroll = 0;
+  model.spots.erase(screen);
+  model.shows_secret = false;
+}
+
+Effects Open(Model& model, Screen screen) {
+  std::vector<Screen> history = model.history;
+  history.push_back(model.screen);
+  Jump(model, screen, std::move(history));
+  return {};
+}
+
+Effects GoBack(Model& model) {
+  model.screen = model.history.back();
+  model.history.pop_back();
+  model.notice.clear();
+  if (model.screen != Screen::kSecret && model.screen != Screen::kConfirm) {
+    model.purpose = Purpose::kRescue;
+    model.to_seal = {};
+    model.new_pin = {};
+  }
+  return {};
+}
+
+Effects WipeKeys(Model& model) {
+  model.unlocked.clear();
+  model.is_tpm_spent = model.is_tpm_spent || std::exchange(model.is_unsealed, false);
+  return With(ForgetKeys{});
+}
+
+Effects StartOver(Model& model) {
+  Effects effects = WipeKeys(model);
+  Model anew;
+  anew.setup = std::move(model.setup);
+  anew.log = std::move(model.log);
+  anew.now = model.now;
+  anew.is_tpm_spent = model.is_tpm_spent;
+  model = std::move(anew);
+  std::ranges::move(Begin(model), std::back_inserter(effects));
+  return effects;
+}
+
+void AddLeave(const Model& model, Page& page, std::string_view then) {
+  const bool powers_off = model.setup.appliance;
+  const Leave leave =
+      powers_off ? Leave{host::AtEnd::kPowerOff, 0} : Leave{.exit_code = ExitCodeOf(model)};
+  page.Add(Choice{fmt::format("{}{}", powers_off ? "Power off" : "Quit", then)},
+           [leave](Model&) { return With(ForgetKeys{}, leave); });
 }
 
 Effects Start(Model& model, TaskKind kind, std::string what, Task task) {
   model.work = Work{};
   model.work.running = true;
   model.work.kind = kind;
-  Log(model, "-- " + what);
+  Log(model, what + ":");
   model.work.what = std::move(what);
   model.work.began = model.work.stage_began = model.now;
   model.notice.clear();
@@ -237,28 +334,6 @@ Effects Start(Model& model, TaskKind kind, std::string what, Task task) {
 void WipeSecret(Model& model) {
   model.secret = secret::TypedText();
   model.secret_ends = 0;
-}
-
-bool NeedsSecret(const Model& model) { return model.setup.data_directories.empty(); }
-
-bool IsEncrypted(const Model& model) {
-  return std::ranges::any_of(model.places,
-                             [](const Place& place) { return !place.luks_uuid.empty(); });
-}
-
-void AddTarget(const Model& model, View& view) {
-  auto position = view.body.begin();
-  if (position != view.body.end()) ++position;
-  position = std::find_if(position, view.body.end(), [](const Line& line) {
-    return !line.label.empty() || line.text.empty();
-  });
-  view.body.insert(position, Labelled("target", model.place.Name()));
-}
-
-std::vector<Line> ErrorLines(const Error& error) {
-  std::vector<Line> lines = {Text("error: " + error.message, Style::kBad)};
-  if (!error.hint.empty()) lines.push_back(Text("what next: " + error.hint));
-  return lines;
 }
 
 }  // namespace rescue::tui

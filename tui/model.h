@@ -11,28 +11,31 @@
 #include "rescue/base/base.h"
 #include "rescue/host/rescue_image.h"
 #include "rescue/secret/prompt.h"
+#include "tui/assessment.h"
 #include "tui/engine.h"
 #include "tui/keyboard.h"
 #include "tui/view.h"
+#include "tui/wording.h"
 
 namespace rescue::tui {
 
 enum class Screen {
-  kWelcome,
+  // The five steps of a rescue.
   kDisks,
   kSecret,
-  kCompare,  // only with several survivors
-  kDiagnosis,
-  kWays,  // other ways and settings: only who asks for them sees these two
+  kSituation,
+  kConfirm,
+  kDone,
+  // Side paths.
+  kOthersMayRun,
+  kOptions,
   kSettings,
-  kReview,
-  kApply,
-  kReport,
+  kBackups,
+  kMore,  // after a rescue
 };
-std::string_view Title(Screen screen);
 
-// Shown over the screen, which stays as it is.
-enum class Overlay { kNone, kHelp, kLog, kDetails, kQuit };
+// Shown instead of the screen, which stays as it is.
+enum class Overlay { kNone, kHelp, kLog, kDetails, kMenu };
 
 // What the program was started with.
 struct Setup {
@@ -40,20 +43,23 @@ struct Setup {
   bool found_here = false;  // nobody named them: they lie in the usual places of this machine
   std::vector<std::string> disks;  // these only; none: whatever is found
   std::string secret_file;
-  bool tpm = false;         // the machine has one
+  bool tpm = false;  // the machine has one
+  bool secure_boot = false;
   std::string credential;   // path of the credential with the secret; empty without one
   std::string report_path;  // where a report is saved unless the operator says otherwise
   std::string after;        // disks are looked at once this file is there; at once when empty
   bool appliance = false;   // the machine is ours: power off and reboot instead of an exit
 };
 
-// The settings of the chosen way: what comes of them, and what was typed, by the field's label.
+// The settings of a plan: the resulting request, and what was typed for each option.
 struct PlanForm {
   session::Request request;
   std::map<std::string, std::string> typed;
+  bool restores_backup = false;
+  std::optional<std::size_t> alternative;  // its position in the advice
 };
 
-enum class TaskKind { kFind, kLook, kPlan, kApply, kUndo, kSave };
+enum class TaskKind { kFind, kExamine, kPlan, kApply, kUndo, kSeal, kSave };
 
 // The task that is running, or ran last.
 struct Work {
@@ -69,22 +75,29 @@ struct Work {
   std::int64_t stage_began = 0;  // the same
 
   // It changes the disk: no way back until it has ended.
-  bool writes() const { return kind == TaskKind::kApply || kind == TaskKind::kUndo; }
+  bool writes() const {
+    return kind == TaskKind::kApply || kind == TaskKind::kUndo || kind == TaskKind::kSeal;
+  }
 };
 
 // Where a screen was left, and found again by back.
 struct Spot {
-  int focus = 0;
+  std::optional<int> focus;  // nothing: on the default of the screen
   int scroll = 0;
 };
 
-// What the secret screen asks for: where from, the secret itself, its path on another disk, or the
-// PIN of what is sealed to the TPM.
-enum class SecretStep { kSource, kTyping, kPath, kPin };
+// What the Secret screen asks for: the secret or its source, its path on another disk, the PIN of
+// a sealed secret, or twice the PIN for a secret that is to be sealed.
+enum class SecretStep { kSecret, kPath, kPin, kNewPin, kRepeatPin };
+
+// What the Secret and Confirm screens are shown for.
+enum class Purpose { kRescue, kUndo, kSeal };
 
 struct Model {
   Setup setup;
-  Screen screen = Screen::kWelcome;
+  Screen screen = Screen::kDisks;
+  std::vector<Screen> history;  // where Back leads, the nearest last
+  Purpose purpose = Purpose::kRescue;
   Overlay overlay = Overlay::kNone;
   std::map<Screen, Spot> spots;
   Spot overlay_spot;
@@ -94,15 +107,20 @@ struct Model {
   std::int64_t now = 0;  // milliseconds, of a clock that only goes forward
 
   // Disks
-  bool found = false;  // the disks were looked for
+  std::optional<std::set<std::string>> devices;  // at the last scan
+  bool has_new_devices = false;                  // since then
+  std::vector<FoundBackup> backups;
+  bool wants_backup = false;  // "Restore a backup" was chosen before the disks were examined
   std::vector<disk::FoundDisk> disks;
   std::vector<bool> marks;                    // of disks, or of data directories
   std::optional<Result<std::string>> sealed;  // where a secret is that the TPM may give away
   // Secret
-  SecretStep step = SecretStep::kSource;
+  SecretStep step = SecretStep::kSecret;
   std::optional<disk::FoundDisk> secret_disk;
   std::string secret_path;
   secret::TypedText secret;
+  bool shows_secret = false;
+  bool may_lack_salt = false;    // the last secret was typed, and was no master secret
   std::int64_t secret_ends = 0;  // 0: not yet; else when a pause after Enter has lasted
   // Pasted, anywhere; what is no answer goes through `secret`, too.
   bool pasting = false;
@@ -111,32 +129,34 @@ struct Model {
   std::set<std::pair<Screen, std::size_t>> hidden_fields;  // pasted, and perhaps a secret
   int tries = 0;
   std::optional<session::PinTries> pin_tries;
-  bool spend_last_try = false;  // a wrong PIN now locks the TPM, and that was said
-  bool for_undo = false;        // the secret is asked for to take an apply back
-  // Compare, Diagnosis
-  std::vector<Place> places;  // that were chosen
-  std::optional<etcd::Comparison> comparison;
-  Place place;  // the one to be rescued
-  session::Outcome look;
-  Status look_status;
-  // Ways, Settings, Review
-  std::optional<std::size_t> alternative;  // position in look.advice
+  bool spend_last_try = false;     // a wrong PIN now locks the TPM, and that was said
+  std::set<std::string> unlocked;  // the LUKS UUIDs whose keys the engine has
+  bool is_unsealed = false;        // the engine has the secret from the TPM
+  bool is_tpm_spent = false;       // it had it, and the TPM releases it once per boot
+  SecretFrom to_seal;
+  SecretBytes new_pin;
+  // What happened
+  std::vector<Examined> examined;
+  Preference preference;
+  Assessment assessment;
+  ShortNames names;
+  // Settings, Confirm
   PlanForm form;
-  bool by_settings = false;  // the way to the review led through them
-  session::Outcome plan;
-  bool review_undo = false;  // what is confirmed is not a plan, but taking an apply back
+  std::optional<Proposal> proposal;
   std::string typed_confirmation;
-  // Apply, Report
+  // Done
   session::Outcome result;
   Status result_status;
   bool applied = false;  // result is of an apply
   bool undone = false;   // result is of an undo
   std::string report_path;
-  bool report_saved = false;
 
   // How much of the body the console in charge shows; set after each drawing.
   int page = 10;
   int body_rows = 0;
+
+  // The disk that is to be rescued. There is one from the screen "What happened" on.
+  const Examined& chosen() const { return examined[assessment.chosen]; }
 };
 
 // ---- what is to be done ----
@@ -159,6 +179,11 @@ using Effects = std::vector<Effect>;
 // How long nothing may follow for something pasted to be complete, where the terminal does not
 // tell: its lines follow each other at once, also over a slow line.
 inline constexpr std::int64_t kQuietMilliseconds = 400;
+
+// The wizard starts: it scans for disks.
+Effects Begin(Model& model);
+// The block devices that are there now. A change causes a new scan, or a warning before the write.
+void SeeDevices(Model& model, const std::set<std::string>& devices);
 
 // A key on the console in charge.
 Effects Press(Model& model, const Key& key);

@@ -5,103 +5,225 @@
 namespace rescue::tui {
 namespace {
 
-using testing::Continue;
+using testing::Confirm;
+using testing::FocusedChoice;
 using testing::kSecret;
 using testing::Says;
 using testing::Story;
-using testing::ToDiagnosis;
-using testing::ToReview;
+using testing::ToConfirm;
+using testing::ToDisks;
+using testing::ToDone;
 using testing::ToSecret;
 using testing::ToSettings;
+using testing::ToSituation;
 
-TEST_CASE("TheWholeWayWithLettersEnterAndSpaceOnly") {
+TEST_CASE("TheMainSceneHasFiveScreensAndEndsWithWhatToDoNext") {
   Story story;
-  ToReview(story);
-  REQUIRE(story.model.screen == Screen::kReview);
-  story.Type(story.model.plan.plan->fingerprint.substr(0, 4));
-  story.Press("enter");
-  CHECK(story.model.screen == Screen::kApply);
-  story.Work();
-  CHECK(story.model.screen == Screen::kReport);
-  CHECK(Says(story.model, "is now a single-member cluster"));
-  CHECK(Says(story.model, "written and verified"));
-  CHECK(Says(story.model, "safe to boot"));
+  ToDone(story);
+  const View view = Show(story.model);
+  CHECK(view.step == 5);
+  CHECK(view.steps == 5);
+  CHECK(view.body.front().label == "1.");
+  CHECK(std::ranges::any_of(view.body, [](const Line& line) {
+    return line.style == Style::kCommand && line.text == "constellation recover";
+  }));
+  CHECK(Says(story.model, "safe to boot: yes"));
+  CHECK(FocusedChoice(story.model) == "Power off");
+
+  SECTION("scrolling does not move the focus") {
+    story.model.page = 5;
+    story.model.body_rows = 15;
+    for (const auto* key : {"pgdn", "right", "end", "j", "left", "k"}) {
+      story.Press(key);
+      CHECK(FocusedChoice(story.model) == "Power off");
+    }
+    CHECK(Show(story.model).scroll == 6);
+  }
+  SECTION("undo asks for a word, and for the secret again") {
+    story.Choose("More");
+    story.Choose("Undo");
+    story.Press("enter");
+    CHECK(story.model.screen == Screen::kConfirm);
+    Confirm(story);
+    CHECK(story.model.screen == Screen::kSecret);
+    story.Unlock(kSecret);
+    story.Work();
+    CHECK(Says(story.model, "Undone: "));
+  }
 }
 
-TEST_CASE("TheReviewIsLeftForItsDetailsWithoutAFunctionKey") {
-  Story story;
-  ToReview(story);
-  story.Press("d");
-  CHECK(story.model.typed_confirmation == "d");
-  story.Press("ctrl-u");
-  story.Press("tab");
+TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
+  Story story({"older", "newer"});
+  ToSituation(story);
+  CHECK(Says(story.model, "No rescue is needed"));
+  CHECK(FocusedChoice(story.model).starts_with("Yes: Power off"));
+  CHECK(ExitCodeOf(story.model) == 0);
+  story.Choose("No: recover control-plane000001");
+  CHECK(Says(story.model, "on /dev/vdc"));
+  CHECK_FALSE(Says(story.model, "Lost"));
+}
+
+TEST_CASE("ADiskThatIsLeftOutIsMentionedBeforeTheWriteAndKeptAfterIt") {
+  Story story({"older", "newer"});
+  std::string mention = "/dev/vdc was not compared";
+  ToDisks(story);
+  SECTION("it is still locked") { story.locked = "/dev/vdc"; }
+  SECTION("its mark was cleared") {
+    story.Press("up");
+    story.Press(" ");
+    story.Press("down");
+  }
+  SECTION("it was attached after the scan") {
+    story.model.disks.erase(story.model.disks.begin() + 1);
+    story.model.marks.erase(story.model.marks.begin() + 1);
+    mention = "attached after the scan";
+  }
   story.Press("enter");
-  CHECK(story.model.overlay == Overlay::kDetails);
-  story.Press("b");
-  story.Press("h");
-  CHECK(story.model.overlay == Overlay::kHelp);
+  story.Unlock(kSecret);
+  story.Work();
+  if (story.model.disks.size() == 2) SeeDevices(story.model, {"/dev/vdb", "/dev/vdd"});
+  story.Press("enter");
+  CHECK(Says(story.model, mention));
+  Confirm(story);
+  story.Work();
+  CHECK(Show(story.model).body.front().text.starts_with("Keep the other disks"));
+}
+
+TEST_CASE("ADiskThatIsAttachedLaterAppearsByItself") {
+  Story story;
+  ToDisks(story);
+  SeeDevices(story.model, {"/dev/vdb"});
+  CHECK(Tick(story.model).empty());
+  SeeDevices(story.model, {"/dev/vdb", "/dev/vdc"});
+  const Effects effects = Tick(story.model);
+  REQUIRE(effects.size() == 1);
+  CHECK(std::holds_alternative<FindTask>(std::get<StartTask>(effects.front()).task));
+}
+
+TEST_CASE("ChoosingTheOlderDiskStatesTheLossAndNeedsAnotherWord") {
+  Story story({"older", "newer"});
+  ToSituation(story);
+  story.Choose("Other repairs");
+  story.Choose("Work on /dev/vdb");
+  story.Press("enter");
+  CHECK(Says(story.model, "writes that only control-plane000001 on /dev/vdc has"));
+  const int started = story.started;
+  story.Type("rescue");
+  story.Press("enter");
+  CHECK(story.started == started);
+  CHECK(Says(story.model, "You did not type accept"));
+}
+
+TEST_CASE("TheChoiceForAFullDatabaseSaysThatItCompacts") {
+  Story story({"full"});
+  ToSituation(story);
+  CHECK(FocusedChoice(story.model).ends_with("and compact it"));
+  story.Press("enter");
+  Confirm(story);
+  story.Work();
+  REQUIRE(story.model.result_status);
+  CHECK(story.model.result.plan->compaction);
+}
+
+TEST_CASE("ABackupThatWasFoundIsRestoredOntoAnEmptiedDisk") {
+  Story story({"emptied", "backup"});
+  ToDisks(story);
+  story.Choose("Restore a backup");
+  story.Unlock(kSecret);
+  story.Work();
+  CHECK(FocusedChoice(story.model) == "/etcd-snapshot.db on /dev/vdc");
+  story.Press("enter");
+  CHECK(std::get<RunTask>(story.task()).change.backup.from == "/dev/vdc:/etcd-snapshot.db");
+  story.Work();
+  Confirm(story);
+  story.Work();
+  CHECK(Says(story.model, "written and verified"));
+}
+
+TEST_CASE("ABackupElsewhereIsNamedInTheSettings") {
+  Story story;
+  ToSituation(story);
+  story.Choose("Restore a backup");
+  story.Choose("Type the location");
+  CHECK_FALSE(Says(story.model, "store-secret"));
+  story.Type("s3://backups/etcd-main");
+  CHECK(story.model.form.request.change.backup.from == "s3://backups/etcd-main");
+  // How to get there is asked now.
+  CHECK(Says(story.model, "store-secret"));
+}
+
+TEST_CASE("GoingBackKeepsTheKey") {
+  Story story;
+  story.model.setup.tpm = true;
+  ToSecret(story);
+  story.Press("enter");
+  story.Work();
+  story.Press("enter");
   story.Press("esc");
-  CHECK(story.model.screen == Screen::kReview);
-  CHECK(story.model.typed_confirmation.empty());
+  CHECK(story.model.screen == Screen::kSituation);
+  story.Press("esc");
+  CHECK(story.model.screen == Screen::kDisks);
+  story.Press("enter");
+  CHECK_FALSE(std::get<ExamineTask>(story.task()).secret);
+  CHECK(story.others.empty());
+  story.Work();
+  // Starting over wipes it, and the TPM does not release it twice.
+  story.Press("ctrl-c");
+  story.Choose("Start over");
+  story.Work();
+  story.Press("enter");
+  CHECK(Says(story.model, "again after a reboot"));
+  CHECK_FALSE(Says(story.model, "Use the secret in"));
+}
+
+TEST_CASE("SealingNeedsTheSamePinTwiceUnlessSecureBootIsOn") {
+  Story story;
+  story.model.setup.tpm = true;
+  ToDisks(story);
+  story.Choose("Seal a secret");
+  story.Unlock(kSecret);
+  std::string pin = "4815";
+  SECTION("with Secure Boot") {
+    story.model.setup.secure_boot = true;
+    story.Press("enter");
+    pin = "";
+  }
+  SECTION("without") {
+    story.Press("enter");
+    CHECK(story.model.step == SecretStep::kNewPin);
+    story.Unlock("4815");
+    story.Unlock("4816");
+    CHECK(Says(story.model, "do not match"));
+    story.Unlock("4815");
+    story.Unlock("4815");
+  }
+  Confirm(story);
+  const auto& task = std::get<SealTask>(story.task());
+  CHECK(AsText(task.pin.Reveal()) == pin);
+  CHECK(AsText(task.secret.typed.Reveal()).starts_with(kSecret));
+  CHECK(task.disks.size() == 1);
 }
 
 TEST_CASE("LeavingRightAfterTheSecretWasTypedStartsNothing") {
   Story story;
-  story.model.setup.appliance = true;
   ToSecret(story);
-  story.Press("enter");
   story.Type(kSecret);
   story.Press("enter");
-  const int started = story.started;
   story.Press("ctrl-c");
-  REQUIRE(story.model.overlay == Overlay::kQuit);
+  REQUIRE(story.model.overlay == Overlay::kMenu);
   story.model.now += 1000;
   CHECK(Tick(story.model).empty());
-  CHECK(story.started == started);
 }
 
 TEST_CASE("EnterAloneNeverConfirms") {
   Story story;
-  ToReview(story);
+  ToConfirm(story);
   const int started = story.started;
   for (int i = 0; i < 5; ++i) story.Press("enter");
   story.Type("nope");
   story.Press("enter");
   CHECK(story.started == started);
-  CHECK(story.model.screen == Screen::kReview);
   CHECK(Says(story.model, "Nothing was written"));
-}
-
-TEST_CASE("BackFromEveryScreenLeadsToTheOneBeforeItWithNothingLost") {
-  Story story;
-  ToSettings(story);
-  Continue(story);
-  story.Work();
-  CHECK(story.model.screen == Screen::kReview);
-  story.Press("esc");
-  CHECK(story.model.screen == Screen::kSettings);
-  story.Press("esc");
-  CHECK(story.model.screen == Screen::kWays);
-  story.Press("b");
-  CHECK(story.model.screen == Screen::kDiagnosis);
-  story.Press("up");
-  story.Press("enter");
-  story.Work();
-  CHECK(story.model.screen == Screen::kReview);
-  story.Press("esc");
-  CHECK(story.model.screen == Screen::kDiagnosis);
-  story.Press("left");
-  CHECK(story.model.screen == Screen::kSecret);
-  // The disk's key is forgotten on the way back to where it came from.
-  REQUIRE(story.others.size() == 1);
-  CHECK(std::holds_alternative<ForgetKeys>(story.others.front()));
-  // A letter would begin a secret here.
-  story.Press("esc");
-  CHECK(story.model.screen == Screen::kDisks);
-  CHECK(story.model.marks[0]);
-  story.Press("b");
-  CHECK(story.model.screen == Screen::kWelcome);
-  CHECK(story.model.overlay == Overlay::kNone);
 }
 
 TEST_CASE("AnswersThatWereChangedOnTheWayBackCount") {
@@ -113,86 +235,61 @@ TEST_CASE("AnswersThatWereChangedOnTheWayBackCount") {
   story.Type("1000");
   story.Press("esc");
   story.Press("enter");
-  // The same way again keeps what was typed.
+  // The same repair again keeps what was typed.
   CHECK(story.model.form.typed["peer-url"] == "https://10.9.8.7:2380");
-  Continue(story);
+  story.Choose("Continue");
   story.Work();
-  REQUIRE(story.model.screen == Screen::kReview);
-  const auto& plan = *story.model.plan.plan;
+  REQUIRE(story.model.screen == Screen::kConfirm);
+  const auto& plan = *story.model.proposal->outcome.plan;
   CHECK(plan.survivor.peer_urls == std::vector<std::string>{"https://10.9.8.7:2380"});
   CHECK(plan.revision_after == plan.revision_before + 1000);
-  // Another way begins with what the disk says.
+  // Another repair begins with what the disk says.
   story.Press("esc");
   story.Press("esc");
-  story.Press("down");
-  story.Press("enter");
+  story.Choose("Use new IDs");
   CHECK(story.model.form.typed.empty());
 }
 
-TEST_CASE("AWrongParameterIsSaidWhileItIsTypedAndStopsThePlan") {
+TEST_CASE("AWrongSettingIsReportedWhileItIsTypedAndStopsThePlan") {
   Story story;
   ToSettings(story);
   story.Press("ctrl-u");
   story.Type("http://localhost:2380");
   CHECK(Says(story.model, "cannot reach a loopback address"));
   const int started = story.started;
-  Continue(story);
+  story.Choose("Continue");
   CHECK(story.started == started);
   CHECK(Show(story.model).focus == 0);
 }
 
-TEST_CASE("ABackupIsNamedAmongTheSettingsOfARestore") {
+TEST_CASE("TheMenuHasEveryFunctionKeyAndItsDefaultChangesNothing") {
   Story story;
-  ToSettings(story);
-  story.Press("esc");
-  story.Press("down");
-  story.Press("enter");
-  const auto focused = [&]() -> std::string {
-    const View view = Show(story.model);
-    const auto focus = static_cast<std::size_t>(view.focus);
-    return focus < view.fields.size() ? view.fields[focus].label : "";
-  };
-  for (int i = 0; i < 20 && focused() != "from"; ++i) story.Press("tab");
-  REQUIRE(focused() == "from");
-  CHECK_FALSE(Says(story.model, "store-secret"));
-  story.Type("s3://backups/etcd-main");
-  CHECK(story.model.form.request.change.backup.from == "s3://backups/etcd-main");
-  // How to get there is asked now.
-  CHECK(Says(story.model, "store-secret"));
-}
-
-TEST_CASE("LettersGoToTheFieldThatHasTheFocus") {
-  Story story;
-  ToSettings(story);
-  story.Press("ctrl-u");
-  story.Type("qbhlt");
-  CHECK(story.model.form.typed["peer-url"] == "qbhlt");
-  CHECK(story.model.screen == Screen::kSettings);
-  CHECK(story.model.overlay == Overlay::kNone);
-  // Function keys still work, and letters do so on what takes no text.
-  story.Press("f1");
-  CHECK(story.model.overlay == Overlay::kHelp);
-  story.Press("esc");
-  story.Press("tab");
-  story.Press("tab");
-  story.Press("h");
-  CHECK(story.model.overlay == Overlay::kHelp);
-}
-
-TEST_CASE("QuittingIsAlwaysAskedAndTheSafeAnswerHasTheFocus") {
-  Story story;
-  ToDiagnosis(story);
-  for (const auto* key : {"q", "f10", "ctrl-c"}) {
+  story.model.setup.appliance = false;
+  ToConfirm(story);
+  for (const auto* key : {"f10", "ctrl-c"}) {
     story.Press(key);
-    CHECK(story.model.overlay == Overlay::kQuit);
+    CHECK(story.model.overlay == Overlay::kMenu);
     story.Press("enter");
     CHECK(story.model.overlay == Overlay::kNone);
-    CHECK(story.model.screen == Screen::kDiagnosis);
   }
   story.Press("ctrl-c");
+  for (const auto* label : {"Help", "Log", "Line mode"}) CHECK(Says(story.model, label));
+  story.Choose("Details");
+  CHECK(story.model.overlay == Overlay::kDetails);
+  story.Press("esc");
+  CHECK(story.model.screen == Screen::kConfirm);
   story.Press("ctrl-c");
-  REQUIRE(story.others.size() == 2);
+  story.Press("ctrl-c");
   CHECK(std::get<Leave>(story.others.back()).exit_code == static_cast<int>(ErrorKind::kRefused));
+}
+
+TEST_CASE("ALetterIsNeverACommand") {
+  Story story;
+  ToSituation(story);
+  const std::string before = testing::TextOf(Show(story.model));
+  story.Type("abcdefghijklmnopqrstuvwxyz");
+  CHECK(testing::TextOf(Show(story.model)) == before);
+  CHECK(story.others.empty());
 }
 
 TEST_CASE("StoppingATaskStaysOnTheScreen") {
@@ -200,7 +297,7 @@ TEST_CASE("StoppingATaskStaysOnTheScreen") {
   ToSecret(story);
   story.Unlock(kSecret);
   REQUIRE(story.model.work.running);
-  story.Press("b");
+  story.Press("esc");
   CHECK(Says(story.model, "will go back"));
   story.Work();
   CHECK(story.model.screen == Screen::kSecret);
@@ -209,101 +306,27 @@ TEST_CASE("StoppingATaskStaysOnTheScreen") {
 
 TEST_CASE("AnApplyCannotBeLeft") {
   Story story;
-  ToReview(story);
-  story.Type(story.model.plan.plan->fingerprint.substr(0, 4));
-  story.Press("enter");
-  for (const auto* key : {"esc", "b", "q", "ctrl-c", "f10", "left"}) {
+  ToConfirm(story);
+  Confirm(story);
+  for (const auto* key : {"esc", "enter", "ctrl-c", "f10", "left"}) {
     story.Press(key);
     CHECK(story.model.work.running);
     CHECK(story.model.overlay == Overlay::kNone);
     CHECK_FALSE(story.model.work.abandoned);
   }
-  // Looking is free.
-  story.Press("l");
+  story.Press("f2");
   CHECK(story.model.overlay == Overlay::kLog);
-}
-
-TEST_CASE("WithoutADiskToSaveAReportOnNothingAsksForItsName") {
-  Story story;
-  story.model.setup.appliance = true;
-  ToReview(story);
-  story.model.disks.erase(story.model.disks.begin() + 2, story.model.disks.end());
-  story.Type(story.model.plan.plan->fingerprint.substr(0, 4));
-  story.Press("enter");
-  story.Work();
-  const View view = Show(story.model);
-  CHECK(view.fields.empty());
-  CHECK(view.choices.at(static_cast<std::size_t>(view.focus)).label == "Power off");
-}
-
-TEST_CASE("UndoAsksForAWordAndForTheSecretAgain") {
-  Story story;
-  ToReview(story);
-  story.Type(story.model.plan.plan->fingerprint.substr(0, 4));
-  story.Press("enter");
-  story.Work();
-  story.Press("u");
-  CHECK(story.model.screen == Screen::kReview);
-  story.Press("enter");
-  CHECK(story.model.screen == Screen::kReview);
-  story.Type("undo");
-  story.Press("enter");
-  CHECK(story.model.screen == Screen::kSecret);
-  story.Unlock(kSecret);
-  story.Work();
-  CHECK(Says(story.model, "Undone: "));
 }
 
 TEST_CASE("TheConfirmedPlanIsTheOneThatIsApplied") {
   Story story;
-  ToReview(story);
+  ToConfirm(story);
   // Something else would come out now.
-  story.model.plan.plan->fingerprint = "abcd" + std::string(60, '0');
-  story.Type("abcd");
-  story.Press("enter");
+  story.model.proposal->change.confirmed_plan = std::string(64, '0');
+  Confirm(story);
   story.Work();
   CHECK(Says(story.model, "FAILED (exit code 7)"));
   CHECK(story.model.result_status.error().code == "plan-stale");
-}
-
-TEST_CASE("SeveralSurvivorsAreComparedAndOneIsChosen") {
-  Story story;
-  story.Press("enter");
-  story.Work();
-  story.Press(" ");
-  story.Press("down");
-  story.Press(" ");
-  story.Press("enter");
-  story.Unlock(kSecret);
-  story.Work();
-  CHECK(story.model.screen == Screen::kCompare);
-  CHECK(Says(story.model, "recommended"));
-  story.Press("enter");
-  story.Work();
-  CHECK(story.model.screen == Screen::kDiagnosis);
-  story.Press("b");
-  CHECK(story.model.screen == Screen::kCompare);
-}
-
-TEST_CASE("EveryFunctionKeyHasALetter") {
-  for (const auto& scene : testing::AllScenes()) {
-    INFO(scene.name);
-    for (const auto& command : scene.view.commands) {
-      if (command.function_key != 0) CHECK(command.letter != 0);
-    }
-  }
-}
-
-TEST_CASE("NoTwoCommandsOfAScreenShareAKey") {
-  for (const auto& scene : testing::AllScenes()) {
-    INFO(scene.name);
-    std::string letters;
-    for (const auto& command : scene.view.commands) {
-      if (command.letter == 0) continue;
-      CHECK(letters.find(command.letter) == std::string::npos);
-      letters.push_back(command.letter);
-    }
-  }
 }
 
 }  // namespace

@@ -1,141 +1,110 @@
-// What is shown over or instead of a screen: the running task, help, log, details, the question
-// whether to leave; and what other consoles see.
+// What is shown over or instead of a screen: the running task, help, log, details and
+// the menu; and what other consoles see.
 #include "rescue/report/report.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
 namespace {
 
-View Over(const Model& model, std::string title) {
-  View view;
-  view.title = std::move(title);
-  view.boxed = true;
-  view.scroll = model.overlay_spot.scroll;
-  view.question = "Press Enter to close";
-  view.commands = {{Action::kContinue, 0, 0, "Close"}, {Action::kBack, 'b', 0, ""}};
-  return view;
+Effects CloseOverlay(Model& model) {
+  model.overlay = Overlay::kNone;
+  return {};
 }
 
-// In the words of its screen.
-View ShowHelp(const Model& model) {
+void SayHelp(const Model& model, Page& page) {
   // By screen.
-  static const std::vector<const char*> kHelp[] = {
-      {"The steps are Disks, Secret, Diagnosis, Review, Apply and Report. Until you confirm on the "
-       "Review screen, the wizard works on a copy-on-write overlay in memory and does not change "
-       "the disk.",
-       "After you confirm, the wizard saves an undo journal and then writes the changes. Undo "
-       "restores every changed byte."},
-      {"You can select a disk if it contains etcd data or is encrypted; its size and position do "
-       "not matter. Disks that the running system uses cannot be selected.",
-       "To compare several surviving members of one cluster, mark them with Space. The member with "
-       "the most recent Raft log loses the least data."},
-      {"Most disks unlock with a passphrase, or with a key from the machine that they belong to. "
-       "If the disk key is derived from a cluster's master secret, you can enter the JSON file "
-       "{\"key\": ..., \"salt\": ...}, the URI kms://cluster-kms?key=...&salt=..., or the 32-byte "
-       "disk key in hex or base64.",
-       "What you type is never shown or stored. After three failed attempts you return to the list "
-       "of disks. Unlocking takes a few seconds, because key derivation is slow by design."},
-      {"The best survivor is the one whose last Raft log entry has the highest term, and then the "
-       "highest index. The best survivor lacks the fewest acknowledged writes. Healthy members "
-       "rank above corrupt ones.",
-       "Members with the same hash at the same revision have the same data. If the members' data "
-       "or committed entries conflict, the screen shows DIVERGENCE, and you must decide which "
-       "member to keep."},
-      {"The first lines show whether this member can be recovered as a single-member cluster, and "
-       "which data is at risk. Press d for details of the members, the database and the WAL.",
-       "The recommended strategy has already been planned and rehearsed (tried in a dry run). "
-       "Choosing a strategy does not write anything yet. Undo rolls back the last rescue, byte for "
-       "byte."},
-      {"Each strategy has been planned. If a strategy would lose data, the loss is shown below it.",
-       "The first strategy keeps the WAL, the cluster ID and the member ID. The other strategies "
-       "start a new WAL from this member's database and keep the entries of the old WAL. With new "
-       "IDs, the old members can never reconnect."},
-      {"The values shown were read from the disk; change them only if you need to. Each field "
-       "matches a command-line option. An explanation appears below each value.",
-       "Tab and the arrow keys move between fields, Space toggles a checkbox, and Enter continues. "
-       "Letters that you type go into the selected field."},
-      {"This screen shows the plan, which has already passed a rehearsal (a dry run). Details (F3) "
-       "lists each change, the data that is kept, and the location of the undo journal.",
-       "To apply the plan, type the requested confirmation and press Enter. The wizard then "
-       "computes the plan again from the disk. If the plan has changed, or if your confirmation "
-       "does not match, nothing is written.",
-       "PgUp, PgDn and the arrow keys scroll. Letter shortcuts work after you press Tab to leave "
-       "the text field."},
-      {"The plan is first applied and undone on a copy-on-write overlay in memory. Then the wizard "
-       "opens the disk, saves the undo journal, writes the changes, verifies them and closes the "
-       "disk.",
-       "This step cannot be interrupted. After a power failure, use undo to roll back the partial "
-       "changes."},
-      {"Follow the steps listed under \"next\". Start etcd with its usual flags, without "
-       "--force-new-cluster. Never start the other members with their old data. Add new members "
-       "one at a time.",
-       "The report is also stored on the disk, next to the undo journal. Press s to save a copy, "
-       "or u to undo the rescue."}};
+  constexpr const char* kHelp[] = {
+      "Every disk that is encrypted or has etcd data is marked. The marked disks are compared, so "
+      "that the newest data is kept, and at most one of them is changed. A disk that you attach "
+      "now appears by itself.",
+      "A Constellation disk unlocks with the master secret, as JSON or as a kms:// URI, or with "
+      "its "
+      "own key. Other disks unlock with a passphrase, or with a key of their machine. Unlocking "
+      "takes a few seconds, because key derivation is slow by design. If you show the input, it "
+      "may end up in the console's log.",
+      "The table lists the members that the data names. \"Behind\" and \"ahead\" count WAL "
+      "entries. "
+      "The wizard cannot see whether another machine runs, so it asks you: recovering one member "
+      "beside running ones creates a second cluster. No choice on this screen writes anything.",
+      "The plan has passed a rehearsal on a copy in memory. After you confirm, the wizard saves an "
+      "undo journal, writes the changes and verifies them. If the data has changed meanwhile, "
+      "nothing is written. The word is \"accept\" if data is lost.",
+      "Follow the steps in their order. The report with these steps is also stored on the disk, "
+      "next to the undo journal, and the wizard shows them again whenever you open the disk.",
+      "Members that are running, or that can be started, have a better claim than a rescue: with a "
+      "quorum, etcd loses no acknowledged write.",
+      "Each strategy has been planned, and its loss is shown below it. All of them keep the "
+      "entries "
+      "of the WAL. Choosing one does not write anything.",
+      "The values were read from the disk; change them only if you need to. Nothing is written "
+      "before you have confirmed the plan.",
+      "The wizard searches attached disks without etcd data, and the usual backup directories of "
+      "the chosen disk. The newest backup comes first. It is verified before you confirm.",
+      "Undo restores every changed byte, as long as etcd has not started on the result. Starting "
+      "over wipes all keys from memory and scans the disks again."};
   static_assert(std::size(kHelp) == CountOf<Screen>());
-  View view = Over(model, fmt::format("Help: {}", Title(model.screen)));
-  for (const char* const text : kHelp[static_cast<std::size_t>(model.screen)]) {
-    view.body.push_back(Text(text));
-    view.body.push_back(Text(""));
-  }
-  const std::pair<const char*, const char*> keys[] = {
-      {"Enter", "continue, or choose the item marked with >"},
-      {"arrows, Tab", "move between items, then scroll"},
-      {"Space", "toggle a checkbox, or scroll down one page"},
-      {"b, Esc, Left", "go back one screen; your answers are kept"},
-      {"h, F1", "show this help"},
-      {"l, F2", "show the log (stages, kernel and library messages)"},
-      {"d, F3", "show details"},
-      {"j k, PgDn PgUp", "page down, page up"},
-      {"t, F9", "switch to line mode (one question at a time)"},
-      {"Ctrl-L", "redraw the screen and detect the terminal size"},
-      {"q, F10, Ctrl-C", "quit (asks for confirmation)"},
+  page.view.title = fmt::format("Help: {}", Title(model.screen));
+  page.Say(kHelp[static_cast<std::size_t>(model.screen)]);
+  page.Say("");
+  constexpr std::pair<const char*, const char*> kKeys[] = {
+      {"Enter", "continue with the item that is marked with >"},
+      {"Up, Down", "move between the items; so does Tab"},
+      {"Space", "set or clear a box"},
+      {"PgUp, PgDn", "scroll the text; so do Left and Right"},
+      {"Esc", "go back; answers and unlocked disks are kept"},
+      {"F1, F2, F3", "show the help, the log, the details"},
+      {"F9", "switch between the full screen and line mode"},
+      {"F10, Ctrl-C", "show the menu, which has all of these, and ways to leave"},
+      {"Ctrl-L", "redraw the screen, and detect its size"}};
+  for (const auto& [key, what] : kKeys) page.Say(Labelled(key, what));
+}
+
+void SayLog(const Model& model, Page& page) {
+  page.view.title = "Log";
+  for (const auto& line : model.log) page.Say(line);
+  if (model.log.empty()) page.Say("The log is empty.");
+  page.view.at_end = true;
+}
+
+void SayDetails(const Model& model, Page& page) {
+  page.view.title = "Details";
+  const auto say = [&](const session::Outcome& outcome) {
+    const bool is_safe_to_boot =
+        outcome.disk && outcome.disk->boot.answer == report::BootSafety::Answer::kYes;
+    page.Say(FromReport(report::ToText(outcome), is_safe_to_boot));
   };
-  for (const auto& [key, what] : keys) {
-    view.body.push_back(Text(fmt::format("{:<16} {}", key, what)));
+  if (model.screen == Screen::kDone) return say(model.result);
+  if (model.screen == Screen::kConfirm) return say(model.proposal->outcome);
+  if (model.screen == Screen::kDisks) {
+    for (const disk::FoundDisk& disk : model.disks) page.Say(disk::Describe(disk));
+    if (model.disks.empty()) page.Say("No disk is attached.");
+    return;
   }
-  return view;
-}
-
-View ShowLog(const Model& model) {
-  View view = Over(model, "Log");
-  for (const auto& line : model.log) view.body.push_back(Text(line));
-  if (view.body.empty()) view.body.push_back(Text("The log is empty."));
-  view.at_end = true;
-  return view;
-}
-
-View ShowDetails(const Model& model) {
-  View view = Over(model, "Details");
-  const bool over = model.screen == Screen::kReport;
-  const bool planned = model.screen == Screen::kReview && model.plan.plan;
-  const auto& outcome = over ? model.result : planned ? model.plan : model.look;
-  const bool is_safe_to_boot =
-      outcome.disk && outcome.disk->boot.answer == report::BootSafety::Answer::kYes;
-  view.body = FromReport(report::ToText(outcome), is_safe_to_boot);
-  return view;
-}
-
-View ShowQuit(const Model& model) {
-  View view = Over(model, "Quit?");
-  const bool written = model.applied || model.undone;
-  view.body = {
-      Text("Quit the wizard?", Style::kStrong),
-      Text(!written ? "Nothing was changed. Your answers will be discarded."
-           : CanUndo(model)
-               ? "The changes stay in place. You can undo the rescue until etcd starts again."
-               : "The changes stay in place.")};
-  view.choices = {{model.setup.appliance ? "Yes, start over" : "Yes, quit"}, {"No, continue"}};
-  view.commands = {{Action::kYes, 'y', 0, "Yes"},
-                   {Action::kNo, 'n', 0, "No"},
-                   {Action::kBack, 0, 0, ""},
-                   {Action::kQuit, 0, 0, ""}};
-  if (model.setup.appliance) {
-    view.choices.push_back({"Power off the machine"});
-    view.commands.push_back({Action::kPowerOff, 'o', 8, "Power off"});
+  for (const Examined& examined : model.examined) {
+    page.Say(examined.place.Name(), Style::kStrong);
+    if (!examined.status) page.Say(ErrorLines(examined.status.error()));
+    say(examined.proposal ? examined.proposal->outcome : examined.look);
+    page.Say("");
   }
-  view.focus = model.overlay_spot.focus;
-  view.question = "Number";
-  return view;
+}
+
+// Everything that has a function key can be chosen here too, because some consoles swallow those.
+void AddMenu(const Model& model, const View& below, Page& page) {
+  page.view.title = "Menu";
+  page.Say(model.applied || model.undone ? "If you leave, the changes stay in place."
+                                         : "Nothing was changed.");
+  page.Add(Choice{"Return to the wizard"}, CloseOverlay);
+  for (const Command& command : below.commands) {
+    if (FunctionKeyOf(command.action) == 0 || command.action == Action::kMenu) continue;
+    page.Add(Choice{command.label}, [action = command.action](Model& m) {
+      m.overlay = Overlay::kNone;
+      return Do(m, action);
+    });
+  }
+  page.Add(Choice{"Start over"}, StartOver);
+  AddLeave(model, page);
+  page.view.commands = {
+      {Action::kContinue, "Continue"}, {Action::kBack, "Back"}, {Action::kMenu, ""}};
 }
 
 std::string_view StageWord(session::Stage stage) {
@@ -159,26 +128,17 @@ std::string RateText(const Model& model) {
 
 }  // namespace
 
-View ShowWork(const Model& model) {
+Page WorkPage(const Model& model) {
   const Work& work = model.work;
-  View view = Blank(model);
-  view.focus = -1;
-  view.scroll = 0;
-  // The newest stage stays in sight.
-  view.at_end = true;
-  view.body = {Text(work.what, Style::kStrong)};
-  for (const auto& stage : work.stages) {
-    const auto seconds = FormatSeconds(stage.took);
-    view.body.push_back(Labelled(
-        fmt::format("{:<9}{}", report::Name(stage.stage), stage.ok ? "ok" : "FAIL"),
-        fmt::format("{}  {}", seconds, stage.text), stage.ok ? Style::kPlain : Style::kBad));
-  }
+  Page page = Blank(model);
+  View& view = page.view;
+  page.Say(work.what, Style::kStrong);
   Gauge gauge;
-  gauge.text = "working";
+  gauge.text = "Working";
   if (work.stage) {
     gauge.done = work.done;
     gauge.total = work.total;
-    gauge.text = fmt::format("{}: {}", report::Name(*work.stage), StageWord(*work.stage));
+    gauge.text = Capitalized(std::string(StageWord(*work.stage)));
     if (work.total > 0) gauge.text += ", " + RateText(model);
   }
   gauge.text += fmt::format("; {} s elapsed", (model.now - work.began) / 1000);
@@ -187,6 +147,8 @@ View ShowWork(const Model& model) {
     view.notice = {
         Text("The changes are written and verified. The wizard waits up to a minute for etcd; etcd "
              "starts even if the wizard stops waiting.")};
+  } else if (work.kind == TaskKind::kSeal) {
+    view.notice = {Text("This step cannot be interrupted. It does not change any disk.")};
   } else if (work.writes()) {
     view.notice = {Text(
         "This step cannot be interrupted. The changes are tested in a dry run before they are "
@@ -196,54 +158,46 @@ View ShowWork(const Model& model) {
         Text("The wizard will go back to the previous screen when this step has finished.")};
   } else {
     view.notice = {Text("This step does not change the disk.")};
-    view.commands = {{Action::kBack, 'b', 0, "Stop and go back"}};
+    view.commands = {{Action::kBack, "Stop"}};
   }
-  view.commands.push_back({Action::kHelp, 'h', 1, "Help"});
-  view.commands.push_back({Action::kLog, 'l', 2, "Log"});
-  return view;
+  view.commands.push_back({Action::kHelp, "Help"});
+  view.commands.push_back({Action::kLog, "Log"});
+  page.on_back = [](Model& m) {
+    m.work.abandoned = true;
+    return Effects();
+  };
+  return page;
 }
 
-View ShowOverlay(const Model& model) {
-  constexpr View (*kShow[])(const Model&) = {nullptr, ShowHelp, ShowLog, ShowDetails, ShowQuit};
-  static_assert(std::size(kShow) == CountOf<Overlay>());
-  return kShow[static_cast<std::size_t>(model.overlay)](model);
+Page OverlayPage(const Model& model, const Page& below) {
+  Page page;
+  page.on_enter = page.on_back = CloseOverlay;
+  page.view.commands = {{Action::kContinue, "Close"}, {Action::kBack, "Back"}};
+  if (model.overlay == Overlay::kHelp) SayHelp(model, page);
+  if (model.overlay == Overlay::kLog) SayLog(model, page);
+  if (model.overlay == Overlay::kDetails) SayDetails(model, page);
+  if (model.overlay == Overlay::kMenu) AddMenu(model, below.view, page);
+  return page;
 }
 
 View ShowMirror(const Model& model, std::string_view owner, bool asking) {
-  View view = Blank(model);
-  view.focus = -1;
-  view.scroll = 0;
-  view.notice.clear();
-  if (owner.empty()) {
-    view.title = "Welcome";
-    view.body = {Text("etcd-rescue is available on every console.", Style::kStrong),
-                 Text("Press Enter to use this console.")};
-    view.question = "Enter";
-    view.commands = {{Action::kContinue, 0, 0, "Use this console"}};
-    return view;
-  }
-  view.body = {Text(fmt::format("The wizard is in use on {}.", owner), Style::kStrong),
-               Labelled("screen", fmt::format("{}, step {} of {}", Title(model.screen), view.step,
-                                              view.steps))};
-  if (!model.place.Name().empty()) view.body.push_back(Labelled("target", model.place.Name()));
+  Page page = Blank(model);
+  page.view.notice.clear();
+  page.Say(fmt::format("The wizard is in use on {}.", owner), Style::kStrong);
   if (model.work.running) {
-    const View work = ShowWork(model);
-    for (const auto& line : work.body) view.body.push_back(line);
-    view.gauge = work.gauge;
+    page.Say(model.work.what);
+    page.view.gauge = WorkPage(model).view.gauge;
   }
   if (asking) {
-    view.notice = {Text(fmt::format("Take over the wizard from {}? The wizard will continue here "
-                                    "at the same step, and {} will become read-only.",
-                                    owner, owner),
-                        Style::kWarn)};
-    view.commands = {{Action::kYes, 'y', 0, "Yes, take over"}, {Action::kNo, 'n', 0, "No"}};
-    view.question = "Take over? y or n";
+    page.Say(
+        fmt::format("It can continue here at the same step, and {} becomes read-only.", owner));
+    page.view.question = "Take over the wizard? Type y for yes.";
+    page.view.commands = {{Action::kBack, "Back"}};
   } else {
-    view.notice = {Text("This console is read-only. Press t to take over the wizard.")};
-    view.commands = {{Action::kLines, 't', 0, "Take over"}};
-    view.question = "Type t to take over";
+    page.view.question = "This console is read-only. Press Enter to use the wizard here.";
+    page.view.commands = {{Action::kContinue, "Continue"}};
   }
-  return view;
+  return page.view;
 }
 
 }  // namespace rescue::tui

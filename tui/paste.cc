@@ -100,7 +100,8 @@ bool BelongsToRefused(const Model& model, const Key& key) {
 Effects PressInPaste(Model& model, const View& view, const Key& key) {
   if (key.kind == Key::Kind::kPasteBegin) {
     if (view.takes_secret) {
-      BeginSecret(model);
+      model.notice.clear();
+      model.spots[Screen::kSecret].focus = 0;
     } else {
       WipeSecret(model);
     }
@@ -113,7 +114,6 @@ Effects PressInPaste(Model& model, const View& view, const Key& key) {
     model.pasting = false;
     const bool found = key.number != 0;
     if (view.takes_secret) {
-      if (model.step == SecretStep::kSource) model.step = SecretStep::kTyping;
       return found && model.secret.text().ends_with('\n') ? EndSecretLine(model) : Effects{};
     }
     if (auto effects = Insert(model, view, found)) return *std::move(effects);

@@ -24,12 +24,7 @@ void MoveFocus(Model& model, const View& view, int by) {
   do {
     next += by;
   } while (next >= 0 && next < items && !view.CanHaveFocus(next));
-  if (next >= 0 && next < items) {
-    SpotOf(model).focus = next;
-  } else {
-    // Beyond the last one there may be text.
-    Scroll(model, view, by);
-  }
+  if (next >= 0 && next < items) SpotOf(model).focus = next;
 }
 
 Effects Activate(Model& model, const View& view) {
@@ -43,13 +38,12 @@ Effects Activate(Model& model, const View& view) {
   return Do(model, Action::kContinue);
 }
 
-// Space: a toggle, a box, or a page of text.
+// Space sets or clears a box.
 Effects PressSpace(Model& model, const View& view) {
   if (const auto choice = view.focused_choice()) {
     return view.choices[*choice].marked ? Mark(model, *choice) : Effects{};
   }
   const Field* const field = view.focused_field();
-  if (field == nullptr) Scroll(model, view, model.page);
   if (field == nullptr || field->kind != Field::Kind::kToggle) return {};
   return Fill(model, static_cast<std::size_t>(view.focus), field->on ? "no" : "yes");
 }
@@ -70,66 +64,42 @@ Effects Edit(Model& model, const View& view, const Key& key) {
   return Fill(model, number, ToUtf8(text));
 }
 
-constexpr const char* kNothingTyped = "Nothing has been typed yet.";
-
 bool IsTyping(const Key& key) {
   return key.kind == Key::Kind::kCharacter || key.kind == Key::Kind::kBackspace ||
          key.kind == Key::Kind::kControlU;
 }
 
-// Keys that a hidden field takes. As long as there are also other sources of a secret, it begins
-// with the first character.
-bool IsForSecret(const Model& model, const Key& key) {
-  if (model.step != SecretStep::kSource) return IsTyping(key) || key.kind == Key::Kind::kEnter;
+// A hidden field takes text whatever has the focus.
+bool IsForSecret(const View& view, const Key& key) {
+  if (view.focused_field() != nullptr) return IsTyping(key) || key.kind == Key::Kind::kEnter;
   return key.kind == Key::Kind::kCharacter && key.character != U' ';
 }
 
 void EditSecret(Model& model, const Key& key) {
   model.secret_ends = 0;
-  if (!model.notice.empty() && model.notice.front().text == kNothingTyped) model.notice.clear();
+  model.notice.clear();
+  SpotOf(model).focus = 0;
   if (key.kind == Key::Kind::kControlU) return WipeSecret(model);
   if (key.kind == Key::Kind::kCharacter) return model.secret.Add(key.character);
   model.secret.RemoveLastCharacter();
 }
 
 Effects PressInSecret(Model& model, const Key& key) {
-  if (model.step == SecretStep::kSource) BeginSecret(model);
   if (IsTyping(key)) {
     EditSecret(model, key);
     return {};
   }
-  if (model.secret.empty()) {
-    model.notice = {Text(kNothingTyped, Style::kWarn)};
-    return {};
-  }
-  if (model.step != SecretStep::kPin) model.secret.Add("\n");
+  if (model.secret.empty()) return Do(model, Action::kContinue);
+  if (model.step == SecretStep::kSecret) model.secret.Add("\n");
   return EndSecretLine(model);
-}
-
-std::optional<Action> CommandFor(const View& view, const Key& key) {
-  for (const auto& command : view.commands) {
-    const bool by_letter = key.kind == Key::Kind::kCharacter && !view.TypesText() &&
-                           command.letter != 0 &&
-                           key.character == static_cast<char32_t>(command.letter);
-    const bool by_function = key.kind == Key::Kind::kFunction && command.function_key == key.number;
-    if (by_letter || by_function) return command.action;
-  }
-  return std::nullopt;
 }
 
 }  // namespace
 
 Effects EndSecretLine(Model& model) {
   // A PIN is one line.
-  if (model.step == SecretStep::kPin) return kSecretScreen.act(model, Action::kContinue);
-  // The braces of pasted JSON tell whether more lines are to come.
-  const std::string_view text = model.secret.text();
-  if (std::ranges::count(text, '{') > std::ranges::count(text, '}')) {
-    model.notice = {Text(
-        "Waiting for more lines: the closing brace is missing. Press Ctrl-U to clear the input.")};
-  } else {
-    model.secret_ends = model.now + kQuietMilliseconds;
-  }
+  if (model.step != SecretStep::kSecret) return Do(model, Action::kContinue);
+  if (!LacksClosingBrace(model.secret.text())) model.secret_ends = model.now + kQuietMilliseconds;
   return {};
 }
 
@@ -138,19 +108,19 @@ Effects Press(Model& model, const Key& key) {
   if (model.pasting || key.kind == Key::Kind::kPasteBegin) return PressInPaste(model, view, key);
   const bool in_field = view.TypesText() && !view.takes_secret;
   const int page = std::max(1, model.page - 1);
-  const bool in_secret = view.takes_secret && model.step != SecretStep::kSource;
-  if (key.kind == Key::Kind::kControlC) return Do(model, Action::kQuit);
-  if (view.takes_secret && IsForSecret(model, key)) return PressInSecret(model, key);
+  if (key.kind == Key::Kind::kControlC) return Do(model, Action::kMenu);
+  if (view.takes_secret && IsForSecret(view, key)) return PressInSecret(model, key);
   if (in_field && IsTyping(key)) return Edit(model, view, key);
-  if (const auto action = CommandFor(view, key)) return Do(model, *action);
   switch (key.kind) {
+    case Key::Kind::kFunction:
+      for (const Command& command : view.commands) {
+        if (FunctionKeyOf(command.action) == key.number) return Do(model, command.action);
+      }
+      break;
     case Key::Kind::kEnter:
       return Activate(model, view);
     case Key::Kind::kEscape:
       return Do(model, Action::kBack);
-    case Key::Kind::kLeft:
-    case Key::Kind::kBackspace:
-      return in_field || in_secret ? Effects{} : Do(model, Action::kBack);
     case Key::Kind::kTab:
     case Key::Kind::kDown:
       MoveFocus(model, view, 1);
@@ -159,9 +129,12 @@ Effects Press(Model& model, const Key& key) {
     case Key::Kind::kUp:
       MoveFocus(model, view, -1);
       break;
+    // Some terminals keep the page keys for themselves.
+    case Key::Kind::kLeft:
     case Key::Kind::kPageUp:
       Scroll(model, view, -page);
       break;
+    case Key::Kind::kRight:
     case Key::Kind::kPageDown:
       Scroll(model, view, page);
       break;
@@ -173,9 +146,6 @@ Effects Press(Model& model, const Key& key) {
       break;
     case Key::Kind::kCharacter:
       if (key.character == U' ') return PressSpace(model, view);
-      // Pages without function keys, as in a pager.
-      if (key.character == U'j') Scroll(model, view, page);
-      if (key.character == U'k') Scroll(model, view, -page);
       break;
     default:
       break;

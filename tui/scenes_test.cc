@@ -1,15 +1,11 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/session/open_file.h"
-#include "rescue/session/survivors.h"
 #include "tui/steps_testing.h"
 
 namespace rescue::tui::testing {
 namespace {
 
-constexpr const char* kUuid = "618e513a-5339-405f-a065-722c785149f8";
-constexpr const char* kOtherUuid = "0b9f4d2e-77aa-4a3c-9f43-5a9a4f0d7c11";
-constexpr const char* kToken = "etcd-rescue-0123456789abcdef";
+constexpr const char* kSnapshot = "etcd-snapshot.db";
 
 struct Silent final : session::Observer {};
 
@@ -28,48 +24,78 @@ Key KeyNamed(const std::string& name) {
   return Key{Kind::kCharacter, static_cast<char32_t>(name.at(0))};
 }
 
-void Replace(std::string& text, const std::string& what, const std::string& by) {
-  for (auto at = text.find(what); at != std::string::npos; at = text.find(what, at)) {
-    text.replace(at, what.size(), by);
-  }
-}
-
 session::StageTime Stage(session::Stage stage, const char* text) {
   return {stage, true, std::chrono::milliseconds(710), text};
 }
 
-disk::FoundDisk Other(const std::string& path, const std::string& content, const std::string& why) {
+std::string PathOfDisk(std::size_t position) {
+  return fmt::format("/dev/vd{}", static_cast<char>('b' + position));
+}
+
+disk::FoundDisk PlainDisk(const std::string& path, const std::string& why) {
   disk::FoundDisk disk;
   disk.path = path;
-  disk.size = std::uint64_t{32} << 30;
-  disk.content = content;
-  disk.inside.word = content;
+  disk.size = kGiB;
+  disk.content = disk.inside.word = "ext4";
+  disk.inside.kind = disk::ContentKind::kFileSystem;
   disk.why = why;
   return disk;
 }
 
-}  // namespace
-
-disk::FoundDisk Story::Disk(const std::string& path, const std::string& uuid) {
+disk::FoundDisk StateDisk(const std::string& path) {
   disk::FoundDisk disk;
   disk.path = path;
-  disk.size = std::uint64_t{30} << 30;
-  disk.model = "Virtual Disk";
-  disk.serial = "6042-11";
-  disk.content = "LUKS2";
-  disk.luks_uuid = uuid;
-  disk.inside.word = "LUKS2";
-  disk.inside.uuid = uuid;
+  disk.size = 30 * kGiB;
+  disk.content = disk.inside.word = "LUKS2";
+  disk.luks_uuid = disk.inside.uuid = "618e513a-5339-405f-a065-722c785149f" + path.substr(7);
   disk.is_candidate = true;
   disk.has_state_token = true;
   disk.why = "LUKS2 with Constellation's state disk token";
   return disk;
 }
 
-Story::Story() {
-  model.setup.report_path = "/home/op/etcd-rescue-report";
+void UnpackMembers(const rescue::testing::TemporaryDirectory& directory) {
+  rescue::testing::UnpackArchive(rescue::testing::FixturePath("wizard/members.tar.xz"),
+                                 directory.path());
+  std::filesystem::create_directory(directory.path() / "emptied");
+}
+
+// Unpacking takes time, so everything that only reads shares one copy.
+std::filesystem::path SharedMembers() {
+  static const rescue::testing::TemporaryDirectory shared;
+  static const bool is_unpacked = (UnpackMembers(shared), true);
+  (void)is_unpacked;
+  return shared.path();
+}
+
+// Makes the outcome for a directory look like that for a Constellation disk.
+void DressUp(const Place& place, session::Outcome& outcome) {
+  for (auto& stage : outcome.stages) stage.took = std::chrono::milliseconds(710);
+  auto& facts = outcome.disk.emplace();
+  facts.found = StateDisk(place.disk);
+  facts.key_slot = 0;
+  facts.boot.answer = report::BootSafety::Answer::kYes;
+  facts.boot.basis = report::BootSafety::Basis::kVolume;
+  outcome.kind = &node::KindOf("constellation");
+  outcome.journal_path = "var/lib/etcd.etcd-rescue on the volume";
+  if (outcome.applied || outcome.undone) outcome.closed.emplace();
+  // The members of a disk are not contacted.
+  outcome.members.not_responding.clear();
+  if (!outcome.diagnosis) return;
+  auto& causes = outcome.diagnosis->causes;
+  std::erase_if(causes, [](const causes::Cause& cause) { return cause.code == "quorum-lost"; });
+  if (causes.empty()) causes.push_back({.code = "stopped"});
+}
+
+}  // namespace
+
+Story::Story(std::vector<std::string> attached) : attached_(std::move(attached)) {
+  model.setup.appliance = true;
+  model.setup.report_path = "etcd-rescue-report";
   model.now = 1000;
 }
+
+void Story::Begin() { Take(tui::Begin(model)); }
 
 void Story::Take(Effects effects) {
   for (auto& effect : effects) {
@@ -90,101 +116,111 @@ void Story::Type(std::string_view text) {
   }
 }
 
-void Story::DressUp(session::Outcome& outcome) const {
-  for (auto& stage : outcome.stages) stage.took = std::chrono::milliseconds(710);
-  auto& facts = outcome.disk.emplace();
-  facts.found = Disk("/dev/vdb", kUuid);
-  facts.key_slot = 0;
-  outcome.kind = &node::KindOf("constellation");
-  report::BootSafety boot;
-  boot.answer = report::BootSafety::Answer::kYes;
-  boot.basis = report::BootSafety::Basis::kVolume;
-  outcome.journal_path = "var/lib/etcd.etcd-rescue on the volume";
-  if (outcome.applied || outcome.undone) {
-    outcome.closed.emplace();
-    boot.basis = report::BootSafety::Basis::kClosedDisk;
-  }
-  facts.boot = boot;
+void Story::Choose(std::string_view label) {
+  const View view = Show(model);
+  const auto choice = std::ranges::find_if(
+      view.choices, [&](const Choice& one) { return one.label.starts_with(label); });
+  INFO(label << " is not offered by:\n" << TextOf(view));
+  REQUIRE(choice != view.choices.end());
+  const auto item = static_cast<int>(view.fields.size()) + (choice - view.choices.begin());
+  while (Show(model).focus != item) Press(Show(model).focus < item ? "down" : "up");
+  Press("enter");
 }
 
-// Unpacking is what takes time here: whatever only looks shares one survivor.
-std::string Story::Directory() {
-  const auto unpack = [](const rescue::testing::TemporaryDirectory& directory) {
-    rescue::testing::UnpackArchive(rescue::testing::FixturePath("survivors/3516-leader.tar.xz"),
-                                   directory.path());
-  };
-  if (!model.work.writes()) {
-    static const rescue::testing::TemporaryDirectory shared;
-    static const bool unpacked = (unpack(shared), true);
-    (void)unpacked;
-    return (shared.path() / "etcd").string();
-  }
-  if (!own_) unpack(own_.emplace());
-  return (own_->path() / "etcd").string();
+std::string Story::DirectoryOf(const Place& place) {
+  if (model.work.writes() && !own_) UnpackMembers(own_.emplace());
+  const std::string& name = attached_.at(static_cast<std::size_t>(place.disk.back() - 'b'));
+  return (own_ ? own_->path() : SharedMembers()) / name;
 }
 
-// Looking at the shared survivor gives the same every time.
-Finished Story::Do(const Task& task) {
-  if (model.work.kind != TaskKind::kLook) return Run(task);
-  const std::size_t places = std::get<RunTask>(task).places.size();
-  static std::map<std::size_t, Finished> seen;
-  auto found = seen.find(places);
-  if (found == seen.end()) found = seen.emplace(places, Run(task)).first;
-  return found->second;
-}
-
-Finished Story::Run(const Task& task) {
+Finished Story::Find(const FindTask& task) const {
   Finished finished;
-  if (const auto* find = std::get_if<FindTask>(&task)) {
-    finished.disks = {Other("/dev/sda", "gpt", "the running system uses it"),
-                      Other("/dev/sda1", "ext4", "mounted on /"), Disk("/dev/vdb", kUuid),
-                      Disk("/dev/vdc", kOtherUuid)};
-    if (find->tpm) finished.sealed = "the TPM's NV index 0x01c5d7a1";
-    return finished;
+  finished.disks = {PlainDisk("/dev/sda1", "mounted on /")};
+  finished.disks.front().in_use = true;
+  finished.disks.front().content = "xfs";
+  for (std::size_t i = 0; i < attached_.size(); ++i) {
+    const std::string path = PathOfDisk(i);
+    finished.devices.insert(path);
+    if (attached_[i] != "backup") {
+      finished.disks.push_back(StateDisk(path));
+      continue;
+    }
+    finished.disks.push_back(PlainDisk(path, "no etcd data found"));
+    finished.disks.back().inside.label = "BACKUP";
+    const auto files = RealFileSystem::OpenRoot(SharedMembers());
+    for (const FoundBackup& backup : FindBackupsIn(**files, path)) {
+      if (backup.path.ends_with(kSnapshot)) finished.backups.push_back(backup);
+    }
   }
-  const auto* const run = std::get_if<RunTask>(&task);
-  if (run == nullptr) return finished;
+  if (task.tpm) finished.sealed = "the TPM's NV index 0x01c5d7a1";
+  return finished;
+}
+
+Finished Story::Examine(const ExamineTask& task) {
+  std::string key;
+  for (const Place& place : task.places) key += place.disk + DirectoryOf(place);
+  // The shared members give the same result every time.
+  static std::map<std::string, std::vector<Examined>> seen;
+  if (own_ || !seen.contains(key)) {
+    const auto request_for = [&](const Place& place) {
+      session::Request request;
+      request.data_directory = DirectoryOf(place);
+      return request;
+    };
+    Silent silent;
+    seen[key] = tui::Examine(task.places, request_for, silent);
+  }
+  Finished finished;
+  finished.examined = seen[key];
+  for (Examined& examined : finished.examined) {
+    DressUp(examined.place, examined.look);
+    if (examined.proposal) DressUp(examined.place, examined.proposal->outcome);
+    if (examined.place.disk != locked) continue;
+    const Place place = examined.place;
+    examined = {};
+    examined.place = place;
+    examined.status = Fail(ErrorKind::kCannotUnlock, "wrong-secret", "the secret is wrong");
+  }
+  return finished;
+}
+
+Finished Story::Run(const RunTask& task) {
   session::Request request;
-  request.data_directory = Directory();
-  request.command = run->command;
-  request.diagnose = run->diagnose && run->places.size() == 1;
-  request.change = run->change;
+  request.data_directory = DirectoryOf(task.place);
+  request.command = task.command;
+  request.change = task.change;
+  if (!task.change.backup.from.empty()) {
+    request.change.backup.from = SharedMembers() / kSnapshot;
+    // A disk has these in the node's manifest.
+    request.change.options.name = "constell-f2332c74-control-plane000001";
+    request.change.options.peer_urls = {"http://127.0.0.1:23803"};
+  }
   Silent silent;
-  if (run->places.size() > 1) {
-    std::vector<session::Request> both(2, request);
-    std::vector<session::Outcome> outcomes;
-    auto compared = session::CompareSurvivors(both, silent, outcomes);
-    if (!compared) {
-      finished.status = Fail(compared.error());
-      return finished;
-    }
-    finished.comparison = *std::move(compared);
-    finished.comparison->survivors[0].label = "/dev/vdb";
-    finished.comparison->survivors[1].label = "/dev/vdc";
-    // The same survivor twice: the texts name it as the first one.
-    for (auto* texts : {&finished.comparison->warnings, &finished.comparison->reasons}) {
-      for (auto& text : *texts) Replace(text, request.data_directory, "/dev/vdb");
-    }
-    return finished;
-  }
-  if (model.work.kind == TaskKind::kLook) {
-    request.change.options.token = kToken;
-    request.change.options.token_is_random = true;
-  }
-  // All that this survivor's log has would be written anew, and the screens be about that.
-  auto& raise = request.change.options.bump_revision;
-  if (!raise) raise = 0;
+  Finished finished;
   finished.status = session::Run(request, silent, finished.outcome);
-  if (finished.outcome.plan) finished.outcome.plan->misleads_clients = false;
-  DressUp(finished.outcome);
+  DressUp(task.place, finished.outcome);
   return finished;
 }
 
 void Story::Work() {
   REQUIRE(task_);
   const Task task = *std::exchange(task_, std::nullopt);
-  Finished finished = failure_ ? Finished{} : Do(task);
-  if (failure_) finished.status = Fail(*std::exchange(failure_, std::nullopt));
+  const auto* const examine = std::get_if<ExamineTask>(&task);
+  Finished finished;
+  if (failure_ && examine != nullptr) {
+    Examined& examined = finished.examined.emplace_back();
+    examined.place = examine->places.front();
+    examined.status = Fail(*std::exchange(failure_, std::nullopt));
+  } else if (failure_) {
+    finished.status = Fail(*std::exchange(failure_, std::nullopt));
+  } else if (examine != nullptr) {
+    finished = Examine(*examine);
+    finished.has_unsealed = examine->secret && examine->secret->tpm;
+  } else if (const auto* const find = std::get_if<FindTask>(&task)) {
+    finished = Find(*find);
+  } else if (const auto* const run = std::get_if<RunTask>(&task)) {
+    finished = Run(*run);
+  }
   finished.pin_tries = std::exchange(pin_tries_, std::nullopt);
   Take(Hear(model, std::move(finished)));
 }
@@ -205,7 +241,6 @@ void Story::WorkHalf() {
 }
 
 void Story::Unlock(const std::string& secret) {
-  Press("enter");
   Type(secret);
   Press("enter");
   model.now += 1000;
@@ -214,11 +249,6 @@ void Story::Unlock(const std::string& secret) {
 
 namespace {
 
-void Confirm(Story& story) {
-  story.Type(story.model.plan.plan->fingerprint.substr(0, 4));
-  story.Press("enter");
-}
-
 Error WrongSecret() {
   return {ErrorKind::kCannotUnlock, "wrong-secret",
           "cannot unlock disk 618e513a-5339-405f-a065-722c785149f8: the secret opens none of its "
@@ -226,180 +256,154 @@ Error WrongSecret() {
           "check that the secret belongs to this cluster"};
 }
 
-std::vector<Scene> PlayAll() {
+class Recorder {
+ public:
+  void Keep(std::string name, const Story& story) {
+    scenes.push_back({std::move(name), Show(story.model)});
+  }
+  // Visits an overlay or a side path, and comes back.
+  void KeepBehind(const std::string& key, std::string name, Story& story) {
+    story.Press(key);
+    Keep(std::move(name), story);
+    story.Press("esc");
+  }
+
   std::vector<Scene> scenes;
-  const auto add = [&](std::string name, const std::function<void(Story&)>& play,
-                       const std::function<View(const Model&)>& show = Show) {
-    Story story;
-    play(story);
-    scenes.push_back({std::move(name), show(story.model)});
-  };
-  add("welcome", [](Story&) {});
-  add("disks", ToDisks);
-  add("disks-none", [](Story& s) {
-    ToDisks(s);
-    s.model.disks.resize(2);
-    s.model.marks.resize(2);
-  });
-  add("secret", [](Story& s) {
-    s.model.setup.tpm = true;
-    s.model.setup.credential = "/run/credentials/x";
-    ToSecret(s);
-  });
-  add("secret-typing", [](Story& s) {
-    ToSecret(s);
-    s.Press("enter");
-    s.Type("{\"key\":");
-  });
-  add("secret-wrong", [](Story& s) {
-    ToSecret(s);
-    s.Unlock(kSecret);
-    s.FailNext(WrongSecret());
-    s.Work();
-  });
-  add("secret-wrong-thrice", [](Story& s) {
-    ToSecret(s);
-    s.Press("enter");
-    for (int i = 0; i < 3; ++i) {
-      s.Unlock(kSecret);
-      s.FailNext(WrongSecret());
-      s.Work();
-    }
-  });
-  add("secret-tpm-empty", [](Story& s) {
-    s.model.setup.tpm = true;
-    ToSecret(s);
-    s.model.sealed = Fail(ErrorKind::kCannotUnlock, "no-tpm-blob",
-                          "no sealed secret was found; searched the TPM's "
-                          "NV index 0x01c5d7a1");
-  });
-  const auto to_pin = [](Story& s) {
-    s.model.setup.tpm = true;
-    ToSecret(s);
-    s.Press("enter");
-    s.AskForPin({30, 32});
-    s.FailNext({ErrorKind::kCannotUnlock, "tpm-pin-needed", "unseal the secret: a PIN", ""});
-    s.Work();
-  };
-  add("pin", to_pin);
-  add("pin-last-try", [&](Story& s) {
-    to_pin(s);
-    s.Type("1234");
-    s.Press("enter");
-    s.FailNext({ErrorKind::kCannotUnlock, "tpm-last-try",
-                "from the NV index 0x1c1d2e3: cannot unseal the secret: one more wrong PIN will "
-                "lock the TPM "
-                "(31 of 32 attempts used)",
-                "wait before you try again: the TPM allows one more attempt every 7200 s"});
-    s.Work();
-  });
-  add("secret-on-another-disk", [](Story& s) {
-    s.model.setup.appliance = true;
-    ToSecret(s);
-    s.model.disks.push_back(Other("/dev/vdd1", "vfat", "no LUKS2 header: vfat"));
-    s.Press("down");
-    s.Press("enter");
-  });
-  add("working", [](Story& s) {
-    ToSecret(s);
-    s.Unlock(kSecret);
-    s.WorkHalf();
-  });
-  add("compare", [](Story& s) {
-    ToDisks(s);
-    s.Press(" ");
-    s.Press("down");
-    s.Press(" ");
-    s.Press("enter");
-    s.Unlock(kSecret);
-    s.Work();
-  });
-  add("diagnosis", ToDiagnosis);
-  add("details", [](Story& s) {
-    ToDiagnosis(s);
-    s.Press("d");
-  });
-  const auto to_ways = [](Story& s) {
-    ToDiagnosis(s);
-    s.Press("down");
-    s.Press("enter");
-  };
-  add("ways", to_ways);
-  add("settings", [&](Story& s) {
-    to_ways(s);
-    s.Press("enter");
-  });
-  add("settings-restore", [&](Story& s) {
-    to_ways(s);
-    s.Press("down");
-    s.Press("down");
-    s.Press("enter");
-    s.Press("tab");
-    s.Press("ctrl-u");
-    s.Type("http://localhost:2380");
-  });
-  add("review", ToReview);
-  add("apply", [](Story& s) {
-    ToReview(s);
-    Confirm(s);
-    s.WorkHalf();
-  });
-  add("report", [](Story& s) {
-    ToReview(s);
-    Confirm(s);
-    s.Work();
-  });
-  add("report-appliance", [](Story& s) {
-    s.model.setup.appliance = true;
-    s.model.setup.report_path = "etcd-rescue-report";
-    ToReview(s);
-    s.model.disks.push_back(Other("/dev/vdd1", "vfat", "no LUKS2 header: vfat"));
-    Confirm(s);
-    s.Work();
-  });
-  add("report-failed", [](Story& s) {
-    ToReview(s);
-    Confirm(s);
-    s.FailNext({ErrorKind::kRolledBack, "apply-rolled-back",
-                "apply: write member/wal/0000000000000000-0000000000000000.wal: No space left on "
-                "device; all changes were rolled back",
-                "free some space, or specify another journal directory"});
-    s.Work();
-  });
-  add("report-undone", [](Story& s) {
-    ToReview(s);
-    Confirm(s);
-    s.Work();
-    s.Press("u");
-    s.Type("undo");
-    s.Press("enter");
-    s.Unlock(kSecret);
-    s.Work();
-  });
-  add("undo-review", [](Story& s) {
-    ToReview(s);
-    Confirm(s);
-    s.Work();
-    s.Press("u");
-  });
-  add("help", [](Story& s) {
-    ToReview(s);
-    s.Press("f1");
-  });
-  add("log", [](Story& s) {
-    ToSecret(s);
-    s.Unlock(kSecret);
-    s.WorkHalf();
-    s.Press("l");
-  });
-  add("quit", [](Story& s) {
-    ToDiagnosis(s);
-    s.Press("q");
-  });
-  add("watching", ToDiagnosis, [](const Model& m) { return ShowMirror(m, "ttyS0", false); });
-  add("take-over", ToDiagnosis, [](const Model& m) { return ShowMirror(m, "ttyS0", true); });
-  add("unclaimed", [](Story&) {}, [](const Model& m) { return ShowMirror(m, "", false); });
-  return scenes;
+};
+
+void PlayMainScene(Recorder& recorder) {
+  Story story;
+  ToDisks(story);
+  recorder.Keep("disks", story);
+  recorder.KeepBehind("f3", "details", story);
+  story.Press("enter");
+  story.Type(kSecret);
+  recorder.Keep("secret", story);
+  story.Unlock("");
+  story.WorkHalf();
+  recorder.Keep("working", story);
+  recorder.KeepBehind("f2", "log", story);
+  story.Work();
+  recorder.Keep("situation", story);
+  recorder.KeepBehind("f1", "help", story);
+  recorder.KeepBehind("ctrl-c", "menu", story);
+  recorder.scenes.push_back({"watching", ShowMirror(story.model, "ttyS0", false)});
+  recorder.scenes.push_back({"take-over", ShowMirror(story.model, "ttyS0", true)});
+  story.Choose("No,");
+  recorder.Keep("others-may-run", story);
+  story.Press("esc");
+  story.Choose("Other repairs");
+  recorder.Keep("options", story);
+  recorder.KeepBehind("enter", "settings", story);
+  story.Press("esc");
+  story.Choose("Yes:");
+  recorder.Keep("confirm", story);
+  Confirm(story);
+  story.Work();
+  recorder.Keep("done", story);
+  story.Choose("More");
+  recorder.Keep("more", story);
+  story.Choose("Start over");
+  story.Work();
+  story.Press("enter");
+  story.Unlock(kSecret);
+  story.Work();
+  recorder.Keep("situation-rescued", story);
+  story.Choose("Undo");
+  recorder.Keep("confirm-undo", story);
+  Confirm(story);
+  story.Work();
+  recorder.Keep("undone", story);
+}
+
+void PlaySeveralDisks(Recorder& recorder) {
+  Story two({"older", "newer"});
+  ToDisks(two);
+  recorder.Keep("disks-two", two);
+  two.Press("enter");
+  two.Unlock(kSecret);
+  two.Work();
+  recorder.Keep("situation-quorum", two);
+  two.Choose("Other repairs");
+  two.Choose("Work on /dev/vdb");
+  two.Press("enter");
+  recorder.Keep("confirm-older", two);
+
+  Story locked({"older", "newer"});
+  locked.locked = "/dev/vdc";
+  ToSituation(locked);
+  recorder.Keep("situation-locked", locked);
+
+  Story clusters({"newer", "full"});
+  ToSituation(clusters);
+  recorder.Keep("situation-clusters", clusters);
+}
+
+void PlayOtherRepairs(Recorder& recorder) {
+  Story full({"full"});
+  ToSituation(full);
+  recorder.Keep("situation-quota", full);
+  full.Press("enter");
+  recorder.Keep("confirm-quota", full);
+  Confirm(full);
+  full.FailNext({ErrorKind::kRolledBack, "apply-rolled-back",
+                 "apply: No space left on device; all changes were rolled back",
+                 "free some space; or specify another directory with --journal"});
+  full.Work();
+  recorder.Keep("failed", full);
+
+  Story emptied({"emptied", "backup"});
+  ToDisks(emptied);
+  recorder.Keep("disks-backup", emptied);
+  emptied.Press("enter");
+  emptied.Unlock(kSecret);
+  emptied.Work();
+  recorder.Keep("situation-emptied", emptied);
+  emptied.Press("enter");
+  recorder.Keep("backups", emptied);
+  emptied.Press("enter");
+  emptied.Work();
+  recorder.Keep("confirm-backup", emptied);
+
+  Story none({"backup"});
+  ToDisks(none);
+  recorder.Keep("disks-none", none);
+}
+
+void PlaySecrets(Recorder& recorder) {
+  Story story({"newer", "backup"});
+  story.model.setup.tpm = true;
+  story.model.setup.credential = "/run/credentials/x";
+  ToSecret(story);
+  recorder.Keep("secret-sources", story);
+  story.Unlock("MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=");
+  story.FailNext(WrongSecret());
+  story.Work();
+  recorder.Keep("secret-wrong", story);
+  story.Choose("Read a file");
+  recorder.Keep("secret-on-another-disk", story);
+  story.Press("esc");
+  story.Choose("Use the secret in");
+  story.AskForPin({30, 32});
+  story.FailNext({ErrorKind::kCannotUnlock, "tpm-pin-needed", "unseal the secret: a PIN", ""});
+  story.Work();
+  recorder.Keep("pin", story);
+  story.Press("esc");
+  story.Press("esc");
+  story.Choose("Seal a secret");
+  story.Unlock(kSecret);
+  recorder.Keep("seal-pin", story);
+  story.Unlock("4815");
+  story.Unlock("4815");
+  recorder.Keep("confirm-seal", story);
+}
+
+std::vector<Scene> PlayAll() {
+  Recorder recorder;
+  for (const auto play : {PlayMainScene, PlaySeveralDisks, PlayOtherRepairs, PlaySecrets}) {
+    play(recorder);
+  }
+  return std::move(recorder.scenes);
 }
 
 }  // namespace

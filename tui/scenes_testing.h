@@ -1,5 +1,5 @@
-// The wizard's states that tests look at, with the outcome of real runs on a real survivor and
-// disks made up around it. For tests only.
+// The wizard's states that tests look at. They come from real runs on the data of real members,
+// with disks made up around them. For tests only.
 #pragma once
 
 #include "rescue/base/base.h"
@@ -8,18 +8,23 @@
 
 namespace rescue::tui::testing {
 
-// An engine that runs the task at once, on a data directory, and dresses the outcome up as that of
-// a state disk.
+// A wizard whose tasks run at once, on data directories that it presents as state disks.
 class Story {
  public:
-  Story();
+  // Attaches a disk for each word, from /dev/vdb on: "newer" and "older" are members of one
+  // cluster, "full" is over its quota in another, "emptied" has no member/, and "backup" has a
+  // snapshot of the first cluster.
+  explicit Story(std::vector<std::string> attached = {"newer"});
 
   Model model;
 
-  // Keys as a person has them: "enter", "esc", "tab", "down", "f3" ..., or text that is typed.
+  void Begin();
+  // "enter", "esc", "tab", "down", "f3" and so on, or a single character.
   void Press(const std::string& key);
   void Type(std::string_view text);
-  // On the secret's screen: type it, end it, and let the pause pass.
+  // Moves down or up to the choice that begins with this text, and presses Enter.
+  void Choose(std::string_view label);
+  // On the Secret screen: types it, ends it, and lets the pause pass.
   void Unlock(const std::string& secret);
   // Runs what was started and lets the model hear of it.
   void Work();
@@ -29,20 +34,20 @@ class Story {
   void FailNext(Error error) { failure_ = std::move(error); }
   // The next task ends with the TPM wanting a PIN.
   void AskForPin(session::PinTries tries) { pin_tries_ = tries; }
+  const Task& task() const { return *task_; }
 
   std::vector<Effect> others;  // effects that are no tasks
   int started = 0;
-
-  static disk::FoundDisk Disk(const std::string& path, const std::string& uuid);
+  std::string locked;  // a disk that the secret does not unlock
 
  private:
   void Take(Effects effects);
-  Finished Do(const Task& task);
-  Finished Run(const Task& task);
-  void DressUp(session::Outcome& outcome) const;
+  Finished Find(const FindTask& task) const;
+  Finished Examine(const ExamineTask& task);
+  Finished Run(const RunTask& task);
+  std::string DirectoryOf(const Place& place);
 
-  std::string Directory();
-
+  std::vector<std::string> attached_;
   std::optional<rescue::testing::TemporaryDirectory> own_;  // once something is written
   std::optional<Task> task_;
   std::optional<Error> failure_;
@@ -53,7 +58,8 @@ struct Scene {
   std::string name;
   View view;
 };
-// Every screen, in the order of the way through; played once a process.
+// Every screen. They are played once in a process.
 const std::vector<Scene>& AllScenes();
+inline constexpr const char* kMainScenes[] = {"disks", "secret", "situation", "confirm", "done"};
 
 }  // namespace rescue::tui::testing

@@ -1,5 +1,4 @@
-// One set of small functions a screen; model.cc calls them by the model's screen. Private to this
-// room.
+// The screens, and what they share. Private to this library.
 #pragma once
 
 #include "rescue/base/base.h"
@@ -7,81 +6,109 @@
 
 namespace rescue::tui {
 
-struct ScreenFunctions {
-  View (*show)(const Model&) = nullptr;  // without the commands that every screen has
-  Effects (*choose)(Model&, std::size_t) = nullptr;
-  Effects (*mark)(Model&, std::size_t) = nullptr;
-  Effects (*fill)(Model&, std::size_t, std::string_view) = nullptr;
-  Effects (*act)(Model&, Action) = nullptr;  // commands of its own, continue and back
+using Handler = std::function<Effects(Model&)>;
+using Setter = std::function<void(Model&, std::string_view)>;
+
+// A view together with what its items do, so that a label and its action cannot drift apart.
+struct Page {
+  View view;
+  std::vector<Handler> on_choose;  // one for each choice
+  std::vector<Setter> on_fill;     // one for each field
+  Handler on_enter;                // in a secret or a confirmation, or without any item
+  Handler on_back;                 // if it is empty, Back leads to the screen before
+
+  void Add(Choice choice, Handler handler) {
+    view.choices.push_back(std::move(choice));
+    on_choose.push_back(std::move(handler));
+  }
+  void Add(Field field, Setter setter) {
+    view.fields.push_back(std::move(field));
+    on_fill.push_back(std::move(setter));
+  }
+  // The next item that is added has the focus at first. Otherwise the first one has it.
+  void FocusNext() { view.focus = view.items(); }
+  void Say(Line line) { view.body.push_back(std::move(line)); }
+  void Say(std::vector<Line> lines) { std::ranges::move(lines, std::back_inserter(view.body)); }
+  void Say(std::string text, Style style = Style::kPlain) { Say(Text(std::move(text), style)); }
 };
 
-extern const ScreenFunctions kWelcomeScreen;
-extern const ScreenFunctions kDisksScreen;
-extern const ScreenFunctions kSecretScreen;
-extern const ScreenFunctions kCompareScreen;
-extern const ScreenFunctions kDiagnosisScreen;
-extern const ScreenFunctions kWaysScreen;
-extern const ScreenFunctions kSettingsScreen;
-extern const ScreenFunctions kReviewScreen;
-extern const ScreenFunctions kApplyScreen;
-extern const ScreenFunctions kReportScreen;
-
+Page DisksPage(const Model& model);
+Page SecretPage(const Model& model);
+Page SituationPage(const Model& model);
+Page ConfirmPage(const Model& model);
+Page DonePage(const Model& model);
+Page OthersMayRunPage(const Model& model);
+Page OptionsPage(const Model& model);
+Page SettingsPage(const Model& model);
+Page BackupsPage(const Model& model);
+Page MorePage(const Model& model);
 // While a task runs, whatever the screen.
-View ShowWork(const Model& model);
-View ShowOverlay(const Model& model);
+Page WorkPage(const Model& model);
+// `below` is the page that the overlay covers.
+Page OverlayPage(const Model& model, const Page& below);
 
-// ---- what the screens share ----
+// ---- moving between screens (model.cc) ----
 
-// A view with title, step and the place where the screen was left.
-View Blank(const Model& model);
-void GoTo(Model& model, Screen screen);
+std::string_view Title(Screen screen);
+// A page with the title and the step of the current screen.
+Page Blank(const Model& model);
+// Shows a screen with its default focus. Back returns to the current one.
+Effects Open(Model& model, Screen screen);
+// The same, but Back leads through `history`.
+void Jump(Model& model, Screen screen, std::vector<Screen> history);
+Effects GoBack(Model& model);
 Effects Start(Model& model, TaskKind kind, std::string what, Task task);
-// Diagnosis of one place, with the recommended plan; comparison of several.
-Effects LookAt(Model& model, std::vector<Place> places, std::optional<SecretFrom> secret);
-// Takes the last apply back.
-Effects Undo(Model& model, std::optional<SecretFrom> secret);
+// The task has ended, and the operator did not go back meanwhile.
+Effects Arrive(Model& model, Finished finished);
+// Wipes every key, and begins with the disks again.
+Effects StartOver(Model& model);
+// Adds "Power off" in the rescue image, and "Quit" elsewhere. `then` is appended to the label.
+void AddLeave(const Model& model, Page& page, std::string_view then = {});
+Effects WipeKeys(Model& model);
+
+// ---- disks ----
+
+bool UsesDisks(const Model& model);
+std::vector<Place> MarkedPlaces(const Model& model);
+bool IsEncrypted(const Place& place);
+Effects Scan(Model& model);
+// `received` names the secret for the operator, and may be empty.
+Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::string received = {});
+// Disks that a secret can come from and a report can go to.
+std::vector<disk::FoundDisk> OtherDisks(const Model& model);
+// One line for each disk that may have etcd data and was not compared.
+std::vector<std::string> LeftOut(const Model& model);
+
+// ---- secrets ----
+
+Effects AskForSecret(Model& model, Purpose purpose);
 void WipeSecret(Model& model);
-// On the secret's screen: the first question, which is the passphrase itself where a disk has one.
-void AskForOpener(Model& model);
-// On the same screen: what comes now is the secret itself.
-void BeginSecret(Model& model);
-// A line of it has ended, and perhaps all of it.
+// Whether the text is JSON of which more lines are to come.
+bool LacksClosingBrace(std::string_view text);
+// A line of the secret has ended, and perhaps all of it.
 Effects EndSecretLine(Model& model);
 // From kPasteBegin to kPasteEnd.
 Effects PressInPaste(Model& model, const View& view, const Key& key);
 bool LooksLikeSecret(std::string_view text);
 // An address or a path: whoever pastes one sees it at once.
 bool IsSurelyNoSecret(std::string_view text);
-bool NeedsSecret(const Model& model);
-// Of the chosen disks: one has to be unlocked.
-bool IsEncrypted(const Model& model);
-// Disks where a secret can come from and a report can go.
-std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 std::string HiddenText(std::string_view value);
-std::vector<Line> ErrorLines(const Error& error);
-// Names the disk or directory right below the headline, where a long plan cannot push it off a
-// small screen.
-void AddTarget(const Model& model, View& view);
-// The settings as an alternative of the advice has them.
-void ChooseAlternative(Model& model, std::size_t alternative);
-// Plans and rehearses with the settings; an acceptance that is missing leads to them first.
-Effects MakePlan(Model& model);
 
-// The review screen, with nothing typed: for the plan, or for taking the last apply back.
-void GoToReview(Model& model, bool undo);
-// What an undo would take back of what was found; null where there is nothing, or etcd runs on it.
+// ---- repairs ----
+
+// Assesses the examined disks with the operator's preference, and shows the result.
+Effects ShowSituation(Model& model);
+// "recover cp-1 as a single-member cluster"
+std::string DescribeRepair(const Proposal& proposal);
+// Shows the Confirm screen: for model.proposal, for an undo, or for sealing.
+Effects AskToConfirm(Model& model, Purpose purpose);
+Effects Undo(Model& model, std::optional<SecretFrom> secret);
+// What an undo would roll back; null if there is nothing, or etcd runs on the data.
 const edit::JournalInfo* LastRescue(const Model& model);
-// Whether the rescue of this session can be taken back: not once etcd runs on what it wrote.
+// Whether the rescue that the wizard has applied can be undone.
 bool CanUndo(const Model& model);
-// The task has ended, and nobody went back meanwhile.
-Effects Arrive(Model& model, Finished finished);
-
-inline Line Text(std::string text, Style style = Style::kPlain) {
-  return {"", std::move(text), style};
-}
-inline Line Labelled(std::string label, std::string text, Style style = Style::kPlain) {
-  return {std::move(label), std::move(text), style, true};
-}
+// The verdict on whether the node boots from the disk; empty if its rules are not known.
+std::vector<Line> BootLines(const session::Outcome& outcome);
 
 template <typename... E>
 Effects With(E&&... effects) {

@@ -1,4 +1,4 @@
-// Secret: where from, and then the secret itself or its path.
+// The Secret screen: the secret or where to read it, and the PIN of a sealed secret.
 #include "rescue/disk/key_holders.h"
 #include "rescue/secret/node_keys.h"
 #include "tui/screens.h"
@@ -6,303 +6,272 @@
 namespace rescue::tui {
 namespace {
 
-// The encrypted disk that was chosen; null when it is not known any more.
-const disk::FoundDisk* EncryptedDisk(const Model& model) {
-  for (const disk::FoundDisk& disk : model.disks) {
-    const auto is_it = [&](const Place& place) {
-      return place.disk == disk.path && !place.luks_uuid.empty();
-    };
-    if (model.for_undo ? is_it(model.place) : std::ranges::any_of(model.places, is_it)) {
-      return &disk;
-    }
+std::vector<Place> PlacesToUnlock(const Model& model) {
+  if (model.purpose == Purpose::kUndo) return {model.chosen().place};
+  std::vector<Place> places = MarkedPlaces(model);
+  std::erase_if(places, [&](const Place& place) {
+    return !IsEncrypted(place) || model.unlocked.contains(place.luks_uuid);
+  });
+  return places;
+}
+
+// Returns the first disk to unlock if it is not Constellation's, and otherwise null.
+const disk::FoundDisk* OtherKindOfDisk(const Model& model) {
+  const std::vector<Place> places = PlacesToUnlock(model);
+  if (places.empty() || model.purpose == Purpose::kSeal) return nullptr;
+  const auto disk = std::ranges::find(model.disks, places.front().disk, &disk::FoundDisk::path);
+  const bool is_other = disk != model.disks.end() && !disk->has_state_token && disk->inside.header;
+  return is_other ? &*disk : nullptr;
+}
+
+bool IsMasterSecret(std::string_view text) {
+  const auto parsed = secret::ParseSecret(SecretBytes::CopyOf(AsBytes(text)));
+  return parsed && std::holds_alternative<secret::MasterSecret>(*parsed);
+}
+
+// Says what has arrived, without showing any of it or its length.
+std::string Acknowledgement(std::string_view text) {
+  return IsMasterSecret(text) ? "Master secret received" : "Input received";
+}
+
+// ---- what the answers do ----
+
+Effects AskFor(Model& model, SecretStep step) {
+  WipeSecret(model);
+  model.step = step;
+  model.notice.clear();
+  model.spots.erase(Screen::kSecret);
+  return {};
+}
+
+Effects UseSecret(Model& model, SecretFrom from, std::string received = {}) {
+  WipeSecret(model);
+  if (model.purpose == Purpose::kUndo) return Undo(model, std::move(from));
+  if (model.purpose == Purpose::kRescue) {
+    return ExamineMarked(model, std::move(from), std::move(received));
   }
-  return nullptr;
+  model.to_seal = std::move(from);
+  return AskFor(model, SecretStep::kNewPin);
 }
 
-bool IsConstellation(const disk::FoundDisk* disk) {
-  return disk == nullptr || disk->has_state_token || !disk->inside.header;
-}
-
-Choice Explained(std::string label, std::string detail) {
-  return {std::move(label), {Text(std::move(detail))}};
-}
-
-Choice DescribeTpm(const Model& model) {
-  Choice choice{"this machine's TPM"};
-  if (model.sealed && !*model.sealed) {
-    choice.selectable = false;
-    choice.details = {Text("not usable: " + model.sealed->error().message, Style::kDim)};
-    return choice;
-  }
-  const std::string place = model.sealed ? " in " + model.sealed->value() : "";
-  choice.details = {Text("found a sealed secret" + place +
-                         "; only this rescue image can unseal it, and a PIN may be required")};
-  return choice;
-}
-
-Choice DescribeTyping(const disk::FoundDisk* opened) {
-  std::string what =
-      "the content of constellation-mastersecret.json, or the key as a kms:// URI, hex or base64";
-  if (!IsConstellation(opened)) {
-    what = secret::IsTalosVolume(opened->partition)
-               ? "the machine's UUID as shown by its hypervisor, or the passphrase from the Talos "
-                 "configuration"
-               : "the disk's passphrase";
-  }
-  Choice typed = Explained("type or paste it", "input is hidden; enter " + what);
-  typed.takes_secret = true;
-  return typed;
-}
-
-// What can be chosen, in its order.
-struct Source {
-  enum class Kind { kNothing, kFile, kTpm, kTyped, kOtherDisk };
-  Kind kind = Kind::kTyped;
-  Choice choice;
-  std::string file = {};
-  std::optional<disk::FoundDisk> disk = {};
-};
-
-std::vector<Source> Sources(const Model& model) {
-  using enum Source::Kind;
-  std::vector<Source> sources;
-  const disk::FoundDisk* const opened = EncryptedDisk(model);
-  if (!IsConstellation(opened) &&
-      (secret::IsTalosVolume(opened->partition) || disk::HasTpmToken(*opened->inside.header))) {
-    sources.push_back({kNothing, Explained("keys available on this machine or on the disk",
-                                           "the wizard tries the TPM, the machine's UUID and any "
-                                           "unencrypted Talos configuration")});
-  }
-  if (const std::string& file = model.setup.secret_file; !file.empty()) {
-    sources.push_back(
-        {kFile,
-         Explained("the file " + file, "this file was specified when the wizard was started"),
-         file});
-  }
-  if (const std::string& file = model.setup.credential; !file.empty()) {
-    sources.push_back({kFile,
-                       Explained("the credential etcd-rescue.master-secret",
-                                 "this credential was passed to the machine at startup"),
-                       file});
-  }
-  const bool sealed = !model.sealed || model.sealed->has_value();
-  if (model.setup.tpm && sealed) sources.push_back({kTpm, DescribeTpm(model)});
-  sources.push_back({kTyped, DescribeTyping(opened)});
-  for (const auto& disk : OtherDisks(model)) {
-    const std::string detail =
-        "file system: " + disk.content + "; the disk is mounted to read the file";
-    sources.push_back({kOtherDisk, Explained("a file on " + disk.path, detail), "", disk});
-  }
-  // Said, so that nobody looks for it.
-  if (model.setup.tpm && !sealed) sources.push_back({kTpm, DescribeTpm(model)});
-  return sources;
-}
-
-std::string PlacesText(const Model& model) {
-  if (model.for_undo) return model.place.Name();
-  std::string text;
-  for (const auto& place : model.places) text += (text.empty() ? "" : ", ") + place.Name();
-  return text;
-}
-
-// What is typed into it is never shown.
-void AddHiddenField(std::string label, View& view) {
-  view.question = label + " (input is hidden)";
-  view.fields = {{.label = std::move(label), .kind = Field::Kind::kSecret}};
-  view.focus = 0;
-}
-
-void AskForSecret(const disk::FoundDisk* disk, View& view) {
-  view.body.push_back(Text(""));
-  const bool own_words = !IsConstellation(disk) && !secret::IsTalosVolume(disk->partition);
-  view.body.push_back(Text(
-      own_words
-          ? "Type the disk's passphrase and press Enter. Your input is hidden, including its "
-            "length. Press Ctrl-U to clear the input, or Esc to read the passphrase from a file."
-          : "Type or paste the secret and press Enter. Your input is hidden, including its length. "
-            "The secret may have several lines. Press Ctrl-U to clear it."));
-  AddHiddenField(own_words ? "Passphrase" : "Secret", view);
-}
-
-void AskForPath(const Model& model, View& view) {
-  const std::string note =
-      fmt::format("location of the secret file on {}", model.secret_disk->path);
-  view.fields = {{.label = "path", .value = model.secret_path, .note = note}};
-  view.choices = {{"Read the file and unlock the disk"}};
-}
-
-void AskForPin(const Model& model, View& view) {
-  if (model.pin_tries) {
-    view.body.push_back(
-        Labelled("attempts", fmt::format("{} of {} left before the TPM locks",
-                                         model.pin_tries->left, model.pin_tries->allowed)));
-  }
-  view.body.push_back(Text(""));
-  view.body.push_back(
-      Text("The secret in the TPM is protected by a PIN. Type the PIN and press Enter. Your input "
-           "is hidden, including its length. Press Ctrl-U to clear it."));
-  AddHiddenField("PIN", view);
-}
-
-View ShowSecret(const Model& model) {
-  View view = Blank(model);
-  const std::string what = model.for_undo ? "Unlock the disk again to undo the rescue."
-                                          : "How do you want to unlock the disk?";
-  view.body = {Text(what, Style::kStrong), Labelled("disk", PlacesText(model))};
-  if (const disk::FoundDisk* disk = EncryptedDisk(model); !IsConstellation(disk)) {
-    const auto known = disk::CheckKeysAreKnown(*disk, *disk->inside.header);
-    if (!known) std::ranges::move(ErrorLines(known.error()), std::back_inserter(view.body));
-  }
-  if (model.for_undo) {
-    view.body.push_back(Text("The disk key was wiped from memory when the rescue finished."));
-  }
-  if (model.tries > 0) {
-    view.body.push_back(Labelled("attempt", fmt::format("{} of 3", model.tries + 1), Style::kWarn));
-  }
-  view.question = "Number";
-  switch (model.step) {
-    case SecretStep::kSource:
-      for (const auto& source : Sources(model)) view.choices.push_back(source.choice);
-      break;
-    case SecretStep::kTyping:
-      AskForSecret(EncryptedDisk(model), view);
-      break;
-    case SecretStep::kPath:
-      AskForPath(model, view);
-      break;
-    case SecretStep::kPin:
-      AskForPin(model, view);
-      break;
-  }
-  // A secret is pasted before anything was chosen, too.
-  view.takes_secret = model.step != SecretStep::kPath;
-  view.commands = {{Action::kContinue, 0, 0, "Continue"}, {Action::kBack, 'b', 0, "Back"}};
-  return view;
-}
-
-Effects Unlock(Model& model, SecretFrom from) {
-  return model.for_undo ? Undo(model, std::move(from))
-                        : LookAt(model, model.places, std::move(from));
-}
-
-SecretFrom FromFile(const std::string& path, const std::optional<disk::FoundDisk>& disk) {
+Effects UseFile(Model& model, const std::string& path, const std::optional<disk::FoundDisk>& disk) {
   SecretFrom from;
   from.file = path;
   from.disk = disk;
-  return from;
+  return UseSecret(model, std::move(from));
 }
 
-SecretFrom FromTpm(SecretBytes pin, bool spend_last_try) {
+Effects UseTpm(Model& model, SecretBytes pin) {
   SecretFrom from;
   from.tpm = true;
+  from.spend_last_try = !pin.empty() && model.spend_last_try;
   from.pin = std::move(pin);
-  from.spend_last_try = spend_last_try;
-  return from;
+  return UseSecret(model, std::move(from));
 }
 
-Effects ChooseSource(Model& model, std::size_t choice) {
-  if (model.step == SecretStep::kPath) {
-    return Unlock(model, FromFile(model.secret_path, model.secret_disk));
-  }
-  const Source source = Sources(model)[choice];
-  model.notice.clear();
-  switch (source.kind) {
-    case Source::Kind::kNothing:
-      return Unlock(model, SecretFrom());
-    case Source::Kind::kTyped:
-      BeginSecret(model);
-      return {};
-    case Source::Kind::kOtherDisk:
-      model.step = SecretStep::kPath;
-      model.secret_disk = source.disk;
-      if (model.secret_path.empty() && IsConstellation(EncryptedDisk(model))) {
-        model.secret_path = "constellation-mastersecret.json";
-      }
-      model.spots[Screen::kSecret].focus = 0;
-      return {};
-    case Source::Kind::kTpm:
-      model.spend_last_try = false;
-      return Unlock(model, FromTpm(SecretBytes(), false));
-    case Source::Kind::kFile:
-      break;
-  }
-  return Unlock(model, FromFile(source.file, std::nullopt));
-}
-
-Effects FillPath(Model& model, std::size_t, std::string_view value) {
-  if (model.step == SecretStep::kPath) model.secret_path = std::string(value);
+Effects Complain(Model& model, std::string text) {
+  WipeSecret(model);
+  model.notice = {Text(std::move(text), Style::kWarn)};
   return {};
 }
 
-Effects ContinueFromSecret(Model& model) {
-  if (model.step == SecretStep::kSource || model.step == SecretStep::kPath) {
-    return ChooseSource(model, 0);
-  }
-  if (model.secret.empty()) return {};
-  const bool is_pin = model.step == SecretStep::kPin;
-  if (is_pin) {
-    model.secret.Shorten(model.secret.text().find_last_not_of('\n') + 1);
-    if (model.secret.text().contains('\n')) {
-      WipeSecret(model);
-      model.notice = {Text("A PIN must be a single line. No attempt was used.", Style::kWarn)};
-      return {};
-    }
-  }
-  SecretBytes typed = model.secret.Take();
-  WipeSecret(model);
-  if (is_pin) return Unlock(model, FromTpm(std::move(typed), model.spend_last_try));
+Effects TakeTypedSecret(Model& model) {
+  if (model.secret.empty()) return Complain(model, "Nothing has been typed yet.");
+  const std::string received = Acknowledgement(model.secret.text());
+  model.may_lack_salt = OtherKindOfDisk(model) == nullptr && !IsMasterSecret(model.secret.text());
   SecretFrom from;
-  from.typed = std::move(typed);
-  return Unlock(model, std::move(from));
+  from.typed = model.secret.Take();
+  return UseSecret(model, std::move(from), received);
+}
+
+Effects TakePin(Model& model) {
+  model.secret.Shorten(model.secret.text().find_last_not_of('\n') + 1);
+  if (model.secret.text().contains('\n')) {
+    return Complain(model, "A PIN must be a single line. No attempt was used.");
+  }
+  if (model.secret.empty()) {
+    const bool is_optional = model.step == SecretStep::kNewPin && model.setup.secure_boot;
+    if (!is_optional) return Complain(model, "Nothing has been typed yet.");
+    model.new_pin = {};
+    return AskToConfirm(model, Purpose::kSeal);
+  }
+  SecretBytes pin = model.secret.Take();
+  if (model.step == SecretStep::kPin) return UseTpm(model, std::move(pin));
+  if (model.step == SecretStep::kNewPin) {
+    model.new_pin = std::move(pin);
+    return AskFor(model, SecretStep::kRepeatPin);
+  }
+  (void)AskFor(model, SecretStep::kNewPin);
+  if (!Equal(std::as_const(pin).Reveal(), std::as_const(model.new_pin).Reveal())) {
+    return Complain(model, "The two PINs do not match. Choose the PIN again.");
+  }
+  return AskToConfirm(model, Purpose::kSeal);
 }
 
 Effects BackFromSecret(Model& model) {
+  if (model.step != SecretStep::kSecret) return AskFor(model, SecretStep::kSecret);
   WipeSecret(model);
-  if (model.step != SecretStep::kSource) {
-    model.step = SecretStep::kSource;
-    model.notice.clear();
-    return {};
-  }
-  if (model.for_undo) {
-    GoTo(model, model.applied || model.undone ? Screen::kReport : Screen::kDiagnosis);
-    model.for_undo = false;
-    return {};
-  }
-  GoTo(model, Screen::kDisks);
-  return With(ForgetKeys{});
+  return GoBack(model);
 }
 
-Effects ActOnSecret(Model& model, Action action) {
-  if (action == Action::kContinue) return ContinueFromSecret(model);
-  if (action == Action::kBack) return BackFromSecret(model);
-  return {};
+// ---- the questions ----
+
+void AddHiddenField(const Model& model, std::string label, Page& page) {
+  Field field{.label = std::move(label), .kind = Field::Kind::kSecret};
+  if (model.shows_secret && !model.pasting) {
+    constexpr std::size_t kShown = 100;  // more than a field has room for
+    const std::string_view text = model.secret.text();
+    field.value = text.substr(text.size() - std::min(text.size(), kShown));
+    std::ranges::replace_if(field.value, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+  }
+  field.note = model.shows_secret ? "Ctrl-U clears the input" : "input is hidden; Ctrl-U clears it";
+  page.Add(std::move(field), nullptr);
+  page.view.takes_secret = true;
+  page.view.commands = {{Action::kShowInput, model.shows_secret ? "Hide input" : "Show input"}};
+}
+
+// A source that the machine was set up with is the default.
+void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
+  const auto add_default = [&](std::string label, Handler handler) {
+    if (page.view.focus < 0) page.FocusNext();
+    page.Add(Choice{std::move(label)}, std::move(handler));
+  };
+  if (other_kind != nullptr && (secret::IsTalosVolume(other_kind->partition) ||
+                                disk::HasTpmToken(*other_kind->inside.header))) {
+    add_default("Try the keys that are on this machine or on the disk",
+                [](Model& m) { return UseSecret(m, SecretFrom()); });
+  }
+  if (const std::string& file = model.setup.secret_file; !file.empty()) {
+    add_default("Read the file " + file, [file](Model& m) { return UseFile(m, file, {}); });
+  }
+  if (const std::string& file = model.setup.credential; !file.empty()) {
+    add_default("Use the secret that this machine was started with",
+                [file](Model& m) { return UseFile(m, file, {}); });
+  }
+  const bool is_sealed = model.sealed && model.sealed->has_value();
+  if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
+    add_default("Use the secret in this machine's TPM", [](Model& m) {
+      m.spend_last_try = false;
+      return UseTpm(m, SecretBytes());
+    });
+  }
+  for (const disk::FoundDisk& disk : OtherDisks(model)) {
+    const std::string usual = other_kind == nullptr ? "constellation-mastersecret.json" : "";
+    page.Add(Choice{"Read a file on " + disk.path}, [disk, usual](Model& m) {
+      m.secret_disk = disk;
+      if (m.secret_path.empty()) m.secret_path = usual;
+      return AskFor(m, SecretStep::kPath);
+    });
+  }
+  const bool has_open_disk = PlacesToUnlock(model).size() < MarkedPlaces(model).size();
+  if (model.purpose == Purpose::kRescue && has_open_disk) {
+    page.Add(Choice{"Continue without the locked disks"},
+             [](Model& m) { return ExamineMarked(m, std::nullopt); });
+  }
+  if (is_sealed && model.is_tpm_spent) {
+    page.Add(
+        Choice{.label = "The TPM releases its secret again after a reboot", .selectable = false},
+        nullptr);
+  }
+}
+
+void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
+  std::vector<std::string> names;
+  for (const Place& place : PlacesToUnlock(model)) names.push_back(place.Name());
+  if (model.purpose == Purpose::kSeal) {
+    page.Say("A secret that is sealed to this machine's TPM unlocks the disks in a later rescue.");
+  } else if (model.purpose == Purpose::kUndo) {
+    page.Say("The disk key was wiped from memory when the rescue finished. Undo needs it again.");
+  } else {
+    page.Say(
+        fmt::format("{} {} encrypted.", fmt::join(names, ", "), names.size() > 1 ? "are" : "is"));
+  }
+  if (other_kind == nullptr) {
+    page.Say(
+        "Paste or type the content of constellation-mastersecret.json. The key of a single "
+        "disk works too, in hex or base64.");
+    return;
+  }
+  if (secret::IsTalosVolume(other_kind->partition)) {
+    page.Say(
+        "Enter the machine's UUID as its hypervisor shows it, or the passphrase from the Talos "
+        "configuration.");
+  }
+  const auto known = disk::CheckKeysAreKnown(*other_kind, *other_kind->inside.header);
+  if (!known) page.Say(ErrorLines(known.error()));
+}
+
+void AskForTheSecret(const Model& model, Page& page) {
+  const disk::FoundDisk* const other_kind = OtherKindOfDisk(model);
+  SayWhySecretIsNeeded(model, other_kind, page);
+  const bool is_passphrase = other_kind != nullptr && !secret::IsTalosVolume(other_kind->partition);
+  page.view.question = is_passphrase ? "What is the disk's passphrase?" : "What is the secret?";
+  if (model.tries > 0) page.view.question += fmt::format(" (attempt {} of 3)", model.tries + 1);
+  AddHiddenField(model, is_passphrase ? "Passphrase" : "Secret", page);
+  AddSources(model, other_kind, page);
+  page.on_enter = TakeTypedSecret;
+  const std::string_view text = model.secret.text();
+  if (text.empty() || model.pasting) return;
+  page.view.notice.push_back(
+      LacksClosingBrace(text) ? Text("Input received, but not the closing brace yet.", Style::kWarn)
+                              : Text(Acknowledgement(text) + ". Press Enter.", Style::kGood));
+}
+
+void AskForPath(const Model& model, Page& page) {
+  page.view.question = fmt::format("Where is the secret file on {}?", model.secret_disk->path);
+  page.Add(Field{.label = "Path", .value = model.secret_path},
+           [](Model& m, std::string_view value) { m.secret_path = value; });
+  page.Add(Choice{"Read the file"},
+           [](Model& m) { return UseFile(m, m.secret_path, m.secret_disk); });
+}
+
+void AskForPin(const Model& model, Page& page) {
+  if (model.step == SecretStep::kPin) {
+    page.Say("The secret in the TPM is protected by a PIN.");
+    if (model.pin_tries) {
+      page.Say(fmt::format("{} of {} attempts are left before the TPM locks.",
+                           model.pin_tries->left, model.pin_tries->allowed));
+    }
+    page.view.question = "What is the PIN?";
+  } else {
+    page.Say(model.setup.secure_boot
+                 ? "Secure Boot is on, so you may leave the PIN empty. Without a PIN, the sealed "
+                   "secret cannot be used to restore a backup."
+                 : "Secure Boot is off, so the secret needs a PIN. Otherwise anyone who boots "
+                   "another system on this machine could read it.");
+    page.view.question =
+        model.step == SecretStep::kNewPin ? "Which PIN shall protect it?" : "Repeat the PIN.";
+  }
+  AddHiddenField(model, "PIN", page);
+  page.on_enter = TakePin;
 }
 
 }  // namespace
 
-void AskForOpener(Model& model) {
-  model.step = SecretStep::kSource;
-  const bool is_typed = Sources(model).front().kind == Source::Kind::kTyped;
-  if (is_typed && !IsConstellation(EncryptedDisk(model))) BeginSecret(model);
-}
-
-void BeginSecret(Model& model) {
-  if (model.step != SecretStep::kSource) return;
-  model.step = SecretStep::kTyping;
-  model.notice.clear();
-  WipeSecret(model);
-}
-
-const ScreenFunctions kSecretScreen = {ShowSecret, ChooseSource, nullptr, FillPath, ActOnSecret};
-
-std::vector<disk::FoundDisk> OtherDisks(const Model& model) {
-  std::vector<disk::FoundDisk> disks;
-  // On a machine that lives, files are named by their paths.
-  if (!model.setup.appliance) return disks;
-  for (const auto& disk : model.disks) {
-    if (session::CanHoldFiles(disk)) disks.push_back(disk);
+Page SecretPage(const Model& model) {
+  Page page = Blank(model);
+  if (model.step == SecretStep::kSecret) {
+    AskForTheSecret(model, page);
+  } else if (model.step == SecretStep::kPath) {
+    AskForPath(model, page);
+  } else {
+    AskForPin(model, page);
   }
-  return disks;
+  page.on_back = BackFromSecret;
+  return page;
+}
+
+Effects AskForSecret(Model& model, Purpose purpose) {
+  model.purpose = purpose;
+  model.tries = 0;
+  (void)Open(model, Screen::kSecret);
+  return AskFor(model, SecretStep::kSecret);
+}
+
+bool LacksClosingBrace(std::string_view text) {
+  // A passphrase may have a brace too, but does not begin like JSON.
+  return text.contains('"') ? std::ranges::count(text, '{') > std::ranges::count(text, '}')
+                            : Trimmed(text) == "{";
 }
 
 }  // namespace rescue::tui

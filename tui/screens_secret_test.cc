@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "tui/scenes_testing.h"
+#include "tui/steps_testing.h"
 
 namespace rescue::tui {
 namespace {
@@ -9,15 +9,13 @@ using testing::Story;
 
 // The screen that asks for the secret of another node's disk.
 View AskAbout(Story& story, const std::string& partition, const std::string& token) {
-  story.Press("enter");
-  story.Work();
+  testing::ToDisks(story);
   for (disk::FoundDisk& disk : story.model.disks) {
     disk.has_state_token = false;
     disk.partition = partition;
     disk.inside.header.emplace();
     if (!token.empty()) disk.inside.header->tokens = {{0, token, {}, std::nullopt}};
   }
-  story.Press(" ");
   story.Press("enter");
   REQUIRE(story.model.screen == Screen::kSecret);
   return Show(story.model);
@@ -28,14 +26,10 @@ TEST_CASE("ADiskIsAskedForWhatOpensIt") {
   const View passphrase = AskAbout(ubuntu, "", "");
   REQUIRE(passphrase.fields.size() == 1);
   CHECK(passphrase.fields[0].label == "Passphrase");
-  ubuntu.Press("esc");
-  const View ways = Show(ubuntu.model);
-  REQUIRE(ways.choices.size() == 1);
-  CHECK(ways.choices[0].details[0].text.contains("the disk's passphrase"));
+  CHECK(passphrase.choices.empty());
   Story talos;
-  const View machine = AskAbout(talos, "EPHEMERAL", "");
-  REQUIRE(machine.choices.size() == 2);
-  CHECK(machine.choices[1].details[0].text.contains("the machine's UUID"));
+  CHECK(AskAbout(talos, "EPHEMERAL", "").choices.size() == 1);
+  CHECK(testing::Says(talos.model, "the machine's UUID"));
 }
 
 TEST_CASE("NothingIsTypedWhereTheMachineMayOpenTheDisk") {

@@ -7,7 +7,8 @@
 
 namespace rescue::tui::testing {
 
-constexpr const char* kSecret = "{\"key\":\"a2V5\",\"salt\":\"c2FsdA==\"}";
+constexpr const char* kSecret = R"({"key":"MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=",)"
+                                R"("salt":"ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA="})";
 
 inline std::string TextOf(const View& view) {
   std::string text;
@@ -16,7 +17,10 @@ inline std::string TextOf(const View& view) {
   };
   add(view.body);
   add(view.notice);
-  for (const auto& field : view.fields) text += field.label + field.value + field.error + "\n";
+  text += view.question + "\n";
+  for (const auto& field : view.fields) {
+    text += field.label + field.value + field.note + field.error + "\n";
+  }
   for (const auto& choice : view.choices) {
     text += choice.label + "\n";
     add(choice.details);
@@ -25,43 +29,52 @@ inline std::string TextOf(const View& view) {
 }
 
 inline bool Says(const Model& model, std::string_view words) {
-  return TextOf(Show(model)).find(words) != std::string::npos;
+  return TextOf(Show(model)).contains(words);
+}
+
+inline std::string FocusedChoice(const Model& model) {
+  const View view = Show(model);
+  return view.focused_choice() ? view.choices[*view.focused_choice()].label : "";
 }
 
 inline void ToDisks(Story& story) {
-  story.Press("enter");
+  story.Begin();
   story.Work();
 }
 
 inline void ToSecret(Story& story) {
   ToDisks(story);
-  story.Press(" ");
   story.Press("enter");
 }
 
-inline void ToDiagnosis(Story& story) {
+inline void ToSituation(Story& story) {
   ToSecret(story);
   story.Unlock(kSecret);
   story.Work();
+  REQUIRE(story.model.screen == Screen::kSituation);
 }
 
 inline void ToSettings(Story& story) {
-  ToDiagnosis(story);
-  story.Press("down");
-  story.Press("enter");
-  REQUIRE(story.model.screen == Screen::kWays);
+  ToSituation(story);
+  story.Choose("Other repairs");
   story.Press("enter");
   REQUIRE(story.model.screen == Screen::kSettings);
 }
 
-inline void Continue(Story& story) {
-  while (Show(story.model).focus + 1 < Show(story.model).items()) story.Press("tab");
+inline void ToConfirm(Story& story) {
+  ToSituation(story);
+  story.Press("enter");
+  REQUIRE(story.model.screen == Screen::kConfirm);
+}
+
+inline void Confirm(Story& story) {
+  story.Type(Show(story.model).fields.at(0).words.front());
   story.Press("enter");
 }
 
-inline void ToReview(Story& story) {
-  ToDiagnosis(story);
-  story.Press("enter");
+inline void ToDone(Story& story) {
+  ToConfirm(story);
+  Confirm(story);
   story.Work();
 }
 

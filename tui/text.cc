@@ -126,18 +126,6 @@ std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t
   return rows;
 }
 
-std::vector<Line> FromAnswer(const std::vector<report::AnswerLine>& answer) {
-  std::vector<Line> lines;
-  Style style = Style::kPlain;
-  for (const auto& part : answer) {
-    // An answer shows a disk that is not safe to boot under the label WARNING.
-    if (!part.label.empty()) style = StyleOf(part.label, /*is_safe_to_boot=*/true);
-    const bool first = lines.empty();
-    lines.push_back({part.label, part.text, first ? Style::kStrong : style, !first, part.to_type});
-  }
-  return lines;
-}
-
 std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot) {
   constexpr std::size_t kWidth = report::kLabelWidth + 1;
   std::vector<Line> result;
@@ -153,7 +141,7 @@ std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe
     std::string text = line.substr(kWidth);
     // What continues a warning is part of it.
     if (!label.empty()) style = StyleOf(label, is_safe_to_boot);
-    result.push_back({std::move(label), std::move(text), style, true});
+    result.push_back(Labelled(std::move(label), std::move(text), style));
   }
   return result;
 }
@@ -172,21 +160,24 @@ void Cells::MakeAscii() {
 }
 
 Look LookOf(Style style, bool colours) {
-  static constexpr Look kLooks[] = {{},                                                // kPlain
-                                    {.bold = true},                                    // kStrong
-                                    {.front = Colour::kCyan},                          // kLabel
-                                    {},                                                // kDim
-                                    {.bold = true, .front = Colour::kGreen},           // kGood
-                                    {.bold = true, .front = Colour::kYellow},          // kWarn
-                                    {.bold = true, .front = Colour::kRed},             // kBad
-                                    {.front = Colour::kWhite, .back = Colour::kBlue},  // kBar
-                                    {.reverse = true},                                 // kFocus
-                                    {.underline = true},                               // kField
-                                    {}};                                               // kRule
+  static constexpr Look kLooks[] = {
+      {},                                                              // kPlain
+      {.bold = true},                                                  // kStrong
+      {.front = Colour::kCyan},                                        // kLabel
+      {},                                                              // kDim
+      {.bold = true, .front = Colour::kGreen},                         // kGood
+      {.bold = true, .front = Colour::kYellow},                        // kWarn
+      {.bold = true, .front = Colour::kRed},                           // kBad
+      {.bold = true, .front = Colour::kWhite, .back = Colour::kBlue},  // kBar
+      {.reverse = true},                                               // kFocus
+      {},                                                              // kField
+      {},                                                              // kRule
+      {.bold = true, .front = Colour::kCyan},                          // kCommand
+      {.back = Colour::kBlue}};                                        // kBackdrop
   static_assert(std::size(kLooks) == CountOf<Style>());
   Look look = kLooks[static_cast<std::size_t>(style)];
   if (colours) return look;
-  look.reverse = look.reverse || look.back != Colour::kDefault;
+  look.reverse = look.reverse || style == Style::kBar;
   look.front = look.back = Colour::kDefault;
   return look;
 }

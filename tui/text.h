@@ -4,7 +4,6 @@
 
 #include "rescue/base/base.h"
 #include "rescue/base/text_encoding.h"
-#include "rescue/report/answer.h"
 
 namespace rescue::tui {
 
@@ -21,6 +20,8 @@ enum class Style : std::uint8_t {
   kFocus,  // what Enter acts on
   kField,  // where text can be typed
   kRule,
+  kCommand,   // to be typed elsewhere; never broken like a sentence
+  kBackdrop,  // around the box
 };
 
 inline constexpr int kLabelColumn = 13;  // a report's labels and a blank
@@ -30,9 +31,15 @@ struct Line {
   std::string label;
   std::string text;
   Style style = Style::kPlain;
-  bool labelled = false;  // continues below a label, or has one
-  bool to_type = false;   // a command: never broken
+  int column = 0;  // where the text begins
 };
+
+inline Line Text(std::string text, Style style = Style::kPlain) {
+  return {"", std::move(text), style};
+}
+inline Line Labelled(std::string label, std::string text, Style style = Style::kPlain) {
+  return {std::move(label), std::move(text), style, kLabelColumn};
+}
 
 // UTF-8 to cells. Control characters, broken sequences and whatever a terminal might show in no
 // cell or in two become '?': text comes from disks, too.
@@ -50,8 +57,6 @@ std::vector<std::u32string> Wrap(std::u32string_view text, std::size_t width);
 // with a backslash.
 std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width);
 
-// The short answer, with its first line standing out.
-std::vector<Line> FromAnswer(const std::vector<report::AnswerLine>& answer);
 // The lines of a report: label, padding, text. Their style follows the label.
 std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot = false);
 

@@ -9,17 +9,16 @@ using testing::kSecret;
 using testing::Says;
 using testing::Story;
 using testing::TextOf;
-using testing::ToReview;
+using testing::ToConfirm;
+using testing::ToDisks;
 using testing::ToSecret;
 using testing::ToSettings;
 
 TEST_CASE("ThreeWrongSecretsLeadBackToTheDisks") {
   Story story;
   ToSecret(story);
-  story.Press("enter");
   for (int i = 0; i < 3; ++i) {
     CHECK(story.model.screen == Screen::kSecret);
-    story.model.step = SecretStep::kSource;
     story.Unlock(kSecret);
     story.FailNext({ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no", "try again"});
     story.Work();
@@ -34,7 +33,6 @@ TEST_CASE("ThreeWrongSecretsLeadBackToTheDisks") {
 
 TEST_CASE("AWrongPassphraseIsNoMatterForTheCommandLine") {
   Story story;
-  story.model.setup.appliance = true;
   ToSecret(story);
   story.Unlock(kSecret);
   Error wrong(ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no",
@@ -42,22 +40,47 @@ TEST_CASE("AWrongPassphraseIsNoMatterForTheCommandLine") {
   wrong.steps = {{.sentence = "provide the disk's passphrase"}};
   story.FailNext(wrong);
   story.Work();
-  CHECK(Says(story.model, "what next: provide the disk's passphrase"));
+  CHECK(Says(story.model, "Provide the disk's passphrase"));
   CHECK_FALSE(Says(story.model, "--passphrase-file"));
   CHECK(Says(story.model, "US keyboard"));
 }
 
-TEST_CASE("NothingOfASecretIsInAnyView") {
+TEST_CASE("NothingOfASecretIsInAnyViewUnlessTheOperatorAsks") {
   Story story;
   ToSecret(story);
-  story.Press("enter");
-  const std::string empty = TextOf(Show(story.model));
-  story.Type("{\"key\":\"VerySecretIndeed\"");
-  // Not even that there is one, or how long it is.
-  CHECK(TextOf(Show(story.model)) == empty);
+  story.Type("{\"");
+  const std::string begun = TextOf(Show(story.model));
+  story.Type("key\":\"VerySecretIndeed\"");
+  // Not even how long it is.
+  CHECK(TextOf(Show(story.model)) == begun);
   CHECK(Show(story.model).fields.front().value.empty());
+  story.Press("f4");
+  CHECK(Says(story.model, "VerySecretIndeed"));
   story.Press("esc");
   CHECK(story.model.secret.empty());
+  story.Press("enter");
+  story.Type("again");
+  CHECK(Show(story.model).fields.front().value.empty());
+}
+
+TEST_CASE("TheScreenSaysWhatHasArrived") {
+  Story story;
+  ToSecret(story);
+  const std::string_view secret = kSecret;
+  story.Type(secret.substr(0, secret.size() - 1));
+  CHECK(Says(story.model, "not the closing brace"));
+  story.Type("}");
+  CHECK(Says(story.model, "Master secret received"));
+  CHECK_FALSE(Says(story.model, "closing brace"));
+}
+
+TEST_CASE("AKeyWithoutItsSaltIsPointedOut") {
+  Story story;
+  ToSecret(story);
+  story.Unlock("MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=");
+  story.FailNext({ErrorKind::kCannotUnlock, "wrong-secret", "unlock /dev/vdb: no", ""});
+  story.Work();
+  CHECK(Says(story.model, "both its key and its salt"));
 }
 
 void Paste(Story& story, std::string_view text, bool told) {
@@ -75,12 +98,13 @@ void Paste(Story& story, std::string_view text, bool told) {
 TEST_CASE("APasteFiresNoKeys") {
   for (const bool told : {true, false}) {
     Story story;
+    ToDisks(story);
     Paste(story, "qy\nlhq\n", told);
     // What comes right behind it belongs to it, where nobody told its end.
     if (!told) CHECK(BelongsToRefused(story.model, Key{Key::Kind::kCharacter, U'q'}));
     story.model.now += 1000;
     (void)Tick(story.model);
-    CHECK(story.model.screen == Screen::kWelcome);
+    CHECK(story.model.screen == Screen::kDisks);
     CHECK(story.model.overlay == Overlay::kNone);
     CHECK(story.others.empty());
     CHECK(Says(story.model, "not a valid answer"));
@@ -106,13 +130,12 @@ TEST_CASE("ASecretIsTakenAsSoonAsItIsPasted") {
   Story story;
   story.model.setup.tpm = true;
   ToSecret(story);
-  REQUIRE(story.model.step == SecretStep::kSource);
   Paste(story, "{\"key\":\n\"a2V5\"}\n", false);
-  CHECK(story.model.step == SecretStep::kTyping);
+  CHECK(Says(story.model, "Input received"));
   story.model.now += 1000;
   const Effects effects = Tick(story.model);
   REQUIRE(effects.size() == 1);
-  const auto& task = std::get<RunTask>(std::get<StartTask>(effects.front()).task);
+  const auto& task = std::get<ExamineTask>(std::get<StartTask>(effects.front()).task);
   CHECK(AsText(task.secret->typed.Reveal()) == "{\"key\":\n\"a2V5\"}\n");
 }
 
@@ -150,8 +173,8 @@ TEST_CASE("ANameThatIsPastedIsTakenButNotShownBecauseAPassphraseLooksLikeIt") {
 
 TEST_CASE("AWrongConfirmationIsShownAsTyped") {
   Story story;
-  ToReview(story);
-  const std::string name = story.model.plan.plan->survivor.name;
+  ToConfirm(story);
+  const std::string name = "rescue";
   story.Type(name.substr(0, 2) + "typo");
   CHECK(Show(story.model).fields.front().value == name.substr(0, 2) + "typo");
   CHECK_FALSE(Show(story.model).fields.front().hidden);
@@ -159,21 +182,21 @@ TEST_CASE("AWrongConfirmationIsShownAsTyped") {
   CHECK(Says(story.model, "You did not type " + name));
   story.Type(name);
   story.Press("enter");
-  CHECK(story.model.screen == Screen::kApply);
+  CHECK(story.model.work.writes());
 }
 
 TEST_CASE("APastedConfirmationIsShownOnlyIfItIsRight") {
   Story story;
-  ToReview(story);
+  ToConfirm(story);
   Paste(story, "hunter-two", true);
   CHECK(Show(story.model).fields.front().hidden);
   story.Press("enter");
-  CHECK(story.model.screen == Screen::kReview);
+  CHECK(story.model.screen == Screen::kConfirm);
   CHECK_FALSE(Show(story.model).fields.front().hidden);
-  Paste(story, story.model.plan.plan->survivor.name, true);
+  Paste(story, "rescue", true);
   CHECK_FALSE(Show(story.model).fields.front().hidden);
   story.Press("enter");
-  CHECK(story.model.screen == Screen::kApply);
+  CHECK(story.model.work.writes());
 }
 
 TEST_CASE("APinOfSeveralLinesSpendsNoTry") {
@@ -190,7 +213,6 @@ TEST_CASE("EnterWithoutASecretSaysSo") {
   Story story;
   ToSecret(story);
   story.Press("enter");
-  story.Press("enter");
   CHECK_FALSE(story.model.work.running);
   CHECK(Says(story.model, "Nothing has been typed yet"));
   story.Type("k");
@@ -201,7 +223,6 @@ TEST_CASE("APastedSecretMayHaveLineBreaks") {
   for (const bool bracketed : {true, false}) {
     Story story;
     ToSecret(story);
-    story.Press("enter");
     if (bracketed) (void)Press(story.model, Key{Key::Kind::kPasteBegin});
     for (const auto* part : {"{", "\"key\": \"a2V5\",", "\"salt\": \"c2FsdA==\"", "}"}) {
       story.Type(part);
@@ -218,7 +239,7 @@ TEST_CASE("APastedSecretMayHaveLineBreaks") {
     story.model.now += 1000;
     const Effects effects = Tick(story.model);
     REQUIRE(effects.size() == 1);
-    const auto& task = std::get<RunTask>(std::get<StartTask>(effects.front()).task);
+    const auto& task = std::get<ExamineTask>(std::get<StartTask>(effects.front()).task);
     const std::string text(AsText(task.secret->typed.Reveal()));
     CHECK(text.starts_with("{\n\"key\": \"a2V5\",\n\"salt\""));
     CHECK(story.started == started);
@@ -230,7 +251,6 @@ TEST_CASE("APastedSecretMayHaveLineBreaks") {
 TEST_CASE("Base64WithLineBreaksEndsWhenNothingFollows") {
   Story story;
   ToSecret(story);
-  story.Press("enter");
   story.Type("QUJDREVGR0hJSktMTU5PUA");
   story.Press("enter");
   story.model.now += 50;
@@ -244,36 +264,26 @@ TEST_CASE("Base64WithLineBreaksEndsWhenNothingFollows") {
 }
 
 TEST_CASE("ASecretCanLieOnAnotherDiskOfAnAppliance") {
-  Story story;
-  story.model.setup.appliance = true;
+  Story story({"newer", "backup"});
   ToSecret(story);
-  disk::FoundDisk stick;
-  stick.path = "/dev/vdd1";
-  stick.content = "vfat";
-  story.model.disks = {stick};
-  story.Press("down");
-  story.Press("enter");
+  story.Choose("Read a file");
   story.Press("ctrl-u");
   story.Type("keys/secret.json");
   story.Press("tab");
   const auto& effects = Press(story.model, Key{Key::Kind::kEnter});
   REQUIRE(effects.size() == 1);
-  const auto& task = std::get<RunTask>(std::get<StartTask>(effects.front()).task);
-  CHECK(task.secret->disk->path == "/dev/vdd1");
+  const auto& task = std::get<ExamineTask>(std::get<StartTask>(effects.front()).task);
+  CHECK(task.secret->disk->path == "/dev/vdc");
   CHECK(task.secret->file == "keys/secret.json");
 }
 
-TEST_CASE("ATpmThatHoldsNothingIsNamedButNotOffered") {
+TEST_CASE("ATpmThatHoldsNothingIsNotOffered") {
   Story story;
   story.model.setup.tpm = true;
   ToSecret(story);
-  CHECK(Show(story.model).choices.front().label == "this machine's TPM");
+  CHECK(testing::FocusedChoice(story.model).contains("TPM"));
   story.model.sealed = Fail(ErrorKind::kCannotUnlock, "no-tpm-blob", "there is none");
-  const View view = Show(story.model);
-  CHECK(view.choices.front().label == "type or paste it");
-  CHECK_FALSE(view.choices.back().selectable);
-  story.Press("enter");
-  CHECK(story.model.step == SecretStep::kTyping);
+  CHECK(Show(story.model).choices.empty());
 }
 
 // As far as the PIN's question; the TPM is the first source.
@@ -288,7 +298,7 @@ void ToPin(Story& story) {
 
 const SecretFrom& GivenSecret(const Effects& effects) {
   REQUIRE(effects.size() == 1);
-  return *std::get<RunTask>(std::get<StartTask>(effects.front()).task).secret;
+  return *std::get<ExamineTask>(std::get<StartTask>(effects.front()).task).secret;
 }
 
 TEST_CASE("APinIsAskedForWithTheTriesThatAreLeftAndIsNoTryOfItsOwn") {
@@ -296,7 +306,7 @@ TEST_CASE("APinIsAskedForWithTheTriesThatAreLeftAndIsNoTryOfItsOwn") {
   ToPin(story);
   CHECK(story.model.step == SecretStep::kPin);
   CHECK(story.model.tries == 0);
-  CHECK(Says(story.model, "3 of 4 left before the TPM locks"));
+  CHECK(Says(story.model, "3 of 4 attempts are left before the TPM locks"));
   const std::string before = TextOf(Show(story.model));
   story.Type("48 15");
   CHECK(TextOf(Show(story.model)) == before);
@@ -316,7 +326,7 @@ TEST_CASE("AnEmptyPinSpendsNoTry") {
   story.Press("enter");
   CHECK(story.started == started);
   story.Press("esc");
-  CHECK(story.model.step == SecretStep::kSource);
+  CHECK(story.model.step == SecretStep::kSecret);
 }
 
 TEST_CASE("AWrongPinIsAskedForAgainAndTheLastTryOnlyAfterAWarning") {

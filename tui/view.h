@@ -14,31 +14,26 @@ enum class Action {
   kHelp,
   kLog,
   kDetails,
-  kRescan,
-  kUndo,
-  kSave,
-  kLines,  // leave the full screen for line mode
-  kPowerOff,
-  kReboot,
-  kQuit,
-  kYes,
-  kNo,
+  kShowInput,  // of a secret
+  kLines,      // switches between the full screen and line mode
+  kMenu,
 };
 
-// A command that works now. Letters are free while no text field has the focus.
+// A command that works now. An action has the same keys on every screen.
 struct Command {
   Action action = Action::kContinue;
-  char letter = 0;       // 0: none
-  int function_key = 0;  // 0: none
-  std::string label;     // empty: it works, but is not worth a place in the footer
+  std::string label;
 };
+// On the full screen letters are always text, so commands have function keys. 0 if there is none.
+int FunctionKeyOf(Action action);
+// In line mode a command is a slash and a letter. 0 if there is none.
+char LetterOf(Action action);
 
 struct Choice {
   std::string label;
   std::vector<Line> details = {};
   bool selectable = true;
   std::optional<bool> marked = {};  // a box that Space sets and clears; nothing: no box
-  bool takes_secret = false;        // drawn as the field that it is
 };
 
 struct Field {
@@ -50,7 +45,7 @@ struct Field {
   };
   std::string label;
   Kind kind = Kind::kText;
-  std::string value = {};               // always empty for kSecret
+  std::string value = {};               // for kSecret, empty unless the operator asks to see it
   bool hidden = false;                  // the value was pasted, and might be a secret
   bool on = false;                      // of kToggle
   std::string note = {};                // what it is for
@@ -72,18 +67,16 @@ struct View {
   int scroll = 0;       // first row of the wrapped body that is shown
   bool at_end = false;  // show the body's end instead (a log)
   std::optional<Gauge> gauge;
-  std::vector<Line> notice;  // what just happened; above fields and choices
+  // These two stay in sight above the fields and choices, wherever the body is scrolled to.
+  std::vector<Line> notice;
+  std::string question;
   // Fields come before choices; `focus` counts through both, -1: nothing can have it.
   std::vector<Field> fields;
   std::vector<Choice> choices;
-  bool multiple = false;  // several choices can be marked
   int focus = -1;
   std::vector<Command> commands;
-  bool boxed = false;  // in a frame of its own, over whatever was there
   // What is typed or pasted is a secret, whatever has the focus.
   bool takes_secret = false;
-  // For line mode: what the answer is for.
-  std::string question;
 
   int items() const { return static_cast<int>(fields.size() + choices.size()); }
   // What has the focus; nothing when it is of the other kind.
@@ -103,7 +96,6 @@ struct View {
            (item < static_cast<int>(fields.size()) || choices[choice].selectable);
   }
 
-  // Letters are text, not keys.
   bool TypesText() const {
     return takes_secret ||
            (focused_field() != nullptr && focused_field()->kind != Field::Kind::kToggle);

@@ -11,6 +11,7 @@
 #include <cstdlib>
 
 #include "rescue/base/signals_wait.h"
+#include "rescue/report/answer.h"
 #include "tui/console.h"
 #include "tui/messages.h"
 
@@ -21,6 +22,10 @@ constexpr std::int64_t kScreenMilliseconds = 250;   // between two pictures with
 constexpr std::int64_t kSerialMilliseconds = 1000;  // the same on a serial line
 constexpr std::int64_t kReopenMilliseconds = 1000;
 constexpr std::int64_t kClockMilliseconds = 1000;
+// A terminal that is attached late has missed what was drawn. So the screen is repeated until a
+// console is in charge, and a key that follows a pause redraws all of it.
+constexpr std::int64_t kRepeatMilliseconds = 5000;
+constexpr std::int64_t kPauseMilliseconds = 2000;
 
 std::int64_t Now() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -104,6 +109,7 @@ class Wizard {
     const QuietKernel quiet(model_.setup.appliance);
     Captured captured;
     sources_.emplace_back(captured.TakeReadEnd(), false);
+    Handle(Begin(model_));
     while (!leave_) {
       ShowAll();
       Wait();
@@ -118,9 +124,9 @@ class Wizard {
   void SayWhatNext() const {
     if (!model_.applied && !model_.undone) return;
     report::NextCommands next;
-    if (!model_.place.is_disk()) {
-      next.undo = model_.place.CommandFor("undo");
-      next.way = model_.place.CommandFor("next");
+    if (const Place& place = model_.chosen().place; !place.is_disk()) {
+      next.undo = place.CommandFor("undo");
+      next.way = place.CommandFor("next");
     }
     const auto command = model_.undone ? session::Command::kUndo : session::Command::kApply;
     for (const auto& line : report::ToText(report::Answer(command, model_.result, next))) {
@@ -132,6 +138,8 @@ class Wizard {
     std::unique_ptr<Console> console;
     std::int64_t shown_at = 0;
     std::int64_t reopen_at = 0;
+    std::int64_t key_at = 0;
+    std::string title = {};   // of the view that it shows
     bool changed = true;      // it shows what is not true any more
     bool urgent = true;       // and somebody waits for it
     bool everything = false;  // draw all of it again
@@ -159,6 +167,9 @@ class Wizard {
   }
 
   bool InCharge(std::size_t number) const { return owner_ == number; }
+
+  // Until the first key, every console shows the wizard itself.
+  bool Watches(std::size_t number) const { return owner_ && !InCharge(number); }
 
   std::string OwnerName() const { return owner_ ? slots_[*owner_].console->name() : ""; }
 
@@ -189,12 +200,14 @@ class Wizard {
     const bool everything = std::exchange(slot.everything, false);
     if (!console.in_lines()) {
       const View view =
-          InCharge(number) ? Show(model_) : ShowMirror(model_, OwnerName(), console.asks_takeover);
-      console.ShowView(view, InCharge(number) ? &model_ : nullptr, everything);
+          Watches(number) ? ShowMirror(model_, OwnerName(), console.asks_takeover) : Show(model_);
+      const bool is_new = std::exchange(slot.title, view.title) != view.title;
+      console.ShowView(view, Watches(number) ? nullptr : &model_,
+                       everything || (is_new && console.is_detachable()));
     }
     // Drawing may have found that the terminal cannot do it.
     if (!console.in_lines()) return;
-    if (InCharge(number)) {
+    if (!Watches(number)) {
       console.line_mode.FitTo(console.columns());
       console.line_mode.SetScripted(console.is_pipe());
       console.Send(console.line_mode.Update(model_));
@@ -206,10 +219,8 @@ class Wizard {
   void PrintMirror(Console& console) {
     const View view = ShowMirror(model_, OwnerName(), console.asks_takeover);
     std::string text;
-    for (const auto& line : view.body) {
-      text += (line.labelled ? fmt::format("{:<12} ", line.label) : "") + line.text + "\n";
-    }
-    text += view.question + ": ";
+    for (const auto& line : view.body) text += line.text + "\n";
+    text += view.question + " ";
     if (text == console.mirror_shown) return;
     console.mirror_shown = text;
     console.Send("\n" + text);
@@ -277,6 +288,7 @@ class Wizard {
 
   void PassTime(std::int64_t before) {
     const bool waited = NextTick(model_) != 0;
+    if (model_.devices && model_.now / 1000 != before / 1000) LookForDevices();
     Handle(Tick(model_));
     if (waited && NextTick(model_) == 0) Changed(true);
     if (model_.work.running && model_.now / 1000 != before / 1000) Changed(false);
@@ -290,8 +302,23 @@ class Wizard {
       } else if (slot.console->CheckSize()) {
         slot.console->FitFace();
         Redraw(slot);
+      } else if (!owner_ && model_.now >= slot.shown_at + kRepeatMilliseconds) {
+        GreetNewcomer(slot, /*asks_size=*/true);
       }
     }
+  }
+
+  void LookForDevices() {
+    const bool had_new_devices = model_.has_new_devices;
+    SeeDevices(model_, ListBlockDevices());
+    if (model_.has_new_devices != had_new_devices) Changed(true);
+  }
+
+  void GreetNewcomer(Slot& slot, bool asks_size) {
+    Console& console = *slot.console;
+    if (!console.is_detachable() || console.in_lines() || console.is_busy()) return;
+    if (asks_size) console.AskSize();
+    Redraw(slot);
   }
 
   void Redraw(Slot& slot) { slot.everything = slot.changed = slot.urgent = true; }
@@ -300,7 +327,7 @@ class Wizard {
     signalfd_siginfo info{};
     while (::read(signals_.get(), &info, sizeof(info)) == sizeof(info)) {
       if (info.ssi_signo == SIGINT) {
-        Handle(Do(model_, Action::kQuit));
+        Handle(Do(model_, Action::kMenu));
         Changed(true);
       }
       if (info.ssi_signo == SIGTERM) ending_ = true;
@@ -364,14 +391,20 @@ class Wizard {
     Slot& slot = slots_[number];
     Console& console = *slot.console;
     if (key.kind == Key::Kind::kCursorAt) {
-      if (console.HearCursor(key.number, key.column)) slot.everything = true;
-      return Changed(true);
+      if (!console.HearCursor(key.number, key.column)) return;
+      console.FitFace();
+      return Redraw(slot);
     }
-    if (key.kind == Key::Kind::kControlL && !console.in_lines()) {
-      (void)console.CheckSize();
-      console.AskSize();
-      slot.everything = true;
-      return Changed(true);
+    const std::int64_t last_key_at = std::exchange(slot.key_at, model_.now);
+    if (key.kind == Key::Kind::kControlL) return Refresh(slot);
+    if (last_key_at == 0 || model_.now >= last_key_at + kPauseMilliseconds) {
+      // The terminal's answer must not get between the characters of a secret.
+      const bool is_text = key.kind == Key::Kind::kCharacter || key.kind == Key::Kind::kPasteBegin;
+      GreetNewcomer(slot, /*asks_size=*/!is_text);
+    }
+    if (!owner_) {
+      owner_ = number;
+      Changed(true);
     }
     if (!InCharge(number)) return HearWatcher(number, key);
     if (BelongsToRefused(model_, key)) return;
@@ -385,6 +418,20 @@ class Wizard {
     }
     Changed(true);
     Handle(Press(model_, key));
+  }
+
+  void Refresh(Slot& slot) {
+    Console& console = *slot.console;
+    if (console.is_too_small()) {
+      console.TryScreen();
+    } else if (console.in_lines()) {
+      console.line_mode = LineMode();
+      console.mirror_shown.clear();
+    } else {
+      (void)console.CheckSize();
+      console.AskSize();
+    }
+    Redraw(slot);
   }
 
   // A key on a console that is not in charge; in line mode an answer ends with its line.
@@ -402,23 +449,17 @@ class Wizard {
       if (key.kind == Key::Kind::kCharacter && console.said == 0) console.said = key.character;
       if (key.kind != Key::Kind::kEnter) return;
       console.mirror_shown.clear();
-      key = Key{Key::Kind::kCharacter, std::exchange(console.said, 0)};
+      if (console.said != 0) key = Key{Key::Kind::kCharacter, std::exchange(console.said, 0)};
     }
-    if (!owner_) return TakeOver(number);
-    if (key.kind != Key::Kind::kCharacter) return;
-    if (console.asks_takeover) {
-      console.asks_takeover = false;
-      if (key.character == U'y') TakeOver(number);
-    } else if (key.character == U't') {
-      console.asks_takeover = true;
-    }
+    const bool agrees = console.asks_takeover && key == Key{Key::Kind::kCharacter, U'y'};
+    console.asks_takeover = key.kind == Key::Kind::kEnter;
+    if (agrees) TakeOver(number);
   }
 
   void TakeOver(std::size_t number) {
-    if (owner_) {
-      Log(model_, fmt::format("taken over by {}", slots_[number].console->name()));
-      slots_[*owner_].console->line_mode = LineMode();
-    }
+    Log(model_, fmt::format("taken over by {}", slots_[number].console->name()));
+    slots_[*owner_].console->line_mode = LineMode();
+    model_.shows_secret = false;
     owner_ = number;
     slots_[number].console->asks_takeover = false;
     slots_[number].console->line_mode = LineMode();
@@ -437,7 +478,7 @@ class Wizard {
       } else if (std::holds_alternative<UseLines>(effect)) {
         if (owner_) slots_[*owner_].console->SetLines(true);
       } else if (std::holds_alternative<UseScreen>(effect)) {
-        if (owner_) slots_[*owner_].console->SetLines(false);
+        if (owner_) slots_[*owner_].console->TryScreen();
       } else {
         leave_ = std::get<Leave>(effect);
       }

@@ -5,6 +5,7 @@
 
 #include "rescue/host/rescue_image.h"
 #include "rescue/secret/supply.h"
+#include "rescue/secret/tpm_places.h"
 #include "tui/wizard.h"
 
 namespace rescue::tui {
@@ -32,6 +33,7 @@ void CompleteFromMachine(WizardOptions& options) {
   }
   if (setup.appliance) {
     setup.tpm = ::access("/dev/tpmrm0", R_OK | W_OK) == 0;
+    setup.secure_boot = !kIsOneFile && secret::SecureBootIsOn();
     setup.report_path = "etcd-rescue-report";
   } else if (setup.report_path.empty()) {
     const char* home = std::getenv("HOME");

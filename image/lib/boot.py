@@ -31,6 +31,9 @@ def arguments() -> argparse.Namespace:
                         help="how to pass the credentials to the VM (default: smbios)")
     parser.add_argument("--memory", type=int, default=2048, metavar="MIB", help="memory of the VM (default: 2048)")
     parser.add_argument("--tpm", action="store_true", help="attach a software TPM 2.0, which is empty at every start")
+    parser.add_argument("--tpm-state", default="", metavar="DIR",
+                        help="attach a software TPM 2.0 that keeps its state in DIR between boots; DIR is created on first use")
+    parser.add_argument("--secure-boot", action="store_true", help="boot with Secure Boot, with only the image's certificate enrolled")
     parser.add_argument("--rpc", metavar="SOCKET", help="serve JSON-RPC for image/rescue-client on this Unix socket instead of showing the wizard")
     parser.add_argument("--direct", action="store_true", help="boot the kernel and initrd without firmware, which is faster")
     parser.add_argument("--accel", choices=["kvm", "tcg"], help="QEMU accelerator (default: KVM, or emulation if KVM fails)")
@@ -40,6 +43,8 @@ def arguments() -> argparse.Namespace:
     for path in (*options.disk, options.job, options.secret):
         if path and not os.path.exists(path):
             parser.error(f"{path} does not exist")
+    if options.direct and (options.secure_boot or options.tpm_state):
+        parser.error("--secure-boot and --tpm-state need the firmware, which --direct leaves out")
     return options
 
 
@@ -142,7 +147,9 @@ def main() -> int:
     if options.secret:
         credentials[vm.SECRET_CREDENTIAL] = options.secret
     machine = vm.Machine(disks=options.disk, credentials=credentials, via=options.via, memory=options.memory,
-                         direct=options.direct, tpm=options.tpm, log=options.log, rpc=bool(options.rpc))
+                         direct=options.direct, tpm=options.tpm, tpm_state=options.tpm_state, log=options.log,
+                         rpc=bool(options.rpc),
+                         secure_boot=os.path.join(vm.IMAGE_DIR, "etcd-rescue.cer") if options.secure_boot else "")
     return boot(machine, bool(options.job), options.timeout, options.rpc or "")
 
 

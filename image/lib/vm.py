@@ -78,7 +78,7 @@ def private_directory() -> str:
 
 def make_tpm(state: str) -> None:
     """A new software TPM's state. One bank of PCRs: firmware measures the image into each, which takes seconds under emulation."""
-    os.makedirs(state)
+    os.makedirs(state, mode=0o700, exist_ok=True)
     subprocess.run(["swtpm_setup", "--tpm2", "--tpm-state", state, "--pcr-banks", "sha256"], stdin=subprocess.DEVNULL,
                    stdout=subprocess.DEVNULL, check=True)
 
@@ -491,7 +491,7 @@ class Vm:
     def _tpm(self) -> list[str]:
         control, log = os.path.join(self._scratch, "tpm"), os.path.join(self._scratch, "tpm.log")
         state = self.machine.tpm_state or os.path.join(self._scratch, "tpm-state")
-        if not os.path.exists(state):
+        if not os.path.isdir(state) or not os.listdir(state):
             make_tpm(state)
         swtpm = self._spawn(["swtpm", "socket", "--tpm2", "--tpmstate", f"dir={state}",
                              "--ctrl", f"type=unixio,path={control}", "--log", f"file={log}"])

@@ -37,7 +37,7 @@ def a_client_on_the_virtio_port_comes_and_goes(bench):
     check("JSON-RPC on /dev/virtio-ports/org.etcd-rescue.0" in console, "the console does not say who asks")
     check("apply     ok" in console and "RESULT exit=0 rescued" in console, "people saw no progress on the console")
     check("token" in console, "the console does not say that a token opened the disk")
-    check("is available on every console" not in console, "the wizard ran, too")
+    check("step 1 of" not in console, "the wizard ran, too")
     check(disaster.header_digest(image) == header, "the header area was changed")
     return f"{final['text']}; then, by token: {again['text']}"
 

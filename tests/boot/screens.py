@@ -10,7 +10,7 @@ from etcdlab.tier import REPOSITORY
 
 FOLDER = os.path.join(REPOSITORY, "image/screens")
 # Where a text goes on with what is not the same in each rescue.
-STAGES_END, ANSWERS_BEGIN = "\n\n", "\n  next "
+STAGES_END = "\n\n"
 
 
 def shape(text, end):

@@ -116,18 +116,18 @@ def at_a_terminal(machine, *answers):
 
 
 def a_panic_starts_the_machine_again(bench):
-    """By itself, said on the console, and not for ever. The console takes keys: Enter leads to the wizard, Ctrl-] out of it."""
+    """By itself, said on the console, and not for ever. The console takes keys: Ctrl-C shows the wizard's menu, and Ctrl-] leaves."""
     vm.MOST_PANICS = 2  # each takes seconds
     machine = bench.machine(direct=True, initrd=bare_initrd(bench, MORTAL_INIT))
     shown, status = at_a_terminal(machine, *[(BARE_READY, b"word%d\r" % number) for number in range(vm.MOST_PANICS)])
     check(status == 1 and f"panicked {vm.MOST_PANICS} times: Attempted to kill init!" in shown, f"exit {status}:\n{shown}")
     check(shown.count("Restarting the VM") == vm.MOST_PANICS - 1, f"it was not started again, or this was not said:\n{shown}")
     check(all(f"heard word{number}" in shown for number in range(vm.MOST_PANICS)), f"keys are lost:\n{shown}")
-    shown, status = at_a_terminal(bench.machine(), (FIRST_SCREEN.encode(), b"\r"), (b"This wizard recovers", b"\x1d"))
+    shown, status = at_a_terminal(bench.machine(), (b"Scan again", b"\x03"), (b"Return to the wizard", b"\x1d"))
     check(status == 130, f"the wizard, and Ctrl-]: exit {status}:\n{shown}")
     # The firmware clears the screen, and then nothing comes for a while.
     check(re.search(r"BdsDxe: starting .*\n.*the first screen takes .*; Ctrl-\] stops the VM", shown), f"a wait without a word:\n{shown}")
-    return f"{vm.MOST_PANICS} panics, and the wizard's second screen"
+    return f"{vm.MOST_PANICS} panics, and the wizard's menu"
 
 
 def scripts_say_what_is_wrong(bench):

@@ -3,7 +3,6 @@ a partition, a volume or a secret."""
 
 import json
 import os
-import re
 import subprocess
 
 from etcdlab import check, disks, process, versions
@@ -11,7 +10,7 @@ from etcdlab import check, disks, process, versions
 import disaster
 import vm
 from cases import BOOT_PATIENCE, OFF_PATIENCE, done
-from wizard_cases import FIRST_SCREEN, SerialLine
+from wizard_cases import SerialLine, from_situation_to_done
 
 HOST, MIB = "cp-1", 160
 
@@ -50,23 +49,15 @@ def by_a_job(bench):
 
 
 def in_the_wizard(bench):
-    """Enter, one choice, Enter, the word."""
+    """Enter, Enter, the word."""
     ubuntu = Ubuntu(bench)
     with vm.Vm(bench.machine(direct=True, disks=[ubuntu.image])) as running:
         line = SerialLine(running, bench.path("console.log"))
-        line.wait(FIRST_SCREEN, patience=BOOT_PATIENCE)
-        line.enter()
-        line.wait("step 1 of")
-        line.enter()
-        shown = line.wait("etcd of " + HOST, "last written")
+        shown = line.wait("etcd of " + HOST, "last written", patience=BOOT_PATIENCE)
         check("(null)" not in shown, "a drive without a serial number has one:\n" + shown)
         line.enter()
-        line.wait("Diagnosis", "can be recovered")
+        from_situation_to_done(line)
         line.enter()
-        line.type(re.search(r"Type ([\w.-]+) to write", line.wait("Review", "to write"))[1])
-        line.enter()
-        line.wait("Report", "written and verified")
-        line.type("o")
         check(running.wait_off(OFF_PATIENCE), "the machine did not power off")
     ubuntu.check_rescued()
     return "found by its node's name, rescued at 80x24"

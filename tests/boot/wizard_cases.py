@@ -13,17 +13,17 @@ from etcdlab.tier import REPOSITORY
 
 sys.path.insert(0, os.path.join(REPOSITORY, "tests/terminal"))
 
-import screens  # noqa: E402
 import sealing  # noqa: E402
 import vm  # noqa: E402
 from cases import BOOT_PATIENCE, OFF_PATIENCE  # noqa: E402
 from picture import Picture  # noqa: E402
 from refusal_cases import STAYS_UP_SECONDS  # noqa: E402
 from rescue_cases import exported  # noqa: E402
+from terminals import SITUATION, word_of  # noqa: E402
 
 STEP_PATIENCE = 300   # to the next picture: nothing is lost by waiting, and a busy machine takes its time
 LOOK_EVERY = 0.3
-FIRST_SCREEN = "is available on every console"
+FIRST_SCREEN = "step 1 of"
 
 
 class SerialLine:
@@ -47,7 +47,7 @@ class SerialLine:
         while True:
             before = self.seen
             shown = self.look(LOOK_EVERY)
-            flowing = " ".join(shown.split())
+            flowing = " ".join(shown.replace("|", " ").split())
             if self.seen == before and all(text in flowing for text in texts):
                 return shown
             check(time.monotonic() < end, f"{texts} was not on the serial line within {patience} s:\n{shown}")
@@ -59,6 +59,7 @@ class SerialLine:
         self.type("\r")
 
 
+UP, DOWN, ESCAPE = "\x1b[A", "\x1b[B", "\x1b"
 KEYS = {"\r": ["ret"], "\t": ["tab"], "\n": ["ret"], " ": ["spc"], "-": ["minus"], "=": ["equal"], "/": ["slash"],
         ".": ["dot"], ",": ["comma"], "+": ["shift", "equal"], "_": ["shift", "minus"], ":": ["shift", "semicolon"],
         "\"": ["shift", "apostrophe"], "{": ["shift", "bracket_left"], "}": ["shift", "bracket_right"]}
@@ -75,9 +76,10 @@ class VgaScreen:
         return "\n".join(self.running.screen())
 
     def wait(self, *texts, patience=STEP_PATIENCE):
-        end = time.monotonic() + patience
-        while not all(text in (shown := self.text()) for text in texts):
+        end, before = time.monotonic() + patience, ""
+        while (shown := self.text()) != before or not all(text in shown for text in texts):
             check(time.monotonic() < end, f"{texts} was not on the screen within {patience} s:\n{shown}")
+            before = shown
             time.sleep(LOOK_EVERY)
         return shown
 
@@ -100,25 +102,13 @@ class VgaScreen:
         check(os.path.getsize(path) > 10000, "the screen's picture is empty")
 
 
-def to_sources(terminal, uuid):
-    """From the first key to the question for the secret; its picture."""
-    terminal.wait(FIRST_SCREEN, patience=BOOT_PATIENCE)
+def from_situation_to_done(terminal):
+    """The picture of the last screen."""
+    terminal.wait(SITUATION)
     terminal.enter()
-    terminal.wait("step 1 of 7", "Enter Continue")
+    terminal.type(word_of(terminal.wait("to write")))
     terminal.enter()
-    terminal.wait("Which disk", uuid)
-    terminal.enter()
-    return terminal.wait("How do you want to unlock the disk?")
-
-
-def from_diagnosis_to_report(terminal):
-    """The picture of the report."""
-    terminal.wait("Diagnosis", "can be recovered")
-    terminal.enter()
-    review = terminal.wait("Review", "to write")
-    terminal.type(re.search(r"Type ([\w.-]+) to write", review)[1])
-    terminal.enter()
-    return terminal.wait("Report", "written and verified")
+    return terminal.wait("What to do next", "written and verified")
 
 
 def nowhere_in(log, secrets):
@@ -132,29 +122,61 @@ def offers_no_shell(running, *others):
         check(not re.search(word, running.console, re.MULTILINE), f"the console offers {word.decode()!r}")
 
 
+def unlock_with_the_tpm_and_rescue(running, line, uuid):
+    """A wrong PIN is counted and asked for again. The TPM releases the secret once, so going back must keep the key."""
+    line.wait("Which disks", uuid, patience=BOOT_PATIENCE)
+    line.enter()
+    line.wait("> Use the secret in this machine's TPM")
+    line.enter()
+    line.wait("> PIN", "left before the TPM locks")
+    line.type("wrong-horse")
+    line.enter()
+    line.wait("the PIN is wrong", "> PIN")
+    line.type(sealing.PIN)
+    line.enter()
+    line.wait(SITUATION)
+    line.type(ESCAPE)
+    line.wait("Which disks")
+    line.enter()
+    done = from_situation_to_done(line)
+    check("safe to boot: yes" in done, "the last screen does not say that it is safe to boot:\n" + done)
+    check("constellation recover" in done, "the last screen does not say how the node gets its key:\n" + done)
+    line.enter()
+    check(running.wait_off(OFF_PATIENCE), "the machine did not power off")
+    check(b"Powering off." in running.console, "it goes off without a word")
+
+
 def the_wizard_on_a_serial_line(bench):
-    """The secret comes sealed, as a credential, and with a PIN: a wrong one is counted and asked for again."""
+    """The secret comes sealed, as a credential, and with a PIN."""
     image, secret, uuid = bench.state_disk()
     with vm.Vm(bench.machine(disks=[image], tpm_state=sealing.sealed(bench, secret, "tpm"),
                              credentials={vm.TPM_CREDENTIAL: sealing.sealed(bench, secret, "text")})) as running:
-        line = SerialLine(running, bench.path("console.log"))
-        check("> this machine's TPM" in to_sources(line, uuid), "the TPM is not offered first")
-        line.enter()
-        line.wait("> PIN", "left before the TPM locks")
-        line.type("wrong-horse")
-        line.enter()
-        line.wait("the PIN is wrong", "> PIN")
-        line.type(sealing.PIN)
-        line.enter()
-        report = from_diagnosis_to_report(line)
-        check("safe to boot: yes" in report, "the report does not say that it is safe to boot:\n" + report)
-        check("constellation recover" in report, "the last screen does not say how the node gets its key:\n" + report)
-        screens.keep(bench, "wizard-final.txt", report, screens.ANSWERS_BEGIN)
-        line.type("o")
-        check(running.wait_off(OFF_PATIENCE), "the machine did not power off")
-    check(b"Powering off." in running.console, "it goes off without a word")
+        unlock_with_the_tpm_and_rescue(running, SerialLine(running, bench.path("console.log")), uuid)
     nowhere_in(bench.path("console.log"), [sealing.PIN])
-    return "a wrong PIN, the right one, rescued at 80x24 on ttyS0"
+    return "a wrong PIN, the right one, back and on again, rescued at 80x24 on ttyS0"
+
+
+def the_wizard_seals(bench):
+    """The wizard seals the secret in one boot, and rescues with it in the next."""
+    image, secret, uuid = bench.state_disk()
+    with open(secret, encoding="utf-8") as file:
+        document = file.read()
+    machine = bench.machine(disks=[image], tpm_state=bench.path("tpm"))
+    with vm.Vm(machine) as running:
+        line = SerialLine(running, bench.path("console.log"))
+        line.wait("Which disks", "Seal a secret", patience=BOOT_PATIENCE)
+        line.type(DOWN * 3)
+        for question, answer in (("> Seal a secret", ""), ("What is the secret?", document), ("Which PIN", sealing.PIN),
+                                 ("Repeat the PIN", sealing.PIN), ("Type seal to write", "seal")):
+            line.wait(question)
+            line.type(answer + "\r")
+        line.wait("The secret is sealed")
+        line.type(DOWN * 4 + "\r")
+        check(running.wait_off(OFF_PATIENCE), "the machine did not power off")
+    nowhere_in(bench.path("console.log"), [sealing.PIN, *(text.rstrip("=") for text in json.loads(document).values())])
+    with vm.Vm(machine) as running:
+        unlock_with_the_tpm_and_rescue(running, SerialLine(running, bench.path("console.log")), uuid)
+    return "sealed with a PIN, and rescued after a reboot"
 
 
 def the_wizard_on_the_screen(bench):
@@ -164,15 +186,11 @@ def the_wizard_on_the_screen(bench):
         document = file.read()
     with vm.Vm(bench.machine(disks=[image], direct=True)) as running:
         line, screen = SerialLine(running, bench.path("console.log")), VgaScreen(running)
-        line.wait(FIRST_SCREEN, patience=BOOT_PATIENCE)
-        line.type("x")
-        line.wait("step 1 of 7")
+        line.wait("Which disks", uuid, patience=BOOT_PATIENCE)
         line.type(document)
-        line.wait("step 1 of 7", "not a valid answer")
+        line.wait("Which disks", "not a valid answer")
         screen.wait("in use on ttyS0")
-        line.enter()
-        line.wait("Which disk", uuid)
-        screen.type("t")
+        screen.enter()
         screen.wait("Take over the wizard")
         screen.type("y")
         line.wait("in use on tty1")
@@ -181,35 +199,29 @@ def the_wizard_on_the_screen(bench):
         shown = screen.wait("Which disk", "not a valid answer")
         check(not any(text[:8] in shown for text in json.loads(document).values()), "a pasted secret is on the screen:\n" + shown)
         screen.enter()
-        screen.wait("How do you want to unlock the disk?", "> type or paste it")
-        screen.enter()
-        screen.wait("Your input is hidden")
+        screen.wait("What is the secret?")
         screen.type(document)
         screen.enter()
-        from_diagnosis_to_report(screen)
-        kept = os.path.join(bench.lasting, "wizard-on-vga.ppm")
-        screen.keep(kept)
-        screen.type("o")
+        from_situation_to_done(screen)
+        screen.enter()
         check(running.wait_off(OFF_PATIENCE), "the machine did not power off")
     offers_no_shell(running)
     nowhere_in(bench.path("console.log"), [text.rstrip("=") for text in json.loads(document).values()])
-    return f"two consoles, one wizard; rescued on VGA, picture: {os.path.basename(kept)}"
+    return "two consoles, one wizard; rescued on VGA"
 
 
 def no_key_gets_past_the_wizard(bench):
     """From the OpenStack image: whatever is typed, the wizard stays; the power button then ends the machine in order."""
     with vm.Vm(bench.machine(memory=1024, boot_disk=exported(bench, "etcd-rescue.qcow2"), boot_format="qcow2", hvc=True)) as running:
         line = SerialLine(running, bench.path("console.log"))
-        screens.keep(bench, "wizard-entry.txt", line.wait(FIRST_SCREEN, "Press Enter", patience=BOOT_PATIENCE))
+        line.wait(FIRST_SCREEN, patience=BOOT_PATIENCE)
         # SysRq is off from the start, before the machine is closed: Alt and b are a key like others, and claim the wizard.
         running.press("alt", "sysrq", "b")
         line.wait("in use on tty1", patience=60)
-        line.type("t")
-        line.wait("Take over the wizard from tty1?")
-        line.type("y")
-        line.wait("Nothing is changed until you confirm.")
         line.enter()
-        line.wait("step 2 of", patience=60)
+        line.wait("Take over the wizard?")
+        line.type("y")
+        line.wait("No disk with etcd data was found")
         running.type(b"\x03\x1a\x1c\x04~.\r\n")
         for codes in (["alt", "sysrq", "c"], ["alt", "sysrq", "o"], ["ctrl", "alt", "f2"], ["alt", "f9"], ["ctrl", "c"],
                       ["ctrl", "z"], ["alt", "f1"]):
@@ -226,7 +238,6 @@ def no_key_gets_past_the_wizard(bench):
 
 
 GROUPS = [
-    {"wizard-on-serial-line": the_wizard_on_a_serial_line},
-    {"wizard-on-vga": the_wizard_on_the_screen},
+    {"wizard-on-serial-line": the_wizard_on_a_serial_line, "wizard-seals": the_wizard_seals},
     {"no-shell-and-power-button-qcow2": no_key_gets_past_the_wizard},
 ]

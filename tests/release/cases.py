@@ -79,11 +79,11 @@ class Bench(tier.Bench):
 
 def answer_wizard(terminal):
     """Enter, and the plan's word; on a screen where its type is known, line by line elsewhere."""
-    for title in ("Welcome", "Disks", "Diagnosis"):
+    for title in ("Which data directories", "switched off"):
         terminal.wait_picture(title, patience=PATIENCE)
         terminal.settle()
         terminal.send("\r")
-    picture = terminal.wait_picture("Review", "to write", patience=PATIENCE)
+    picture = terminal.wait_picture("to write", patience=PATIENCE)
     terminal.send(re.search(r"Type ([\w.-]+) to write", picture)[1] + "\r")
     terminal.wait_picture("written and verified", patience=PATIENCE)
 

@@ -11,13 +11,14 @@ import time
 import bench as disk_bench
 import command_cases
 import compact_cases
+import enter_cases
 import in_guest
 import script_cases
 import secret_cases
 from etcdlab import syscalls
 from picture import Picture
 from secret_cases import as_pasted
-from terminals import PATIENCE, Pty, Tmux, check, environment, to_review, word_of
+from terminals import DIRECTORIES, PATIENCE, SITUATION, Pty, Tmux, check, choose, environment, to_confirm, word_of
 
 
 class Bench(disk_bench.Bench):
@@ -74,9 +75,9 @@ def tree_of(folder):
 def the_whole_way(bench, **options):
     data = bench.survivor()
     with bench.tmux("--data-dir", data, **options) as screen:
-        screen.type(word_of(to_review(screen)))
+        screen.type(word_of(to_confirm(screen)))
         screen.press("Enter")
-        report = screen.wait("Report", "written and verified")
+        report = screen.wait("What to do next", "written and verified")
         screen.press("Enter")
         check(screen.ended() == 0, "the wizard did not end well")
         # What is still to be done stays on the terminal.
@@ -86,7 +87,7 @@ def the_whole_way(bench, **options):
 
 
 def whole_way(bench):
-    """From Welcome to Report, and the survivor leads alone."""
+    """From the first screen to the last, and the survivor leads alone."""
     report = the_whole_way(bench)
     check("undo" in report.lower(), report)
     return "rescued at 80x24"
@@ -98,7 +99,7 @@ def a_signal_hides_no_failed_write(bench):
     before = tree_of(data)
     stops = ["strace", "-f", "-o", trace, "-e", "trace=pwrite64", "-e", "inject=pwrite64:error=EIO:signal=STOP:when=1"]
     with Tmux([*stops, *bench.wizard("--data-dir", data)], bench.work) as screen:
-        screen.type(word_of(to_review(screen)))
+        screen.type(word_of(to_confirm(screen)))
         screen.press("Enter")
         end = time.monotonic() + PATIENCE
         stopped = syscalls.stopped_in(trace, lambda: time.monotonic() < end)
@@ -111,78 +112,63 @@ def a_signal_hides_no_failed_write(bench):
 
 
 def whole_way_without_function_keys(bench):
-    """Letters, Enter, Space and Tab are enough, with no colours, on a vt100."""
+    """Enter, the arrows and Ctrl-C are enough, with no colours, on a vt100."""
     data = bench.survivor()
     with bench.tmux("--data-dir", data, "--mono", term="vt100") as screen:
-        screen.wait("step 1 of")
-        screen.press("h")
-        screen.wait("Help: Welcome")
+        word = word_of(to_confirm(screen))
+        for item, title in (("Help", "Help: Confirm"), ("Details", "more lines")):
+            screen.press("C-c")
+            screen.wait(" Menu ", "> Return")
+            choose(screen, item)
+            screen.wait(title, "Enter Close")
+            screen.press("Enter")
+            screen.wait("to write")
+        screen.type(word)
         screen.press("Enter")
-        screen.wait("step 1 of")
-        to_review(screen)
-        # Letters are text in the field; off it they are keys.
-        screen.press("Tab")
-        screen.wait("> Show the details first")
-        screen.press("d")
-        screen.wait("Details")
-        screen.press("b")
-        screen.wait("> Show the details first")
-        screen.press("BTab")
-        screen.type(word_of(screen.text()))
-        screen.press("Enter")
-        screen.wait("written and verified")
-        screen.press("d")
-        screen.wait("Details")
-        screen.press("b")
-        screen.wait("written and verified")
-        screen.press("u")
+        choose(screen, "More")
+        choose(screen, "Undo the rescue")
         screen.wait("Undo the last rescue")
         screen.type("undo")
         screen.press("Enter")
         screen.wait("Undone: ")
-        screen.press("q")
-        screen.wait("Quit the wizard?")
-        screen.press("y")
+        screen.press("Enter")
         check(screen.ended() == 0, "exit status")
-    return "rescued and taken back with letters only"
+    return "rescued and undone without function keys"
 
 
 def cancel_everywhere(bench):
-    """Ctrl-C asks on every screen; no goes on, yes leaves, and nothing was changed."""
+    """Ctrl-C shows the menu on every screen; Enter goes on, a second Ctrl-C leaves, and nothing was changed."""
     data = bench.survivor()
     before = tree_of(data)
-    way = {"Welcome": ["Enter"], "Disks": ["Enter"], "Diagnosis": ["Down", "Enter"], "Strategies": ["Enter"],
-           "Settings": ["BTab", *["Tab"] * 6, "Enter"], "Review": []}
-    for stop in way:
-        with bench.tmux("--data-dir", data) as screen:
-            for title, keys in way.items():
-                screen.wait(" %s " % title)
-                if title == stop:
-                    break
-                screen.press(*keys)
+    way = {"Disks": "Continue", "What happened": "Other repairs", "Other repairs": "Keep the IDs and", "Settings": "Continue",
+           "Confirm": ""}
+    with bench.tmux("--data-dir", data) as screen:
+        for title, item in way.items():
+            screen.wait("─ %s ─" % title, "Enter Continue")
             screen.press("C-c")
-            screen.wait("Quit the wizard?")
-            screen.press("n")
-            screen.wait(" %s " % stop)
-            screen.press("C-c")
-            screen.wait("Quit the wizard?")
-            screen.press("C-c")
-            check(screen.ended() == 7, "%s: leaving unconfirmed is exit code 7" % stop)
-        bench.untouched(data, before)
-    return "asked and left on %d screens" % len(way)
+            screen.wait(" Menu ", "Nothing was changed")
+            screen.press("Enter")
+            screen.wait("─ %s ─" % title)
+            if item:
+                choose(screen, item)
+        screen.press("C-c")
+        screen.wait(" Menu ")
+        screen.press("C-c")
+        check(screen.ended() == 7, "leaving unconfirmed is exit code 7")
+    bench.untouched(data, before)
+    return "asked on %d screens, and left" % len(way)
 
 
 def back_and_changed_answers(bench):
-    """Back from the review, other answers, another plan; what was typed is still there."""
+    """Back from Confirm, other answers, another plan; what was typed is still there."""
     data = bench.survivor()
     with bench.tmux("--data-dir", data) as screen:
-        name = word_of(to_review(screen))
+        word = word_of(to_confirm(screen))
         screen.press("Escape")
-        screen.wait("Diagnosis")
-        screen.press("Down", "Enter")
-        screen.wait("Strategies")
+        choose(screen, "Other repairs")
+        screen.wait("Which repair")
         screen.press("Enter")
-        screen.wait("Settings", "peer-url")
+        screen.wait("Settings", "> Peer URL")
         screen.press("C-u")
         screen.type("http://localhost:2380")
         screen.wait("invalid peer URL")
@@ -191,15 +177,15 @@ def back_and_changed_answers(bench):
         screen.press("Tab", "C-u")
         screen.type("1000")
         screen.press("Escape")
-        screen.wait("Strategies")
+        screen.wait("Which repair")
         screen.press("Enter")
         screen.wait("192.0.2.7")
-        screen.press(*["Tab"] * 5, "Enter")
-        screen.wait("Review", "to write")
-        screen.type(name[:-1])
+        choose(screen, "Continue")
+        screen.wait("to write")
+        screen.type(word[:-1])
         screen.press("Enter")
-        screen.wait("You did not type " + name, "Nothing was written")
-        screen.type(name)
+        screen.wait("You did not type " + word, "Nothing was written")
+        screen.type(word)
         screen.press("Enter")
         screen.wait("written and verified")
         screen.press("Enter")
@@ -214,15 +200,15 @@ def resize_in_the_middle(bench):
     """Every size draws at once; too small is line mode, and larger is the screen again."""
     data = bench.survivor()
     with bench.tmux("--data-dir", data) as screen:
-        to_review(screen)
+        to_confirm(screen)
         for columns, rows in ((132, 43), (60, 20), (80, 24)):
             screen.resize(columns, rows)
-            picture = screen.wait("Review", "to write")
+            picture = screen.wait(" Confirm ", "to write")
             check(len(picture.split("\n")) >= rows, "the picture is smaller than the window")
         screen.resize(50, 12)
         screen.wait("/b to go back:")
         screen.resize(100, 30)
-        picture = screen.wait("step 4 of 6")
+        picture = screen.wait("step 3 of 4")
         screen.type(word_of(picture))
         screen.press("Enter")
         screen.wait("written and verified")
@@ -232,21 +218,18 @@ def resize_in_the_middle(bench):
 
 # ---- line mode ----
 
-def line_answers(line, data_word=None):
+def line_answers(line):
     """The questions in their order; what is answered."""
-    line.wait("[1/6] Welcome")
-    line.wait("Continue [Enter]: ")
-    line.send("\n")
-    line.wait("[2/6] Disks")
-    line.wait("[Enter: those marked]: ")
+    line.wait("[1/4] Disks")
+    line.wait("the numbers to mark [2]: ")
     line.send("1\n")
-    at = line.wait("[3/6] Diagnosis")
-    line.wait("Number [1]: ", at)
-    line.send("h\n")
-    line.wait("-- Help: Diagnosis --", at)
+    at = line.wait("[2/4] What happened")
+    at = line.wait("Number [1]: ", at)
+    line.send("/h\n")
+    at = line.wait("-- Help: What happened --", at)
     line.wait("Number [1]: ", at)
     line.send("1\n")
-    at = line.wait("[4/6] Review", at)
+    at = line.wait("[3/4] Confirm", at)
     at = line.wait("or /b to go back: ", at)
     word = word_of(line.record.decode(errors="replace")[-2000:])
     line.send("\n")
@@ -254,7 +237,7 @@ def line_answers(line, data_word=None):
     line.send("nope\n")
     at = line.wait("Nothing was written", at)
     line.send(word + "\n")
-    at = line.wait("[6/6] Report", at)
+    at = line.wait("[4/4] What to do next", at)
     line.wait("Number [1]: ", at)
     line.send("1\n")
     return word
@@ -274,12 +257,12 @@ def line_mode(bench, term, words=()):
 def line_mode_transcript(bench):
     """A dumb terminal gets numbered questions; the transcript reads as a record of the rescue."""
     transcript = line_mode(bench, "dumb")
-    for words in ("recovers an etcd cluster", "Nothing is changed until you confirm", "can be recovered",
-                  "kept         every", "changes      removes ", "written and verified", "next         "):
+    for words in ("finds out why etcd is down", "not seen", SITUATION, "Kept         every", "Removed      ",
+                  "written and verified", "1. Start etcd"):
         check(words in transcript, "the transcript lacks %r:\n%s" % (words, transcript))
     for text in transcript.splitlines():
         # A question may have a long value in it, and a command is never broken; everything else is wrapped.
-        check(len(text.rstrip("\r")) <= 80 or "]" in text or re.match(r" *(here|there|on \S+): |later +etcd-rescue ", text), "a line of %d columns: %s" % (len(text), text))
+        check(len(text.rstrip("\r")) <= 80 or "]" in text or re.match(r" +etcd-rescue ", text), "a line of %d columns: %s" % (len(text), text))
     return "%d lines of record" % len(transcript.splitlines())
 
 
@@ -289,7 +272,7 @@ def line_mode_through_pipes(bench):
     # Scripts also confirm with the plan itself.
     plan = json.loads(bench.run("plan", "--data-dir", data, "--json").stdout)
     word = plan["plan"]["fingerprint"][:4]
-    answers = "\n".join(["", "1", "1", word, "1", ""])
+    answers = "\n".join(["", "1", word, "1", ""])
     done = subprocess.run(bench.wizard("--ui", "line", "--data-dir", data), input=answers, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False, env=environment("dumb"))
     check(done.returncode == 0, "exit status %d:\n%s" % (done.returncode, done.stdout))
@@ -299,19 +282,68 @@ def line_mode_through_pipes(bench):
 
 
 def line_mode_by_key_and_back(bench):
-    """t leaves the full screen for line mode at the same place; 'screen' comes back."""
+    """F9 leaves the full screen for line mode at the same place; F9 and /t come back."""
     data = bench.survivor()
     with bench.tmux("--data-dir", data) as screen:
-        screen.wait("step 1 of")
+        for come_back in (lambda: screen.press("F9"), lambda: screen.type("/t\n")):
+            screen.wait("step 1 of 4")
+            screen.press("F9")
+            screen.wait("[1/4] Disks", "/t Full screen")
+            come_back()
+        screen.wait("step 1 of 4")
         screen.press("Enter")
-        screen.wait("step 2 of")
-        screen.press("t")
-        screen.wait("[2/6] Disks")
-        screen.type("screen\n")
-        screen.wait("step 2 of 6")
-        screen.press("Enter")
-        screen.wait("Diagnosis")
+        screen.wait(SITUATION)
     return "to line mode and back"
+
+
+def line_mode_by_size_and_back(bench):
+    """A serial terminal reports its size only when it is asked."""
+    def answer_size(columns, rows, since):
+        since = line.wait("\x1b[999;999H\x1b[6n", since)
+        line.send(b"\x1b[1;2R\x1b[%d;%dR" % (rows, columns))
+        return since
+
+    with Pty(bench.wizard("--data-dir", bench.survivor()), size=None, environment=environment("vt220")) as line:
+        at = answer_size(80, 24, 0)
+        for key in ("\x0c", "\x1b[20~", "/t\r"):
+            line.wait_picture("step 1 of 4", "│")
+            line.send("\x0c")
+            at = line.wait("[1/4] Disks", answer_size(60, 18, at))
+            line.settle()
+            line.picture = Picture()
+            line.send(key)
+            at = answer_size(80, 24, at)
+        line.wait_picture("step 1 of 4", "│")
+    return "back at 80x24 with Ctrl-L, F9 and /t"
+
+
+def a_late_console_shows_everything(bench):
+    """A terminal that has missed all output gets the whole screen: by itself at first, and later after any key."""
+    name = bench.path("ttyS0")
+    with Pty(link=name) as line, Pty(link=bench.path("ttyS1")) as other:
+        def attach_anew():
+            line.settle(2.2)
+            line.picture = Picture()
+
+        command = bench.wizard("--data-dir", bench.survivor(), "--console", name, "--console", other.link, "--appliance")
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, env=environment("vt220")) as wizard:
+            try:
+                first = line.wait_picture(DIRECTORIES, "Enter Continue")
+                attach_anew()
+                line.wait_until(lambda shown: shown == first, "the first screen again")
+                line.send("\r")
+                situation = line.wait_picture(SITUATION, "Enter Continue", "> Yes", "+-")
+                for key in ("x", "\x1b[A"):
+                    attach_anew()
+                    line.send(key)
+                    line.wait_until(lambda shown: shown.split() == situation.split(), "the same screen again")
+                other.settle()
+                other.picture = Picture()
+                other.send("\r")
+                other.wait_picture("etcd-rescue", "in use on ttyS0", "Take over")
+            finally:
+                wizard.terminate()
+    return "without a key, after a letter, after an arrow, and on a second console"
 
 
 # ---- what others got wrong ----
@@ -320,7 +352,7 @@ def harvester_2708_does_not_loop_at_80x24(bench):
     """An installer began anew again and again on a serial line of 80x24."""
     data = bench.survivor()
     with Pty(bench.wizard("--data-dir", data), environment=environment("vt220")) as line:
-        line.wait_picture("step 1 of 6")
+        line.wait_picture("step 1 of 4")
         line.settle()
         drawn = len(line.record)
         line.settle(1.5)
@@ -334,15 +366,15 @@ def clr_installer_475_is_not_blank_on_serial(bench):
     for columns, rows in ((100, 40), (200, 50)):
         with Pty(bench.wizard("--data-dir", data), size=None, environment=environment("vt220")) as line:
             line.picture = Picture(columns, rows)
-            line.wait_picture("step 1 of 6", "Enter Continue")
+            line.wait_picture("step 1 of 4", "Enter Continue")
             # What a terminal of this size answers that takes UTF-8.
             line.send(b"\x1b[1;2R\x1b[%d;%dR" % (rows, columns))
-            for key, title in (("", "step 1 of 6"), ("\r", "step 2 of 6"), ("h", "Help: Disks")):
+            for key, title in (("", "step 1 of 4"), ("\r", SITUATION), ("\x1bOP", "Help: What happened")):
                 line.send(key)
                 line.wait_picture(title)
                 line.settle()
                 shown = line.picture.text().split("\n")
-                keys = [number + 1 for number, text in enumerate(shown) if text.startswith(" Enter ")]
+                keys = [number + 1 for number, text in enumerate(shown) if text.lstrip().startswith("Enter ")]
                 check(keys == [rows], "the keys of %r stand in lines %s of %d:\n%s" % (title, keys, rows, line.picture.text()))
             check("│" in line.picture.text(), "no lines are drawn")
     return "drawn at 80x24, then at 100x40 and 200x50 with lines"
@@ -351,7 +383,7 @@ def clr_installer_475_is_not_blank_on_serial(bench):
 def one_enter_is_one(bench):
     """Lines that send CR LF for Enter: the second byte does not answer the next question, which may be whether the machine goes off."""
     data = bench.survivor()
-    for term, first, second, third in (("dumb", "[1/6]", "[2/6]", "[3/6]"), ("vt220", "step 1 of 6", "step 2 of 6", "step 3 of 6")):
+    for term, first, second, third in (("dumb", "[1/4]", SITUATION, "[3/4]"), ("vt220", "step 1 of 4", SITUATION, "step 3 of 4")):
         with Pty(bench.wizard("--data-dir", data), environment=environment(term)) as line:
             line.wait_picture(first)
             line.settle()
@@ -393,9 +425,8 @@ def borders_without_a_locale(bench):
         wizard = subprocess.Popen(hidden + bench.wizard("--data-dir", data, "--console", name, "--appliance"),
                                   stdin=subprocess.DEVNULL, env=environment("linux"))
         try:
-            line.wait_picture("step 1 of 6")
-            line.send("h")
-            picture = line.wait_picture("Help: Welcome", "| The steps are")
+            line.wait_picture("step 1 of 4")
+            picture = line.wait_picture("| This wizard")
             check("+----" in picture, "the box has no border:\n" + picture)
         finally:
             wizard.terminate()
@@ -411,34 +442,31 @@ def dasharo_193_never_two_wizards(bench):
         command = bench.wizard("--data-dir", data, "--console", first, "--console", second, "--appliance")
         wizard = subprocess.Popen(command, stdin=subprocess.DEVNULL, env=environment("vt220"))
         try:
-            one.wait_picture("is available on every console")
-            two.wait_picture("is available on every console")
+            one.wait_picture(DIRECTORIES)
+            two.wait_picture(DIRECTORIES)
             one.send("x")
-            one.wait_picture("step 1 of 6", "Enter Continue")
             two.wait_picture("in use on ttyS0")
-            one.send("\r")
-            one.wait_picture("Which data directory")
             # What the watcher types does nothing here.
-            two.send("\r\rqy")
-            one.send("h")
+            two.send("qy")
+            one.send("\x1bOP")
             one.wait_picture("Help: Disks")
             one.send("\r")
-            one.wait_picture("Which data directory")
+            one.wait_picture(DIRECTORIES)
             check("in use on" in two.picture.text(), "both lines have the wizard:\n" + two.picture.text())
-            two.send("t")
+            two.send("\r")
             two.wait_picture("Take over the wizard")
             two.send("n")
             two.wait_picture("This console is read-only")
-            two.send("t")
+            two.send("\r")
             two.wait_picture("Take over the wizard")
             two.send("y")
-            two.wait_picture("Which data directory")
+            two.wait_picture(DIRECTORIES)
             one.wait_picture("in use on ttyS1")
             two.send("\r")
-            two.wait_picture("Diagnosis", "can be recovered")
+            two.wait_picture(SITUATION)
             one.send("\r\r\r")
-            two.send("h")
-            two.wait_picture("Help: Diagnosis")
+            two.send("\x1bOP")
+            two.wait_picture("Help: What happened")
             check("in use on" in one.picture.text(), "the first line still drives:\n" + one.picture.text())
         finally:
             wizard.terminate()
@@ -454,14 +482,12 @@ def a_lost_line_keeps_the_session(bench):
     command = bench.wizard("--data-dir", data, "--console", name, "--appliance")
     wizard = subprocess.Popen(command, stdin=subprocess.DEVNULL, env=environment("vt220"))
     try:
-        line.wait_picture("step 1 of 6")
+        line.wait_picture(DIRECTORIES)
         line.send("\r")
-        line.wait_picture("Which data directory")
-        line.send("\r")
-        line.wait_picture("can be recovered")
+        line.wait_picture(SITUATION)
         line.hang_up()
         with Pty(link=name) as again:
-            again.wait_picture("Diagnosis", "can be recovered")
+            again.wait_picture(SITUATION)
             again.send("\r")
             again.wait_picture("to write")
         check(wizard.poll() is None, "the wizard has ended with the line")
@@ -482,14 +508,14 @@ def keys_work_during_a_task(bench):
     text, _ = as_pasted(bench.other_secret)
     rounds = 5
     with Pty(bench.wizard("--disk", image, "--secret", fifo), environment=environment("xterm-256color")) as line:
-        for question in ("step 1 of 7", "Which disk", "> the file"):
+        for question in ("Which disks", "> Read the file"):
             line.wait_picture(question)
             line.send("\r")
         for _ in range(rounds):
             line.wait_picture("This step does not change the disk")
-            line.send("h")
+            line.send("\x1bOP")
             line.wait_picture("Help: Secret")
-            line.send("b")
+            line.send("\r")
         line.wait_picture("This step does not change the disk")
         with open(fifo, "w") as secret:
             secret.write(text)
@@ -502,8 +528,7 @@ def a_repaint_is_small(bench):
     data = bench.survivor()
     largest = 0
     with Pty(bench.wizard("--data-dir", data), environment=environment("xterm-256color")) as line:
-        for step, key in (("step 1 of", "\r"), ("Which data directory", "\r"), ("can be recovered", "\x1b[B\r"),
-                          ("Strategies", "\r"), ("peer-url", "")):
+        for step, key in ((DIRECTORIES, "\r"), (SITUATION, "\x1b[B" * 3 + "\r"), ("Which repair", "\r"), ("Peer URL", "")):
             line.wait_picture(step)
             largest = max(largest, line.answer(b"\x0c"))
             line.send(key)
@@ -516,7 +541,7 @@ def a_repaint_is_small(bench):
 
 ALL = {
     "whole-way": whole_way,
-    "letters-only": whole_way_without_function_keys,
+    "without-function-keys": whole_way_without_function_keys,
     "signal-hides-no-failed-write": a_signal_hides_no_failed_write,
     "cancel-everywhere": cancel_everywhere,
     "back-and-changed-answers": back_and_changed_answers,
@@ -524,6 +549,8 @@ ALL = {
     "line-mode-transcript": line_mode_transcript,
     "line-mode-through-pipes": line_mode_through_pipes,
     "line-mode-by-key-and-back": line_mode_by_key_and_back,
+    "line-mode-by-size-and-back": line_mode_by_size_and_back,
+    "late-console": a_late_console_shows_everything,
     "harvester-2708-no-loop-at-80x24": harvester_2708_does_not_loop_at_80x24,
     "one-enter-is-one": one_enter_is_one,
     "clr-installer-475-not-blank-on-serial": clr_installer_475_is_not_blank_on_serial,
@@ -536,6 +563,7 @@ ALL = {
     "keys-work-during-a-task": keys_work_during_a_task,
     **command_cases.ALL,
     **compact_cases.ALL,
+    **enter_cases.ALL,
     **script_cases.ALL,
     **secret_cases.ALL,
     **in_guest.ALL,

@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from etcdlab import process, versions
-from terminals import Pty, check, environment, to_review, word_of
+from terminals import Pty, check, environment, to_confirm, word_of
 
 UNPRIVILEGED = ["setpriv", "--reuid=65534", "--clear-groups"]
 BOLD = b"\x1b[1m"
@@ -97,9 +97,9 @@ def the_steps_fit_the_node(bench):
     with open(manifest, "w") as file:
         file.write(MANIFEST)
     with bench.tmux("--data-dir", data, size=(60, 45)) as screen:
-        screen.type(word_of(to_review(screen)))
+        screen.type(word_of(to_confirm(screen)))
         screen.press("Enter")
-        picture = screen.wait("Report", "written and verified", "wait for etcd to be restarted")
+        picture = screen.wait("written and verified", "Wait for etcd to be restarted")
         check(JOIN in picture.replace("\\\n", ""), "half of a command:\n" + picture)
     check(bench.run("undo", data, "--yes").returncode == 0, "undo")
     os.rename(manifest, os.path.join(root, "root/etcd.yaml"))

@@ -2,7 +2,7 @@
 
 import json
 
-from terminals import check, word_of
+from terminals import check, choose, word_of
 
 READ_DISK = '--disk /dev/ubda --secret "$SECRET" --json'
 JOB = '{"version": 1, "compact": true, "consent": {"luks-uuid": "%s"}}'
@@ -39,14 +39,17 @@ def in_the_wizard(bench):
 
     before = content()
     with bench.tmux("--data-dir", data) as screen:
-        for text, keys in (("step 1 of", ["Enter"]), ("step 2 of", ["Enter"]), ("Other strategies", ["Down", "Enter"]),
-                           (" Strategies ", ["Enter"]), ("> peer-url", ["Tab"] * 4), ("> compact ", ["Space"]),
-                           ("[x] yes", ["Tab", "Tab", "Enter"])):
-            screen.wait(text)
-            screen.press(*keys)
-        screen.type(word_of(screen.wait("Review", "to write")))
+        for item in ("Continue", "Other repairs", "Keep the IDs and"):
+            choose(screen, item)
+        screen.wait("> Peer URL")
+        screen.press(*["Tab"] * 3)
+        screen.wait("> Compact ")
+        screen.press("Space")
+        screen.wait("[x] yes")
+        choose(screen, "Continue")
+        screen.type(word_of(screen.wait("and compact it", "to write")))
         screen.press("Enter")
-        screen.wait("step 6 of 6", "Quit the wizard")
+        screen.wait("written and verified", "> Quit")
         screen.press("Enter")
         check(screen.ended() == 0, "exit status")
     bench.rescued(data)

@@ -27,14 +27,14 @@ def disk_in_tmux(bench):
     image = bench.disk("disk.img")
     header = header_bytes(image)
     steps = play(bench, "whole-way", image, after="rescue verify verify --disk /dev/ubda --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "written and verified", "safe to boot: yes", "(safely closed)", '"edits"', "unlock    ok")
+    said = steps["play"].expect(0, "written and verified", "safe to boot: yes", '"edits"', "unlock    ok")
     steps["verify"].expect(0)
     check(header_bytes(image) == header, "the header area is not what it was")
     return said.out.strip().splitlines()[-1]
 
 
 def disk_left_before_apply(bench):
-    """A wrong secret three times, the right one, then leaving at the review: the disk is the same to the byte."""
+    """A wrong secret three times, the right one, then leaving at the confirmation: the disk is the same to the byte."""
     image = bench.disk("disk.img")
     before = sha256(image)
     steps = play(bench, "wrong-thrice", image)
@@ -47,7 +47,7 @@ def disk_in_line_mode(bench):
     """The same rescue by a script on a dumb terminal."""
     image = bench.disk("disk.img", integrity=False)
     steps = play(bench, "line-mode", image, after="rescue verify verify --disk /dev/ubda --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "written and verified", "[7/7] Report")
+    said = steps["play"].expect(0, "written and verified", "[5/5] What to do next")
     steps["verify"].expect(0)
     return said.out.strip().splitlines()[-1]
 
@@ -70,15 +70,15 @@ def disk_on_the_command_line(bench):
 
 
 def two_survivors(bench):
-    """Two disks of one cluster: they are compared, the one that is ahead is recommended and rescued, and the other one
-    stays the same to the byte."""
+    """Two disks of one cluster: they are compared, the one that is ahead is rescued, and the other one stays the same to
+    the byte. They are copies of one member, so they are no quorum."""
     behind, ahead = bench.disk("behind.img", integrity=False), bench.disk("ahead.img")
     bench.guest('by_hand /dev/ubda "$TERMINAL/trim-log" var/lib/etcd/member/wal %d || exit 1\n' % BEHIND_RECORDS, behind,
                 environment=("TERMINAL=" + HERE,))
     before = sha256(behind)
     steps = play(bench, "two-survivors", behind, ahead,
                  after="rescue verify verify --disk /dev/ubdb --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "rescue /dev/ubdb  (recommended)", "written and verified")
+    said = steps["play"].expect(0, "this disk  /dev/ubdb", "written and verified")
     steps["verify"].expect(0)
     check(sha256(behind) == before, "the survivor that was not chosen was changed")
     return said.out.strip().splitlines()[-1]

@@ -5,12 +5,13 @@ import json
 import os
 import time
 
-from terminals import Pty, check, environment, word_of
+from terminals import DIRECTORIES, SITUATION, Pty, check, environment, word_of
 
 PART = 8            # so many characters of a secret are a part of it
 SERIAL_PIECE = 7    # a serial port hands over what has come so far
 SERIAL_PAUSE = 0.002
 PASSPHRASE = "hunter2-and-tiger"   # might be a name
+UP, DOWN = "\x1b[A", "\x1b[B"
 QUIET = 0.9         # after a paste that no terminal announced, longer than the wizard waits for its rest
 
 
@@ -28,11 +29,9 @@ def no_part_of(parts, record, where):
 
 
 def to_secret(line):
-    line.wait_picture("step 1 of 7")
+    line.wait_picture("Which disks")
     line.send("\r")
-    line.wait_picture("Which disk")
-    line.send("\r")
-    line.wait_picture("How do you want to unlock the disk?", "> type or paste it", "input is hidden")
+    line.wait_picture("What is the secret?", "> Secret", "input is hidden")
 
 
 def no_part_in_files(parts, folder):
@@ -84,25 +83,20 @@ def at_every_screen(bench, term, paste, text, parts):
     data, home = bench.survivor(), bench.path("home")
     os.makedirs(home, exist_ok=True)
     with Pty(bench.wizard("--data-dir", data), size=(100, 40), environment={**environment(term), "HOME": home}) as line:
-        line.wait_picture("step 1 of 6")
         for pasted in forms(text, parts):
-            refused(line, paste, pasted, " Welcome ", "not a valid answer")
-        for key, title in (("h", "Help: Welcome"), ("l", "The log is empty"), ("q", "Quit the wizard?")):
+            refused(line, paste, pasted, DIRECTORIES, "not a valid answer")
+        for key, title in (("\x1bOP", "Help: Disks"), ("\x1bOQ", "The log is empty"), ("\x03", " Menu ")):
             line.send(key)
             refused(line, paste, text, title)
             line.send("\x1b")
-            line.wait_picture("step 1 of 6")
+            line.wait_picture(DIRECTORIES)
         line.send("\r")
-        refused(line, paste, text, " Disks ", "not a valid answer")
-        line.send("\r")
-        line.wait_picture("can be recovered")
-        refused(line, paste, text, " Diagnosis ", "not a valid answer")
-        line.send("\x1b[B\r")
-        refused(line, paste, text, " Strategies ", "not a valid answer")
-        line.send("\x1b[B\x1b[B\r")
-        line.wait_picture("> name")
+        refused(line, paste, text, SITUATION, "not a valid answer")
+        line.send(DOWN * 3 + "\r")
+        refused(line, paste, text, "Which repair", "not a valid answer")
+        line.send(DOWN * 2 + "\r")
         # Every field that takes a text, with what it had.
-        for field in ("name", "peer-url", "bump-revision"):
+        for field in ("Member name", "Peer URL", "Revision bump"):
             for pasted in forms(text, parts):
                 refused(line, paste, pasted, "> " + field, "not a valid answer")
             line.settle(0.1)
@@ -110,23 +104,22 @@ def at_every_screen(bench, term, paste, text, parts):
             line.wait_picture("> " + field, "pasted, not shown")
             line.settle(QUIET)
             line.send("\t")
-        line.send("\x1b")
-        line.wait_picture(" Strategies ")
-        line.send("\x1b")
-        line.wait_picture(" Diagnosis ")
-        line.send("\x1b[A\r")
-        name = word_of(line.wait_picture(" Review ", "to write"))
+        for question in ("Which repair", SITUATION):
+            line.send("\x1b")
+            line.wait_picture(question)
+        line.send(UP * 3 + "\r")
+        word = word_of(line.wait_picture(" Confirm ", "to write"))
         for pasted in forms(text, parts):
-            refused(line, paste, pasted, " Review ", "to write")
-        line.send("\x15" + name + "\r")
-        line.wait_picture("written and verified")
-        refused(line, paste, text, " Report ", "not a valid answer")
-        line.send("\x1b[A")
-        refused(line, paste, text, "> report", "not a valid answer")
-        line.send("\x1b[B")
-        line.send("s")
+            refused(line, paste, pasted, " Confirm ", "to write")
+        line.send("\x15" + word + "\r")
+        refused(line, paste, text, "written and verified", "not a valid answer")
+        line.send(DOWN + "\r")
+        line.wait_picture("> Save the report")
+        line.send(UP)
+        refused(line, paste, text, "> Report", "not a valid answer")
+        line.send(DOWN + "\r")
         line.wait_picture("The report was saved")
-        line.send("\r")
+        line.send(DOWN * 3 + "\r")
         check(line.ended() == 0, "exit status")
         no_part_of(parts, line.record, "the terminal's bytes")
         no_part_in_files(parts, home)
@@ -151,15 +144,15 @@ def never_in_tmux(bench):
     with bench.tmux("--data-dir", data) as screen:
         screen.record(record)
         for how in ("-p", "-r"):   # -r: line breaks stay as they are
-            screen.wait("step 1 of")
+            screen.wait(DIRECTORIES)
             screen.paste(text, how)
-            screen.wait("step 1 of", "not a valid answer")
+            screen.wait(DIRECTORIES, "not a valid answer")
             screen.press("Enter")
-            screen.wait("Which data directory")
+            screen.wait(SITUATION)
             screen.paste(text, how)
-            screen.wait("Which data directory", "not a valid answer")
-            screen.press("b")
-        screen.wait("step 1 of")
+            screen.wait(SITUATION, "not a valid answer")
+            screen.press("Escape")
+        screen.wait(DIRECTORIES)
         no_part_of(parts, screen.history().encode(), "the picture")
     with open(record, "rb") as file:
         seen = file.read()
@@ -183,18 +176,17 @@ def never_in_line_mode(bench):
                     at = line.wait(question, at)
                 line.send(answer + "\r")  # as keyboards do: after a pasted CR, LF would be its second half
                 return at
-            at = refuse("Continue [Enter]: ", "")
-            at = refuse("[Enter: those marked]: ", "1", at)
-            at = refuse("Number [1]: ", "2", at)
+            at = refuse("to mark [2]: ", "1")
+            at = refuse("Number [1]: ", "4", at)
             at = refuse("Number [1]: ", "3", at)
-            at = line.wait("peer-url [", refuse("name [", "", at))
+            at = line.wait("Peer URL [", refuse("Member name [", "", at))
             line.settle(0.1)
             paste(line, PASSPHRASE)
             line.wait("pasted, not shown", at)
             line.settle(QUIET)
             line.send("\x15/b\r")
             at = refuse("Number [3]: ", "b", at, [text])
-            at = refuse("Number [2]: ", "1", at, [text])
+            at = refuse("Number [4]: ", "1", at, [text])
             at = line.wait("to go back: ", at)
             name = word_of(line.record.decode(errors="replace")[-2000:])
             at = refuse("to go back: ", name, at - len("to go back: "))
@@ -216,22 +208,20 @@ def taken_at_once(bench):
             line.settle(0.1)
             paste(line, text)
             if paste is announced:
-                line.wait_picture("Your input is hidden")
+                line.wait_picture("Master secret received")
                 line.send("\r")
-            line.wait_picture("none of its key slots", "2 of 3")
+            line.wait_picture("key slots", "2 of 3")
             no_part_of(parts, line.record, "the terminal's bytes")
         with Pty(bench.wizard("--ui", "line", "--disk", image), environment=environment(term)) as line:
-            line.wait("Continue [Enter]: ")
+            line.wait("to mark [2]: ")
             line.send("\n")
-            line.wait("[Enter: those marked]: ")
-            line.send("\n")
-            at = line.wait("Number [1]: ")
+            at = line.wait("Secret (input is hidden")
             line.settle(0.1)
             paste(line, text)
             if paste is announced:
-                at = line.wait("Secret (input is hidden", at)
+                at = line.wait("Master secret received", at)
                 line.send("\r")
-            line.wait("none of its key slots", at)
+            line.wait("attempt 2 of 3", at)
             no_part_of(parts, line.record, "the terminal's bytes")
     return "one try each on %d terminals, by screen and by line" % len(KINDS)
 
@@ -242,14 +232,17 @@ def a_secret_leaves_no_trace(bench):
     text, parts = as_pasted(bench.other_secret)
     with Pty(bench.wizard("--disk", image), environment=environment("xterm-256color")) as line:
         to_secret(line)
-        line.send("\r")
-        line.wait_picture("Your input is hidden")
+        typed = text.replace("\n", "").encode()
+        line.send(typed[:4])
+        line.wait_picture("not the closing brace")
         line.settle()
         at = len(line.record)
-        for byte in text.replace("\n", "").encode():
+        for byte in typed[4:-1]:
             line.send(bytes([byte]))
-        line.settle()
+        line.settle(QUIET)
         check(len(line.record) == at, "typing a secret draws: %r" % line.record[at:])
+        line.send("}")
+        line.wait_picture("Master secret received")
         line.send("\r")
         line.wait_picture("2 of 3")
         # With line breaks, as a terminal without bracketed paste sends it.
@@ -257,8 +250,8 @@ def a_secret_leaves_no_trace(bench):
         line.wait_picture("3 of 3")
         line.send("\x1b[200~" + text + "\x1b[201~\r")
         line.wait_picture("Three attempts to unlock the disk failed")
-        line.send("l")
-        line.wait_picture("Log", "FAILED")
+        line.send("\x1bOQ")
+        line.wait_picture(" Log ", "Error")
         line.send("\r")
         line.wait_picture("Which disk")
         record = line.record

@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 
 from etcdlab import LabError, check  # noqa: E402
 
-PATIENCE = 300          # seconds to what must come, on a busy machine, also inside a guest
+PATIENCE = 40          # seconds to what must come, on a busy machine, also inside a guest
 LONGEST_SOCKET_FOLDER = 80   # a socket's whole name has room for 107 bytes
 # tmux has nothing to wait on: its picture is looked at, less and less often. Each look takes processes, which under
 # User-Mode Linux cost more than what is waited for.
@@ -33,21 +33,32 @@ def environment(term):
 
 
 def word_of(picture):
-    """What has to be typed to confirm: the survivor's name."""
+    """What has to be typed to confirm."""
     found = re.search(r"Type ([\w.-]+) to write", picture)
-    check(found, "the review asks for no word:\n" + picture)
+    check(found, "the screen asks for no word:\n" + picture)
     return found[1]
 
 
-def to_review(screen):
+DIRECTORIES, SITUATION = "Which data directories", "switched off, or lost for good?"
+
+
+def to_confirm(screen):
     """The wizard's way on one data directory."""
-    screen.wait("step 1 of", "Enter Continue")
+    screen.wait("step 1 of", DIRECTORIES)
     screen.press("Enter")
-    screen.wait("step 2 of", "Which data directory")
+    screen.wait(SITUATION, "> Yes: recover")
     screen.press("Enter")
-    screen.wait("Diagnosis", "can be recovered", "> Recover this cluster")
+    return screen.wait(" Confirm ", "to write")
+
+
+def choose(screen, label):
+    """Moves down to the item that begins with this text, and presses Enter."""
+    picture = screen.wait(" " + label)
+    while not re.search(r"> (\[.\] )?" + re.escape(label), picture):
+        focused = re.search(r"(?<= )> .{20}", picture)[0]
+        screen.press("Down")
+        picture = screen.wait_gone(focused)
     screen.press("Enter")
-    return screen.wait("Review", "to write")
 
 
 def pauses():
@@ -225,15 +236,19 @@ class Pty:
         self.settle()
         return len(self.record) - at
 
+    def wait_until(self, is_shown, what, patience=PATIENCE):
+        """Until is_shown(picture) is true. The picture."""
+        end = time.monotonic() + patience
+        while not is_shown(shown := self.picture.text()):
+            left = end - time.monotonic()
+            check(left > 0, "%r was not shown within %d s:\n%s" % (what, patience, shown))
+            if not self.read(left) and self.process and self.process.poll() is not None:
+                raise LabError("the program ended before it showed %r:\n%s" % (what, shown))
+        return shown
+
     def wait_picture(self, *texts, patience=PATIENCE):
         """Until all of these can be seen. The picture."""
-        end = time.monotonic() + patience
-        while not all(text in (shown := self.picture.text()) for text in texts):
-            left = end - time.monotonic()
-            check(left > 0, "%r was not shown within %d s:\n%s" % (texts, patience, shown))
-            if not self.read(left) and self.process and self.process.poll() is not None:
-                raise LabError("the program ended before it showed %r:\n%s" % (texts, shown))
-        return self.picture.text()
+        return self.wait_until(lambda shown: all(text in shown for text in texts), texts, patience)
 
     def wait(self, text, since=0, patience=PATIENCE):
         """Until this has been written, behind position `since` of the record. The position behind it."""

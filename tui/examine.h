@@ -1,0 +1,59 @@
+// Examines the disks or data directories that the operator has marked. Each one is diagnosed, and
+// the repair that loses least is planned and rehearsed for it. Nothing is written.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/session/pipeline.h"
+#include "tui/find_backups.h"
+
+namespace rescue::tui {
+
+// One data directory, or one disk.
+struct Place {
+  std::string data_directory;  // empty for a disk
+  std::string disk;            // path
+  std::string luks_uuid;       // empty if it is not encrypted
+  std::string Name() const { return data_directory.empty() ? disk : data_directory; }
+  bool is_disk() const { return data_directory.empty(); }
+  // To be typed when the wizard has ended.
+  std::string CommandFor(std::string_view verb) const {
+    return fmt::format("etcd-rescue {} {}{}", verb, is_disk() ? "--disk " : "", ShellWord(Name()));
+  }
+};
+
+// A rehearsed plan, and the request that applies exactly this plan.
+struct Proposal {
+  session::Outcome outcome;
+  session::ChangeRequest change;
+};
+// `outcome` must have a plan, which was made for `asked`.
+Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome);
+
+struct Examined {
+  Place place;
+  session::Outcome look;  // with the diagnosis and the advice
+  Status status;          // an error says why there is no proposal
+  std::optional<Proposal> proposal;
+  raftlog::Member member;  // without a name if the data does not tell
+  std::vector<raftlog::Member> others;
+  etcd::SurvivorSummary summary;     // labelled with the name of the place
+  std::vector<FoundBackup> backups;  // on the disk itself
+
+  bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }
+  bool is_empty() const { return !status && status.error().code == "no-data-directory"; }
+  bool has_data() const { return summary.usable(); }
+};
+
+// Returns the options with what etcd needs besides to accept writes: a compaction if the database
+// is full, and no CORRUPT alarm.
+etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& examined);
+
+// Returns a request that names the place and can unlock it.
+using RequestFor = std::function<session::Request(const Place&)>;
+
+// A place that cannot be opened has the reason in its status. Disks that lead to the same volume
+// are returned once.
+std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor& request_for,
+                              session::Observer& observer);
+
+}  // namespace rescue::tui

@@ -1,0 +1,79 @@
+#include "tui/find_backups.h"
+
+#include "rescue/backup/store.h"
+#include "rescue/session/disk/auxiliary_disk.h"
+#include "rescue/session/open_backups.h"
+
+namespace rescue::tui {
+namespace {
+
+// Reading the start of every file on a node's disk would take minutes.
+constexpr const char* kBackupDirectories[] = {"backup",
+                                              "backups",
+                                              "var/backups",
+                                              "var/lib/etcd-backup",
+                                              "var/lib/rancher/k3s/server/db/snapshots",
+                                              "var/lib/rancher/rke2/server/db/snapshots",
+                                              "opt/rke/etcd-snapshots"};
+
+void AddBackups(const FileView& files, const std::string& root, const std::string& disk,
+                std::vector<FoundBackup>& found) {
+  const auto catalogue = backup::ListStore(files, root);
+  if (!catalogue) return;
+  for (const backup::Store& store : catalogue->stores) {
+    FoundBackup directory{.disk = disk, .path = "/" + store.prefix, .is_directory = true};
+    const bool has_deltas = std::ranges::any_of(store.objects, [](const auto& object) {
+      return object.name.kind == backup::ObjectKind::kDelta;
+    });
+    for (const backup::StoreObject& object : store.objects) {
+      if (object.is_loose && !has_deltas) {
+        found.push_back({disk, "/" + object.path, object.name.created, object.size});
+        continue;
+      }
+      directory.made = std::max(directory.made, object.name.created);
+      directory.size += object.size;
+    }
+    if (directory.size > 0) found.push_back(std::move(directory));
+  }
+}
+
+std::vector<FoundBackup> NewestFirst(std::vector<FoundBackup> found) {
+  std::ranges::stable_sort(found, std::greater(), &FoundBackup::made);
+  return found;
+}
+
+bool MayHoldBackups(const disk::FoundDisk& disk) {
+  const bool is_mountable = disk.inside.kind == disk::ContentKind::kFileSystem ||
+                            disk.content == "vfat" || disk.content == "iso9660";
+  return is_mountable && !disk.is_candidate && !disk.in_use && !disk.is_image_file &&
+         disk.below.empty() && !session::IsBootDisk(disk);
+}
+
+}  // namespace
+
+std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::string& disk) {
+  std::vector<FoundBackup> found;
+  for (const char* const directory : kBackupDirectories) AddBackups(files, directory, disk, found);
+  return NewestFirst(std::move(found));
+}
+
+std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk) {
+  if (files.Stat("usr") && files.Stat("etc")) return FindBackupsOnNode(files, disk);
+  std::vector<FoundBackup> found;
+  AddBackups(files, "", disk, found);
+  return NewestFirst(std::move(found));
+}
+
+std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks) {
+  std::vector<FoundBackup> found;
+  for (const disk::FoundDisk& disk : disks) {
+    if (kIsOneFile || !MayHoldBackups(disk)) continue;
+    session::BackupOptions options;
+    options.from = disk.path;
+    const auto open = session::OpenBackups::Open(options);
+    if (open) std::ranges::move(FindBackupsIn(open->files(), disk.path), std::back_inserter(found));
+  }
+  return NewestFirst(std::move(found));
+}
+
+}  // namespace rescue::tui

@@ -1,0 +1,26 @@
+// Finds etcd snapshots and backup directories on the attached disks, which are only read.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "rescue/base/file.h"
+#include "rescue/disk/find.h"
+
+namespace rescue::tui {
+
+struct FoundBackup {
+  std::string disk;       // its path
+  std::string path;       // on that disk, beginning with a slash
+  std::int64_t made = 0;  // seconds since 1970
+  std::uint64_t size = 0;
+  bool is_directory = false;  // of full and delta snapshots
+};
+
+// Searches the disks that hold no etcd data. The newest backup comes first.
+std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks);
+
+// Searches all of a disk for backups, but on a node's root file system only the usual directories.
+std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk);
+// Searches only the usual directories.
+std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::string& disk);
+
+}  // namespace rescue::tui

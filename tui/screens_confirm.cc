@@ -1,0 +1,229 @@
+// The fourth screen: what will be written and lost, and the word that allows it.
+
+#include "rescue/report/compaction_text.h"
+#include "rescue/report/next_steps.h"
+#include "rescue/report/steps.h"
+#include "tui/screens.h"
+
+namespace rescue::tui {
+namespace {
+
+// One label for all of them.
+void SayAll(std::string label, const std::vector<std::string>& texts, Style style, Page& page) {
+  for (const std::string& text : texts) page.Say(Labelled(std::exchange(label, ""), text, style));
+}
+
+std::vector<std::string> LossesOf(const session::Outcome& outcome) {
+  const etcd::Plan& plan = *outcome.plan;
+  std::vector<std::string> losses;
+  if (!plan.loss.none())
+    losses = plan.lost.empty() ? std::vector{etcd::Describe(plan.loss)} : plan.lost;
+  for (const auto& [code, worst_case] : etcd::kAcceptable) {
+    if (outcome.options.accepted.contains(std::string(code))) {
+      losses.push_back(fmt::format("in the worst case, {}", worst_case));
+    }
+  }
+  return losses;
+}
+
+// On every attached disk.
+std::vector<std::string> AllLosses(const Model& model) {
+  const session::Outcome& outcome = model.proposal->outcome;
+  std::vector<std::string> losses =
+      LossesOnOtherDisks(model.examined, model.assessment, outcome.backup.has_value());
+  std::ranges::move(LossesOf(outcome), std::back_inserter(losses));
+  for (const session::Outcome& other : outcome.others) {
+    for (const std::string& loss : LossesOf(other)) {
+      losses.push_back(fmt::format("of {}: {}", report::NameOf(other.plan->survivor), loss));
+    }
+  }
+  return losses;
+}
+
+void SayWhatIsKept(const Model& model, Page& page) {
+  const session::Outcome& outcome = model.proposal->outcome;
+  const etcd::Plan& plan = *outcome.plan;
+  if (outcome.backup) {
+    const std::string made = FormatTime(outcome.backup->at, "%F %H:%M UTC");
+    page.Say(Labelled("Backup", fmt::format("{}, revision {}{}", model.proposal->change.backup.from,
+                                            outcome.backup->revision,
+                                            outcome.backup->at == 0 ? "" : ", of " + made)));
+  }
+  if (!plan.loss.none()) return;
+  if (plan.at_risk.empty()) return SayAll("At risk", plan.lost, Style::kWarn, page);
+  page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
+  page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
+}
+
+void SayChanges(const session::Outcome& outcome, Page& page) {
+  const etcd::Plan& plan = *outcome.plan;
+  if (!plan.removed.empty()) {
+    page.Say(Labelled("Removed", report::NamesOf(plan.removed) +
+                                     ", which must never start with the old data again"));
+  }
+  if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));
+  if (plan.lists_again || plan.compaction) {
+    page.Say(Labelled("History", "old revisions can no longer be read, so watchers relist"));
+  }
+  if (outcome.options.clear_alarms) page.Say(Labelled("Alarms", "are cleared"));
+  for (const session::Outcome& other : outcome.others) {
+    if (other.plan->nothing_to_do()) continue;
+    page.Say(Labelled("Also", DescribeRepair({other, {}})));
+  }
+  if (outcome.running.empty()) {
+    page.Say(Labelled("Undo", "is possible until etcd starts on the result"));
+  } else {
+    page.Say(Labelled("Running",
+                      report::CanTakeOver(plan)
+                          ? "etcd is killed with SIGKILL; once it restarts, undo is not possible"
+                          : "stop etcd first, because it would not notice the new WAL",
+                      Style::kWarn));
+  }
+}
+
+void SayWarnings(const Model& model, Page& page) {
+  const session::Outcome& outcome = model.proposal->outcome;
+  std::vector<std::string> warnings = outcome.plan->warnings;
+  // The screen before has asked about the members that were not seen.
+  if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
+  if (report::IsFull(outcome))
+    warnings.emplace_back("etcd will refuse writes until space is freed");
+  if (!outcome.kind->undone_by.empty()) warnings.emplace_back(outcome.kind->undone_by);
+  if (!outcome.others.empty() && model.assessment.cluster.size() > 1) {
+    warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
+  }
+  SayAll("Warning", warnings, Style::kWarn, page);
+  Steps first = report::QuotaStep(outcome);
+  Append(first, outcome.full_disk);
+  if (!outcome.kind->hold_back.empty()) {
+    first.push_back({.sentence = "before you confirm",
+                     .command = report::HoldBack(*outcome.kind, outcome.plan->removed)});
+  }
+  page.Say(StepLines({first}));
+  for (Line& line : BootLines(outcome)) {
+    if (line.style == Style::kBad) page.view.notice.push_back(std::move(line));
+  }
+  if (outcome.disk && outcome.disk->found.unwritable) {
+    std::ranges::move(ErrorLines(*outcome.disk->found.unwritable),
+                      std::back_inserter(page.view.notice));
+  }
+}
+
+// Each of these three describes its purpose, and returns the words that confirm it.
+
+std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
+  page.Say(fmt::format("{}, on {}.", Capitalized(DescribeRepair(*model.proposal)),
+                       model.chosen().place.Name()),
+           Style::kStrong);
+  page.Say("");
+  // What can be lost comes first, where it is in sight on the smallest screen.
+  const std::vector<std::string> losses = AllLosses(model);
+  SayAll("Lost", losses, Style::kBad, page);
+  SayAll("Left out", LeftOut(model), Style::kWarn, page);
+  SayWhatIsKept(model, page);
+  SayChanges(model.proposal->outcome, page);
+  SayWarnings(model, page);
+  page.view.commands = {{Action::kDetails, "Details"}};
+  if (!losses.empty()) return {"accept"};
+  // Scripts type the words that the command line asks for.
+  std::vector<std::string> words = report::ConfirmingWords(*model.proposal->outcome.plan);
+  words.insert(words.begin(), "rescue");
+  return words;
+}
+
+std::vector<std::string> DescribeUndo(const Model& model, Page& page) {
+  page.Say(fmt::format("Undo the last rescue on {}.", model.chosen().place.Name()), Style::kStrong);
+  page.Say("");
+  page.Say(
+      "Every changed file gets its previous content, owner, mode and modification time back. "
+      "If a file has been modified since the rescue, nothing is written.");
+  return {"undo"};
+}
+
+std::vector<std::string> DescribeSealing(const Model& model, Page& page) {
+  page.Say("Seal the secret to this machine's TPM.", Style::kStrong);
+  page.Say("");
+  if (model.sealed && model.sealed->has_value()) {
+    page.Say(Labelled("Replaced", "a secret that is sealed in the TPM now", Style::kWarn));
+  }
+  page.Say(Labelled("Released to", fmt::format("rescue images with this image's signing key{}{}",
+                                               model.setup.secure_boot ? ", with Secure Boot" : "",
+                                               model.new_pin.empty() ? "" : ", with the PIN")));
+  page.Say(std::ranges::any_of(MarkedPlaces(model), IsEncrypted)
+               ? Labelled("Checked", "the secret must unlock one of the marked disks")
+               : Labelled("Not checked", "no encrypted disk is marked to try the secret on",
+                          Style::kWarn));
+  page.Say(Labelled("Disks", "are not changed"));
+  return {"seal"};
+}
+
+Effects CarryOut(Model& model) {
+  if (model.purpose == Purpose::kRescue) {
+    return Start(
+        model, TaskKind::kApply, "Writing the changes",
+        RunTask{session::Command::kApply, model.chosen().place, model.proposal->change, {}});
+  }
+  if (model.purpose == Purpose::kSeal) {
+    std::vector<Place> disks = MarkedPlaces(model);
+    std::erase_if(disks, std::not_fn(IsEncrypted));
+    return Start(model, TaskKind::kSeal, "Sealing the secret",
+                 SealTask{std::exchange(model.to_seal, {}), std::exchange(model.new_pin, {}),
+                          std::move(disks)});
+  }
+  const Place& place = model.chosen().place;
+  const bool is_locked = IsEncrypted(place) && !model.unlocked.contains(place.luks_uuid);
+  return is_locked ? AskForSecret(model, Purpose::kUndo) : Undo(model, std::nullopt);
+}
+
+}  // namespace
+
+Page ConfirmPage(const Model& model) {
+  constexpr std::vector<std::string> (*kDescribe[])(const Model&, Page&) = {
+      DescribeRescue, DescribeUndo, DescribeSealing};
+  static_assert(std::size(kDescribe) == CountOf<Purpose>());
+  Page page = Blank(model);
+  const std::vector<std::string> words =
+      kDescribe[static_cast<std::size_t>(model.purpose)](model, page);
+  page.Add(Field{.label = fmt::format("Type {} to write", words.front()),
+                 .kind = Field::Kind::kConfirm,
+                 .value = model.typed_confirmation,
+                 .words = words},
+           [](Model& m, std::string_view value) { m.typed_confirmation = value; });
+  page.on_enter = [words](Model& m) -> Effects {
+    if (std::ranges::contains(words, std::exchange(m.typed_confirmation, ""))) return CarryOut(m);
+    m.notice = {Text(fmt::format("You did not type {}. Nothing was written.", words.front()),
+                     Style::kWarn)};
+    return {};
+  };
+  return page;
+}
+
+Effects AskToConfirm(Model& model, Purpose purpose) {
+  model.purpose = purpose;
+  model.typed_confirmation.clear();
+  return Open(model, Screen::kConfirm);
+}
+
+Effects Undo(Model& model, std::optional<SecretFrom> secret) {
+  return Start(model, TaskKind::kUndo, "Undoing the last rescue",
+               RunTask{session::Command::kUndo, model.chosen().place, {}, std::move(secret)});
+}
+
+std::string DescribeRepair(const Proposal& proposal) {
+  const etcd::Plan& plan = *proposal.outcome.plan;
+  const std::string name = report::NameOf(plan.survivor);
+  const std::string compacts = plan.compaction ? " and compact it" : "";
+  if (proposal.outcome.backup) return fmt::format("restore the backup as {}{}", name, compacts);
+  if (plan.strategy == etcd::Strategy::kRebuild) {
+    return fmt::format("rebuild the database of {} from its WAL{}", name, compacts);
+  }
+  if (plan.strategy == etcd::Strategy::kRestore) {
+    return fmt::format("recover {} with {}{}", name,
+                       plan.cluster_id == plan.former_cluster_id ? "a new WAL" : "new IDs",
+                       compacts);
+  }
+  if (!plan.removed.empty()) return fmt::format("recover {} as the only member{}", name, compacts);
+  return plan.compaction ? "compact the database of " + name : "repair " + name;
+}
+
+}  // namespace rescue::tui

@@ -1,0 +1,248 @@
+// The side paths to a plan: another strategy or disk, a backup, and the settings of either.
+
+#include "rescue/report/steps.h"
+#include "rescue/session/options.h"
+#include "rescue/store/access.h"
+#include "tui/screens.h"
+
+namespace rescue::tui {
+namespace {
+
+// ---- settings: the rows of the table of options that apply to the chosen repair ----
+
+// The wizard's own words for an option. The other options have their name and their description.
+struct SettingText {
+  std::string_view option;
+  std::string_view label;
+  std::string_view note;
+};
+constexpr SettingText kSettingTexts[] = {
+    {"from", "Backup", "a path, LABEL=DISK:/PATH, or s3://BUCKET/PREFIX"},
+    {"name", "Member name", "as in the node's etcd configuration"},
+    {"peer-url", "Peer URL", "where the other members will reach this one"},
+    {"bump-revision", "Revision bump", "empty: chosen so that watchers relist; 0: none"},
+    {"mark-compacted", "Mark as compacted", "makes watchers relist after the bump"},
+    {"clear-alarms", "Clear alarms", "including those of lost members"},
+    {"compact", "Compact", "drops old revisions, and clears the NOSPACE alarm"},
+    {"commit", "WAL entries to keep", "log-end: all; known: only those known as committed"},
+    {"initial-cluster-token", "Cluster token", "the new IDs are derived from it"},
+    {"to-revision", "Up to revision", "empty: all of the backup"},
+    {"accept-hash-mismatch", "Ignore the checksum", "the snapshot's data may then be corrupt"}};
+
+bool Applies(const session::Option& option, const PlanForm& form) {
+  const session::ChangeRequest& change = form.request.change;
+  if (!option.Is(session::Option::kOfPlan | session::Option::kBackup) || option.field.empty()) {
+    return false;
+  }
+  if (option.field.starts_with("backup.")) {
+    return form.restores_backup &&
+           (!option.field.starts_with("backup.store-") || store::IsStore(change.backup.from));
+  }
+  // The repair was chosen before, and a loss is accepted on the Confirm screen.
+  if (option.name == "strategy" || option.name == "keep-ids" || !option.worst_case.empty()) {
+    return false;
+  }
+  if (option.name == "mark-compacted") return change.options.bump() > 0;
+  if (option.name == "commit" && form.restores_backup) return false;
+  if (option.name == "initial-cluster-token" && change.options.keep_ids) return false;
+  return !option.Is(session::Option::kRestoreOnly) ||
+         change.options.strategy == etcd::Strategy::kRestore;
+}
+
+// The member's name and peer URLs stay as the disk has them, unless the operator changes them.
+std::string KnownText(const Model& model, const session::Option& option) {
+  const Examined& chosen = model.chosen();
+  const raftlog::Member& member =
+      chosen.proposal ? chosen.proposal->outcome.plan->survivor : chosen.member;
+  if (option.name == "name") return member.name;
+  return option.name == "peer-url" ? fmt::format("{}", fmt::join(member.peer_urls, ", ")) : "";
+}
+
+Field FieldOf(const Model& model, const session::Option& option) {
+  Field field{.label = std::string(option.name), .note = option.Help()};
+  const auto* const text = std::ranges::find(kSettingTexts, option.name, &SettingText::option);
+  if (text != std::end(kSettingTexts)) {
+    field.label = text->label;
+    field.note = text->note;
+  }
+  session::Request scratch = model.form.request;
+  const session::Slot slot = option.slot(scratch);
+  field.value = session::OptionText(slot);
+  const auto typed = model.form.typed.find(std::string(option.name));
+  if (std::holds_alternative<bool*>(slot)) {
+    field.kind = Field::Kind::kToggle;
+    field.on = field.value == "yes";
+  } else if (typed != model.form.typed.end()) {
+    field.value = typed->second;
+    const Status taken = session::SetOption(slot, typed->second);
+    if (!taken) field.error = taken.error().message + "; " + taken.error().hint;
+  } else if (field.value.empty()) {
+    field.value = KnownText(model, option);
+  }
+  return field;
+}
+
+void SetSetting(Model& model, const session::Option& option, std::string_view value) {
+  etcd::PlanOptions& options = model.form.request.change.options;
+  model.notice.clear();
+  model.form.typed[std::string(option.name)] = value;
+  // What is wrong stays as it was typed, with the reason below it.
+  (void)session::SetOption(option.slot(model.form.request), value);
+  if (option.name == "initial-cluster-token") options.token_is_random = false;
+  if (option.name != "bump-revision") return;
+  if (value.empty()) options.bump_revision.reset();
+  options.mark_compacted = options.bump() > 0;
+}
+
+Effects StartPlanning(Model& model) {
+  session::ChangeRequest& change = model.form.request.change;
+  // For a backup, this chooses the revision bump.
+  change.recommend = model.form.restores_backup;
+  return Start(model, TaskKind::kPlan, "Planning and rehearsing the repair",
+               RunTask{session::Command::kPlan, model.chosen().place, change, {}});
+}
+
+Effects PlanWithSettings(Model& model) {
+  const std::vector<Field> fields = SettingsPage(model).view.fields;
+  const auto wrong = std::ranges::find_if(fields, [](const Field& f) { return !f.error.empty(); });
+  const bool lacks_backup =
+      model.form.restores_backup && model.form.request.change.backup.from.empty();
+  if (wrong == fields.end() && !lacks_backup) return StartPlanning(model);
+  model.spots[Screen::kSettings].focus =
+      lacks_backup ? 0 : static_cast<int>(wrong - fields.begin());
+  model.notice = {Text("Correct this field before you continue.", Style::kWarn)};
+  return {};
+}
+
+// ---- other repairs ----
+
+std::string DescribeStrategy(const etcd::PlanOptions& options) {
+  if (options.strategy == etcd::Strategy::kForceNewCluster) return "Keep the IDs and the WAL";
+  if (options.strategy == etcd::Strategy::kRebuild) {
+    return "Keep the IDs, and rebuild the database from the WAL";
+  }
+  return options.keep_ids ? "Keep the IDs, and write a new WAL"
+                          : "Use new IDs, so that the old members can never reconnect";
+}
+
+Effects ChooseStrategy(Model& model, std::size_t position) {
+  // Going back and on again keeps what was typed.
+  if (model.form.alternative != position) {
+    const Examined& chosen = model.chosen();
+    model.form = {};
+    model.form.alternative = position;
+    model.form.request.change.options =
+        WithAlarmsCured(chosen.look.advice->alternatives[position].options, chosen);
+  }
+  return Open(model, Screen::kSettings);
+}
+
+void AddStrategies(const etcd::Advice& advice, Page& page) {
+  for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
+    const etcd::Alternative& way = advice.alternatives[i];
+    Choice choice{.label = DescribeStrategy(way.options), .selectable = way.possible()};
+    if (advice.recommended == i) {
+      choice.label += " (recommended)";
+      page.FocusNext();
+    }
+    if (way.error) {
+      choice.details = {Text("not possible: " + way.error->message, Style::kDim)};
+    } else if (!way.loss.none()) {
+      choice.details = {Text("loses " + etcd::Describe(way.loss), Style::kWarn)};
+    }
+    page.Add(std::move(choice), [i](Model& m) { return ChooseStrategy(m, i); });
+  }
+}
+
+// ---- backups ----
+
+void BeginRestore(Model& model, std::string from) {
+  model.form = {};
+  model.form.restores_backup = true;
+  session::ChangeRequest& change = model.form.request.change;
+  change.backup.from = std::move(from);
+  change.options.strategy = etcd::Strategy::kRestore;
+  // The Confirm screen states the loss, and asks for its acceptance.
+  change.options.accept_loss = true;
+}
+
+}  // namespace
+
+Page OptionsPage(const Model& model) {
+  Page page = Blank(model);
+  const Examined& chosen = model.chosen();
+  if (chosen.look.advice) {
+    page.Say(fmt::format("Each strategy makes {} a single-member cluster. Its settings come next.",
+                         report::NameOf(chosen.member)));
+    AddStrategies(*chosen.look.advice, page);
+  }
+  page.view.question = "Which repair do you want?";
+  for (std::size_t i = 0; i < model.examined.size(); ++i) {
+    const Examined& other = model.examined[i];
+    if (i == model.assessment.chosen || other.is_locked()) continue;
+    page.Add(Choice{fmt::format("Work on {} instead", other.place.Name())}, [i](Model& m) {
+      m.preference.disk = i;
+      return ShowSituation(m);
+    });
+  }
+  page.Add(Choice{"Restore a backup"}, [](Model& m) { return Open(m, Screen::kBackups); });
+  page.view.commands = {{Action::kDetails, "Details"}};
+  return page;
+}
+
+Page SettingsPage(const Model& model) {
+  Page page = Blank(model);
+  page.Say(model.form.restores_backup ? "Restore a backup onto " + model.chosen().place.Name()
+                                      : DescribeStrategy(model.form.request.change.options),
+           Style::kStrong);
+  std::vector<const session::Option*> options;
+  for (const session::Option& option : session::AllOptions()) {
+    if (Applies(option, model.form)) options.push_back(&option);
+  }
+  std::ranges::stable_partition(options, [](const auto* option) { return option->name == "from"; });
+  for (const session::Option* const option : options) {
+    page.Add(FieldOf(model, *option),
+             [option](Model& m, std::string_view value) { SetSetting(m, *option, value); });
+  }
+  page.Add(Choice{"Continue"}, PlanWithSettings);
+  return page;
+}
+
+Page BackupsPage(const Model& model) {
+  Page page = Blank(model);
+  const Examined& chosen = model.chosen();
+  std::vector<FoundBackup> backups = model.backups;
+  std::ranges::copy(chosen.backups, std::back_inserter(backups));
+  std::ranges::stable_sort(backups, std::greater(), &FoundBackup::made);
+  page.Say(
+      fmt::format("The backup is restored onto {}. Files that are there now are kept beside it.",
+                  chosen.place.Name()));
+  if (backups.empty() && UsesDisks(model)) {
+    page.Say(
+        "No backup was found on the attached disks. If you attach a disk now, go back to the "
+        "first screen, where it appears.",
+        Style::kWarn);
+  }
+  page.view.question = "Which backup do you want to restore?";
+  for (const FoundBackup& backup : backups) {
+    const std::string from =
+        backup.disk == chosen.place.disk ? backup.path : backup.disk + ":" + backup.path;
+    const std::string facts =
+        fmt::format("{} of {}, {}", backup.is_directory ? "snapshots, the newest" : "snapshot",
+                    FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size));
+    page.Add(Choice{fmt::format("{} on {}", Printable(backup.path), backup.disk), {Text(facts)}},
+             [from](Model& m) {
+               BeginRestore(m, from);
+               return StartPlanning(m);
+             });
+  }
+  page.Add(Choice{backups.empty() ? "Type the location of a backup"
+                                  : "Type another location, or change settings"},
+           [](Model& m) {
+             if (!m.form.restores_backup) BeginRestore(m, "");
+             return Open(m, Screen::kSettings);
+           });
+  return page;
+}
+
+}  // namespace rescue::tui

@@ -1,0 +1,351 @@
+// The third screen: the members, what is wrong with them, and the one question that matters.
+
+#include "rescue/report/next_steps.h"
+#include "rescue/report/steps.h"
+#include "tui/screens.h"
+
+namespace rescue::tui {
+namespace {
+
+// ---- the table of members ----
+
+using TableRow = std::array<std::string, 4>;
+
+std::string ShortPath(const std::string& path) {
+  constexpr std::size_t kLongest = 16;
+  return path.size() <= kLongest ? path : "..." + path.substr(path.size() - kLongest + 3);
+}
+
+std::string DescribeState(const Model& model, std::size_t position) {
+  const Examined& one = model.examined[position];
+  const Assessment& assessment = model.assessment;
+  if (one.is_locked()) return "locked";
+  if (one.is_empty()) return "no etcd data";
+  if (!one.has_data()) return "cannot be read";
+  if (assessment.verdict == Verdict::kSeveralClusters) {
+    return "cluster " + Hex16(one.summary.cluster_id).substr(0, 8);
+  }
+  if (!std::ranges::contains(assessment.cluster, position)) return "another cluster";
+  const std::string state = one.summary.removed          ? "removed"
+                            : one.summary.damage.empty() ? "intact"
+                                                         : "corrupt";
+  if (position == assessment.chosen || !model.chosen().has_data()) return state;
+  const std::int64_t lead = LeadOf(one, model.chosen());
+  if (lead == 0) return state;
+  return fmt::format("{}, {} {}", state, std::abs(lead), lead > 0 ? "ahead" : "behind");
+}
+
+void SayMembers(const Model& model, Page& page) {
+  if (std::ranges::none_of(model.examined, &Examined::has_data) && model.examined.size() < 2)
+    return;
+  std::vector<TableRow> rows = {{"Member", "Seen on", "", "State"}};
+  const auto name_of = [&](const raftlog::Member& member) {
+    return member.name.empty() && member.peer_urls.empty() ? "unknown"
+                                                           : model.names.In(report::NameOf(member));
+  };
+  const auto add_disk = [&](std::size_t i) {
+    const Examined& one = model.examined[i];
+    rows.push_back({name_of(one.member),
+                    fmt::format("{} {}", i == model.assessment.chosen ? "this" : "other",
+                                one.place.is_disk() ? "disk" : "directory"),
+                    ShortPath(one.place.Name()), DescribeState(model, i)});
+  };
+  add_disk(model.assessment.chosen);
+  for (std::size_t i = 0; i < model.examined.size(); ++i) {
+    if (i != model.assessment.chosen) add_disk(i);
+  }
+  const auto& silent = model.chosen().look.members.not_responding;
+  for (const raftlog::Member& member : model.assessment.unseen) {
+    const bool is_silent = std::ranges::contains(silent, member.id, &raftlog::Member::id);
+    rows.push_back({name_of(member), "not seen", "", is_silent ? "does not respond" : "unknown"});
+  }
+  std::array<std::size_t, 3> widths{};
+  for (const TableRow& row : rows) {
+    for (std::size_t i = 0; i < widths.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  for (const TableRow& row : rows) {
+    page.Say(fmt::format("{:<{}}  {:<{}} {:<{}}  {}", row[0], widths[0], row[1], widths[1], row[2],
+                         widths[2], row[3]),
+             &row == &rows.front() ? Style::kLabel : Style::kPlain);
+  }
+  page.Say("");
+}
+
+// ---- what is wrong ----
+
+// Returns null if the diagnosis only says that no etcd runs on a disk that was attached here.
+const causes::Cause* FindCause(const Examined& examined) {
+  if (!examined.look.diagnosis) return nullptr;
+  const causes::Cause& first = examined.look.diagnosis->first();
+  if (!examined.place.is_disk()) return &first;
+  return first.severity == causes::Severity::kOutage && first.code != "stopped" ? &first : nullptr;
+}
+
+std::string DescribeQuorum(const Model& model) {
+  const std::size_t voters = model.assessment.voters;
+  const Examined& chosen = model.chosen();
+  if (model.preference.disk) return fmt::format("You chose the data on {}.", chosen.place.Name());
+  if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
+  if (model.assessment.cluster.size() > 1) {
+    return fmt::format("The intact members are not a quorum of {}, and {} has the best data.",
+                       voters / 2 + 1, report::NameOf(chosen.member));
+  }
+  return fmt::format("Only 1 of {} members is here, and etcd needs {} for quorum.", voters,
+                     voters / 2 + 1);
+}
+
+void SayCure(const causes::Cause& cause, Page& page) {
+  if (!cause.evidence.empty()) page.Say(Capitalized(cause.evidence) + ".");
+  for (const Steps& steps : {cause.note, cause.steps}) {
+    if (steps.empty()) continue;
+    page.Say("");
+    page.Say(StepLines({steps}));
+  }
+}
+
+// ---- the choices ----
+
+Effects ProposeRepair(Model& model) {
+  model.proposal = model.chosen().proposal;
+  return AskToConfirm(model, Purpose::kRescue);
+}
+
+// The label is made from the plan that the choice runs.
+void AddRepair(const Model& model, std::string_view before, Page& page) {
+  const Proposal& proposal = *model.chosen().proposal;
+  Choice choice{Capitalized(std::string(before) + DescribeRepair(proposal))};
+  if (const etcd::Loss& loss = proposal.outcome.plan->loss; !loss.none()) {
+    choice.details = {Text("loses " + etcd::Describe(loss), Style::kWarn)};
+  }
+  page.Add(std::move(choice), ProposeRepair);
+}
+
+void AddBackups(Page& page) {
+  page.Add(Choice{"Restore a backup"}, [](Model& m) { return Open(m, Screen::kBackups); });
+}
+
+void AddUndo(const Model& model, Page& page) {
+  const edit::JournalInfo* const journal = LastRescue(model);
+  if (journal == nullptr) return;
+  const bool has_ended = journal->state == edit::JournalState::kApplied;
+  page.Add(Choice{has_ended ? "Undo the last rescue" : "Undo the rescue that was interrupted"},
+           [](Model& m) { return AskToConfirm(m, Purpose::kUndo); });
+}
+
+void AddSidePaths(const Model& model, Page& page) {
+  if (std::ranges::any_of(model.examined, &Examined::is_locked)) {
+    page.Add(Choice{"Enter another secret, for the locked disk"},
+             [](Model& m) { return AskForSecret(m, Purpose::kRescue); });
+  }
+  if (model.chosen().look.advice || model.examined.size() > 1) {
+    page.Add(Choice{"Other repairs and settings"},
+             [](Model& m) { return Open(m, Screen::kOptions); });
+  }
+}
+
+// ---- one function for each verdict ----
+
+void ShowRepair(const Model& model, Page& page) {
+  const causes::Cause* const cause = FindCause(model.chosen());
+  const bool is_compared = model.assessment.cluster.size() > 1;
+  const bool has_own_fault = cause != nullptr && (!is_compared || cause->code != "quorum-lost");
+  page.Say(has_own_fault ? cause->summary : DescribeQuorum(model), Style::kStrong);
+  const causes::ApplyPermit& permit = model.chosen().proposal->outcome.members;
+  if (permit.is_member_running) page.Say(Capitalized(permit.warning) + ".", Style::kWarn);
+  if (!permit.caution.empty()) page.Say(Capitalized(permit.caution) + ".", Style::kWarn);
+  std::vector<raftlog::Member> unseen = model.assessment.unseen;
+  std::erase_if(unseen, [](const raftlog::Member& member) { return member.name.empty(); });
+  if (unseen.empty()) {
+    page.view.question = "What do you want to do?";
+    AddRepair(model, "", page);
+  } else {
+    page.view.question = fmt::format("{} {} switched off, or lost for good?",
+                                     unseen.size() > 1 ? "Are" : "Is", report::NamesOf(unseen));
+    AddRepair(model, "Yes: ", page);
+    page.Add(Choice{"No, or I am not sure"},
+             [](Model& m) { return Open(m, Screen::kOthersMayRun); });
+  }
+  AddBackups(page);
+  AddUndo(model, page);
+}
+
+void ShowMajority(const Model& model, Page& page) {
+  const Assessment& assessment = model.assessment;
+  const std::size_t count = assessment.majority.size();
+  page.Say(fmt::format("No rescue is needed: {} intact members of {} are a quorum.{}", count,
+                       assessment.voters,
+                       assessment.lost.empty() ? " Starting them loses nothing." : ""),
+           Style::kGood);
+  for (const std::string& lost : assessment.lost) page.Say(Labelled("Lost", lost, Style::kBad));
+  const Examined& chosen = model.chosen();
+  if (chosen.proposal->outcome.plan->compaction) {
+    page.Say("The database is full. Compact it once etcd has a leader.", Style::kWarn);
+  }
+  if (chosen.place.is_disk()) {
+    page.Say("Give each intact disk back to its node.");
+    page.Say(StepLines({report::StartNodeStep(*chosen.look.kind, chosen.member.name)}));
+  }
+  std::vector<Line> boot;
+  for (const std::size_t i : assessment.majority) {
+    const std::vector<Line> lines = BootLines(model.examined[i].look);
+    if (boot.empty() || (!lines.empty() && lines.front().style == Style::kBad)) boot = lines;
+  }
+  std::ranges::move(boot, std::back_inserter(page.view.notice));
+  page.view.question =
+      count == 2 ? "Can both members be started?" : "Can these members be started?";
+  AddLeave(model, page, ", and start them");
+  page.view.choices.back().label.insert(0, "Yes: ");
+  AddRepair(model, "No: ", page);
+}
+
+void ShowNothingToDo(const Model& model, Page& page) {
+  const Examined& chosen = model.chosen();
+  const session::Outcome& outcome = chosen.proposal->outcome;
+  const causes::Cause* const cause = FindCause(chosen);
+  if (cause != nullptr) page.Say(cause->summary, Style::kStrong);
+  page.Say(report::NameOf(outcome.plan->survivor) +
+               " is already a single-member cluster: there is nothing to repair.",
+           Style::kGood);
+  for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, false)) {
+    page.Say(Labelled("Lost", lost, Style::kBad));
+  }
+  for (const std::string& lost :
+       outcome.plan->loss.none() ? std::vector<std::string>() : outcome.plan->lost) {
+    page.Say(Labelled("Lost", lost, Style::kBad));
+  }
+  if (report::IsFull(outcome))
+    page.Say("The database is full, so etcd refuses writes.", Style::kBad);
+  if (cause != nullptr && cause->severity < causes::Severity::kWarning) SayCure(*cause, page);
+  std::ranges::move(BootLines(outcome), std::back_inserter(page.view.notice));
+  page.view.question = "What do you want to do?";
+  AddLeave(model, page);
+  if (outcome.former) {
+    page.Add(Choice{"Show the steps that follow the last rescue"}, [](Model& m) {
+      m.result = m.chosen().proposal->outcome;
+      return Open(m, Screen::kDone);
+    });
+  }
+  AddUndo(model, page);
+  AddBackups(page);
+}
+
+void ShowOtherCure(const Model& model, Page& page) {
+  const causes::Cause& cause = *FindCause(model.chosen());
+  page.Say(cause.summary, Style::kStrong);
+  SayCure(cause, page);
+  page.view.question = "A rescue is not the cure for this. What do you want to do?";
+  AddLeave(model, page, ", and follow these steps");
+  AddRepair(model, "Go on anyway: ", page);
+  AddUndo(model, page);
+  AddBackups(page);
+}
+
+void ShowNoRepair(const Model& model, Page& page) {
+  const Examined& chosen = model.chosen();
+  const causes::Cause* const cause = FindCause(chosen);
+  const bool serves = chosen.look.diagnosis && chosen.look.diagnosis->serves;
+  if (cause != nullptr) page.Say(cause->summary, Style::kStrong);
+  if (cause != nullptr && !chosen.place.is_disk()) {
+    if (!serves) page.Say(ErrorLines(chosen.status.error()).front());
+    SayCure(*cause, page);
+  } else {
+    page.Say(ErrorLines(chosen.status.error()));
+  }
+  page.view.question = "What do you want to do?";
+  const bool is_interrupted = chosen.status.error().kind == ErrorKind::kUnfinishedJournal;
+  if (is_interrupted) AddUndo(model, page);
+  AddLeave(model, page);
+  if (!is_interrupted) AddUndo(model, page);
+  if (!serves) AddBackups(page);
+}
+
+void ShowNoData(const Model& model, Page& page) {
+  const Examined& chosen = model.chosen();
+  const causes::Cause* const cause = chosen.place.is_disk() ? nullptr : FindCause(chosen);
+  page.Say(
+      cause != nullptr ? cause->summary : fmt::format("{} has no etcd data.", chosen.place.Name()),
+      Style::kStrong);
+  if (cause != nullptr) SayCure(*cause, page);
+  page.Say("Another member's disk has newer data than any backup. Attach one if you can.");
+  page.view.question = "What do you want to do?";
+  const bool has_backups = !model.backups.empty();
+  if (has_backups) AddBackups(page);
+  AddLeave(model, page);
+  if (!has_backups) AddBackups(page);
+}
+
+void ShowSeveralClusters(const Model& model, Page& page) {
+  page.Say("These disks belong to different clusters.", Style::kStrong);
+  page.view.question = "Which cluster do you want to look at?";
+  std::set<std::uint64_t> offered;
+  for (std::size_t i = 0; i < model.examined.size(); ++i) {
+    const Examined& one = model.examined[i];
+    const std::uint64_t id = one.summary.cluster_id;
+    if (!one.has_data() || (id != 0 && !offered.insert(id).second)) continue;
+    page.Add(Choice{fmt::format("The cluster of {} on {}", report::NameOf(one.member),
+                                one.place.Name())},
+             [i](Model& m) {
+               m.preference.cluster = i;
+               return ShowSituation(m);
+             });
+  }
+}
+
+}  // namespace
+
+Page SituationPage(const Model& model) {
+  constexpr void (*kShow[])(const Model&, Page&) = {
+      ShowRepair,   ShowMajority, ShowNothingToDo,    ShowOtherCure,
+      ShowNoRepair, ShowNoData,   ShowSeveralClusters};
+  static_assert(std::size(kShow) == CountOf<Verdict>());
+  Page page = Blank(model);
+  const Verdict verdict = model.assessment.verdict;
+  SayMembers(model, page);
+  kShow[static_cast<std::size_t>(verdict)](model, page);
+  if (verdict != Verdict::kSeveralClusters) {
+    for (std::string& line : LeftOut(model)) {
+      page.view.notice.push_back(Text(Capitalized(std::move(line)) + ".", Style::kWarn));
+    }
+    AddSidePaths(model, page);
+  }
+  page.view.commands = {{Action::kDetails, "Details"}};
+  if (!model.preference.disk && !model.preference.cluster) return page;
+  page.on_back = [](Model& m) {
+    (m.preference.disk ? m.preference.disk : m.preference.cluster).reset();
+    return ShowSituation(m);
+  };
+  return page;
+}
+
+Page OthersMayRunPage(const Model& model) {
+  Page page = Blank(model);
+  page.Say("Nothing was changed. A rescue beside running members would create a second cluster.",
+           Style::kStrong);
+  page.Say("");
+  page.Say(StepLines(
+      {{{.sentence = "if enough members can be started for a quorum, start them with their disks; "
+                     "that needs no rescue and loses nothing"}},
+       {{.sentence = "if they are running, find out on one of them why this member is missing",
+         .command = "etcd-rescue diagnose"}},
+       {{.sentence = fmt::format("otherwise switch off {}; if you can, attach their disks to this "
+                                 "machine too, so that the newest data is kept",
+                                 report::NamesOf(model.assessment.unseen))}}}));
+  page.view.question = "What do you want to do?";
+  AddLeave(model, page);
+  page.Add(Choice{"Go back: they are switched off now"}, GoBack);
+  return page;
+}
+
+Effects ShowSituation(Model& model) {
+  model.assessment = Assess(model.examined, model.preference);
+  model.form = {};
+  Jump(model, Screen::kSituation, {Screen::kDisks});
+  return {};
+}
+
+const edit::JournalInfo* LastRescue(const Model& model) {
+  const session::Outcome& look = model.chosen().look;
+  return look.running.empty() ? report::NewestToUndo(look.journals) : nullptr;
+}
+
+}  // namespace rescue::tui

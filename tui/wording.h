@@ -1,0 +1,37 @@
+// Adapts the libraries' names, sentences and steps to a small screen without a shell.
+#pragma once
+
+#include "rescue/base/base.h"
+#include "tui/text.h"
+
+namespace rescue::tui {
+
+// Short forms of member names, which stay distinct:
+// "constell-f2332c74-control-plane000001" becomes "control-plane000001".
+class ShortNames {
+ public:
+  static constexpr std::size_t kLongest = 20;
+
+  ShortNames() = default;
+  explicit ShortNames(std::set<std::string> names);
+
+  // Returns the text with the short form of every name in it.
+  std::string In(std::string text) const;
+
+ private:
+  std::vector<std::pair<std::string, std::string>> forms_;  // the longest name first
+};
+
+// Drops the clauses that offer an option of our command line. The first clause says what is wrong,
+// so it stays, with its options as plain words.
+std::string WithoutOptions(std::string_view text);
+
+// The message, and what to do about it.
+std::vector<Line> ErrorLines(const Error& error);
+
+// Each command stands on a line of its own. Several items are numbered.
+std::vector<Line> StepLines(const std::vector<Steps>& items);
+
+std::string Capitalized(std::string text);
+
+}  // namespace rescue::tui
