@@ -105,11 +105,13 @@ void LearnNames(Model& model) {
 Effects ArriveAtSituation(Model& model, std::vector<Examined> all) {
   for (const Examined& examined : all) {
     if (!examined.status) Log(model, ErrorLines(examined.status.error()).front().text);
+    if (examined.is_locked()) model.unlocked.erase(examined.place.luks_uuid);
   }
   if (const Error* const error = FindUnlockError(model, all)) return RefuseSecret(model, *error);
   for (const Examined& examined : all) {
     if (!examined.is_locked()) model.unlocked.insert(examined.place.luks_uuid);
   }
+  model.may_lack_salt = false;
   model.examined = std::move(all);
   model.preference = {};
   model.proposal.reset();

@@ -117,6 +117,7 @@ void CountMembers(const std::vector<Examined>& all, Assessment& assessment) {
     const auto holds_it = [&](std::size_t i) { return IsSameMember(all[i].member, other); };
     if (std::ranges::none_of(assessment.cluster, holds_it)) assessment.unseen.push_back(other);
   }
+  std::ranges::sort(assessment.unseen, {}, &raftlog::Member::name);
 }
 
 // The disk that the operator can do most with.

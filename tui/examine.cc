@@ -87,6 +87,8 @@ void AddHashes(std::vector<Examined>& all, const RequestFor& request_for,
   auto survivor = comparison->survivors.begin();
   for (Examined& examined : all) {
     if (!examined.has_data()) continue;
+    // The comparison does not plan a repair for a member without a database, but the diagnosis has.
+    if (!survivor->repair_loss) survivor->repair_loss = examined.summary.repair_loss;
     examined.summary = std::move(*survivor++);
     examined.summary.label = examined.place.Name();
   }

@@ -37,6 +37,24 @@ void AddBackups(const FileView& files, const std::string& root, const std::strin
   }
 }
 
+bool HasTooManyFiles(const FileView& files) {
+  constexpr std::size_t kMostEntries = 50'000;
+  std::vector<std::string> directories = {""};
+  for (std::size_t count = 0; !directories.empty();) {
+    const std::string directory = std::move(directories.back());
+    directories.pop_back();
+    const auto entries = files.List(directory);
+    if (!entries) continue;
+    count += entries->size();
+    if (count > kMostEntries) return true;
+    for (const DirectoryEntry& entry : *entries) {
+      if (entry.type == FileType::kDirectory)
+        directories.push_back(JoinPath(directory, entry.name));
+    }
+  }
+  return false;
+}
+
 std::vector<FoundBackup> NewestFirst(std::vector<FoundBackup> found) {
   std::ranges::stable_sort(found, std::greater(), &FoundBackup::made);
   return found;
@@ -58,7 +76,8 @@ std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::str
 }
 
 std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk) {
-  if (files.Stat("usr") && files.Stat("etc")) return FindBackupsOnNode(files, disk);
+  const bool is_root = files.Stat("usr") && files.Stat("etc");
+  if (is_root || HasTooManyFiles(files)) return FindBackupsOnNode(files, disk);
   std::vector<FoundBackup> found;
   AddBackups(files, "", disk, found);
   return NewestFirst(std::move(found));

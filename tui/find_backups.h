@@ -13,12 +13,14 @@ struct FoundBackup {
   std::int64_t made = 0;  // seconds since 1970
   std::uint64_t size = 0;
   bool is_directory = false;  // of full and delta snapshots
+
+  bool operator==(const FoundBackup&) const = default;
 };
 
 // Searches the disks that hold no etcd data. The newest backup comes first.
 std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks);
 
-// Searches all of a disk for backups, but on a node's root file system only the usual directories.
+// Searches all of a disk for backups, unless it is a node's root or has very many files.
 std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk);
 // Searches only the usual directories.
 std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::string& disk);

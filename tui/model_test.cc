@@ -56,7 +56,7 @@ TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
   Story story({"older", "newer"});
   ToSituation(story);
   CHECK(Says(story.model, "No rescue is needed"));
-  CHECK(FocusedChoice(story.model).starts_with("Yes: Power off"));
+  CHECK(FocusedChoice(story.model).starts_with("Yes: power off"));
   CHECK(ExitCodeOf(story.model) == 0);
   story.Choose("No: recover control-plane000001");
   CHECK(Says(story.model, "on /dev/vdc"));

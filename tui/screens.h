@@ -100,6 +100,8 @@ std::string HiddenText(std::string_view value);
 Effects ShowSituation(Model& model);
 // "recover cp-1 as a single-member cluster"
 std::string DescribeRepair(const Proposal& proposal);
+// Plans and rehearses model.form, and then shows the Confirm screen.
+Effects StartPlanning(Model& model);
 // Shows the Confirm screen: for model.proposal, for an undo, or for sealing.
 Effects AskToConfirm(Model& model, Purpose purpose);
 Effects Undo(Model& model, std::optional<SecretFrom> secret);

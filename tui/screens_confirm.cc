@@ -53,6 +53,12 @@ void SayWhatIsKept(const Model& model, Page& page) {
   if (plan.at_risk.empty()) return SayAll("At risk", plan.lost, Style::kWarn, page);
   page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
   page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
+  // The plan knows only its own disk.
+  const Assessment& assessment = model.assessment;
+  if (assessment.cluster.size() > 1 &&
+      LossesOnOtherDisks(model.examined, assessment, false).empty()) {
+    page.Say(Labelled("Compared", "the other disks here have nothing newer", Style::kGood));
+  }
 }
 
 void SayChanges(const session::Outcome& outcome, Page& page) {

@@ -108,7 +108,9 @@ void AddCandidates(const Model& model, Page& page) {
 
 void AddRestoreTargets(const Model& model, Page& page) {
   for (std::size_t i = 0; i < model.disks.size(); ++i) {
-    if (!CanTakeBackup(model.disks[i])) continue;
+    const bool has_backups =
+        std::ranges::contains(model.backups, model.disks[i].path, &FoundBackup::disk);
+    if (has_backups || !CanTakeBackup(model.disks[i])) continue;
     page.Add(Choice{"Restore a backup onto " + Headline(model.disks[i])}, [i](Model& m) {
       m.marks.assign(m.disks.size(), false);
       m.marks[i] = true;

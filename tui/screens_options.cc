@@ -94,14 +94,6 @@ void SetSetting(Model& model, const session::Option& option, std::string_view va
   options.mark_compacted = options.bump() > 0;
 }
 
-Effects StartPlanning(Model& model) {
-  session::ChangeRequest& change = model.form.request.change;
-  // For a backup, this chooses the revision bump.
-  change.recommend = model.form.restores_backup;
-  return Start(model, TaskKind::kPlan, "Planning and rehearsing the repair",
-               RunTask{session::Command::kPlan, model.chosen().place, change, {}});
-}
-
 Effects PlanWithSettings(Model& model) {
   const std::vector<Field> fields = SettingsPage(model).view.fields;
   const auto wrong = std::ranges::find_if(fields, [](const Field& f) { return !f.error.empty(); });
@@ -131,8 +123,11 @@ Effects ChooseStrategy(Model& model, std::size_t position) {
     const Examined& chosen = model.chosen();
     model.form = {};
     model.form.alternative = position;
-    model.form.request.change.options =
-        WithAlarmsCured(chosen.look.advice->alternatives[position].options, chosen);
+    const etcd::Alternative& way = chosen.look.advice->alternatives[position];
+    etcd::PlanOptions& options = model.form.request.change.options;
+    options = WithAlarmsCured(way.options, chosen);
+    // Its loss is not known yet. The Confirm screen states it, and asks for its acceptance.
+    if (way.error) options.accept_loss = true;
   }
   return Open(model, Screen::kSettings);
 }
@@ -140,13 +135,17 @@ Effects ChooseStrategy(Model& model, std::size_t position) {
 void AddStrategies(const etcd::Advice& advice, Page& page) {
   for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
     const etcd::Alternative& way = advice.alternatives[i];
-    Choice choice{.label = DescribeStrategy(way.options), .selectable = way.possible()};
+    // The settings can supply what is missing, such as the member's name.
+    const bool lacks_input = way.error && way.error->kind == ErrorKind::kUsage;
+    Choice choice{.label = DescribeStrategy(way.options),
+                  .selectable = way.possible() || lacks_input};
     if (advice.recommended == i) {
       choice.label += " (recommended)";
       page.FocusNext();
     }
     if (way.error) {
-      choice.details = {Text("not possible: " + way.error->message, Style::kDim)};
+      choice.details = {
+          Text((lacks_input ? "" : "not possible: ") + way.error->message, Style::kDim)};
     } else if (!way.loss.none()) {
       choice.details = {Text("loses " + etcd::Describe(way.loss), Style::kWarn)};
     }
@@ -167,6 +166,14 @@ void BeginRestore(Model& model, std::string from) {
 }
 
 }  // namespace
+
+Effects StartPlanning(Model& model) {
+  session::ChangeRequest& change = model.form.request.change;
+  // This chooses the strategy, or for a backup the revision bump.
+  change.recommend = !model.form.alternative.has_value();
+  return Start(model, TaskKind::kPlan, "Planning and rehearsing the repair",
+               RunTask{session::Command::kPlan, model.chosen().place, change, {}});
+}
 
 Page OptionsPage(const Model& model) {
   Page page = Blank(model);
@@ -212,7 +219,9 @@ Page BackupsPage(const Model& model) {
   Page page = Blank(model);
   const Examined& chosen = model.chosen();
   std::vector<FoundBackup> backups = model.backups;
-  std::ranges::copy(chosen.backups, std::back_inserter(backups));
+  for (const FoundBackup& own : chosen.backups) {
+    if (!std::ranges::contains(backups, own)) backups.push_back(own);
+  }
   std::ranges::stable_sort(backups, std::greater(), &FoundBackup::made);
   page.Say(
       fmt::format("The backup is restored onto {}. Files that are there now are kept beside it.",

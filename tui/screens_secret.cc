@@ -211,10 +211,13 @@ void AskForTheSecret(const Model& model, Page& page) {
   AddSources(model, other_kind, page);
   page.on_enter = TakeTypedSecret;
   const std::string_view text = model.secret.text();
-  if (text.empty() || model.pasting) return;
+  // Parsing the text again for each pasted character would be slow.
+  if (text.empty() || (model.pasting && !LacksClosingBrace(text))) return;
   page.view.notice.push_back(
-      LacksClosingBrace(text) ? Text("Input received, but not the closing brace yet.", Style::kWarn)
-                              : Text(Acknowledgement(text) + ". Press Enter.", Style::kGood));
+      LacksClosingBrace(text)
+          ? Text("Input received, but not the closing brace yet.", Style::kWarn)
+          : Text(Acknowledgement(text) + (model.secret_ends == 0 ? ". Press Enter." : "."),
+                 Style::kGood));
 }
 
 void AskForPath(const Model& model, Page& page) {

@@ -87,8 +87,8 @@ std::string DescribeQuorum(const Model& model) {
   if (model.preference.disk) return fmt::format("You chose the data on {}.", chosen.place.Name());
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (model.assessment.cluster.size() > 1) {
-    return fmt::format("The intact members are not a quorum of {}, and {} has the best data.",
-                       voters / 2 + 1, report::NameOf(chosen.member));
+    return fmt::format("Too few members are intact for quorum, and {} has the best data.",
+                       report::NameOf(chosen.member));
   }
   return fmt::format("Only 1 of {} members is here, and etcd needs {} for quorum.", voters,
                      voters / 2 + 1);
@@ -143,6 +143,28 @@ void AddSidePaths(const Model& model, Page& page) {
   }
 }
 
+// The image has no command line on which the error's hint could be followed.
+void AddWayPastRefusal(const Error& refusal, Page& page) {
+  if (refusal.code == "address-unclear") {
+    page.Add(Choice{"Enter the peer URL"}, [](Model& m) {
+      m.form = {};
+      m.form.request.change.options.peer_urls = m.chosen().member.peer_urls;
+      return Open(m, Screen::kSettings);
+    });
+  }
+  const auto* const acceptable =
+      std::ranges::find(etcd::kAcceptable, refusal.code, &etcd::Acceptable::code);
+  if (refusal.retry.empty() || acceptable == std::end(etcd::kAcceptable)) return;
+  page.Add(
+      Choice{"Override this check",
+             {Text(fmt::format("in the worst case, {}", acceptable->worst_case), Style::kWarn)}},
+      [code = refusal.code](Model& m) {
+        m.form = {};
+        m.form.request.change.options.accepted = {code};
+        return StartPlanning(m);
+      });
+}
+
 // ---- one function for each verdict ----
 
 void ShowRepair(const Model& model, Page& page) {
@@ -194,7 +216,8 @@ void ShowMajority(const Model& model, Page& page) {
   page.view.question =
       count == 2 ? "Can both members be started?" : "Can these members be started?";
   AddLeave(model, page, ", and start them");
-  page.view.choices.back().label.insert(0, "Yes: ");
+  std::string& label = page.view.choices.back().label;
+  label = "Yes: " + LowerCase(label);
   AddRepair(model, "No: ", page);
 }
 
@@ -256,7 +279,9 @@ void ShowNoRepair(const Model& model, Page& page) {
   if (is_interrupted) AddUndo(model, page);
   AddLeave(model, page);
   if (!is_interrupted) AddUndo(model, page);
-  if (!serves) AddBackups(page);
+  if (serves) return;
+  AddWayPastRefusal(chosen.status.error(), page);
+  AddBackups(page);
 }
 
 void ShowNoData(const Model& model, Page& page) {

@@ -61,7 +61,6 @@ struct Terminal::Parts {
     attr_t attributes = A_NORMAL;
     if (look.bold) attributes |= A_BOLD;
     if (look.reverse) attributes |= A_REVERSE;
-    if (look.underline) attributes |= A_UNDERLINE;
     short pair = 0;
     if (look.front != Colour::kDefault || look.back != Colour::kDefault) pair = PairOf(look);
     const wchar_t text[] = {static_cast<wchar_t>(cell.glyph), L'\0'};

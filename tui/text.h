@@ -125,7 +125,6 @@ enum class Colour : signed char {
 struct Look {
   bool bold = false;
   bool reverse = false;
-  bool underline = false;
   Colour front = Colour::kDefault;
   Colour back = Colour::kDefault;
   bool operator==(const Look&) const = default;

@@ -302,7 +302,7 @@ class Wizard {
       } else if (slot.console->CheckSize()) {
         slot.console->FitFace();
         Redraw(slot);
-      } else if (!owner_ && model_.now >= slot.shown_at + kRepeatMilliseconds) {
+      } else if (!owner_ && !slot.changed && model_.now >= slot.shown_at + kRepeatMilliseconds) {
         GreetNewcomer(slot, /*asks_size=*/true);
       }
     }

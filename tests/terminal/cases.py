@@ -320,7 +320,7 @@ def line_mode_by_size_and_back(bench):
 def a_late_console_shows_everything(bench):
     """A terminal that has missed all output gets the whole screen: by itself at first, and later after any key."""
     name = bench.path("ttyS0")
-    with Pty(link=name) as line, Pty(link=bench.path("ttyS1")) as other:
+    with Pty(link=name, size=None) as line, Pty(link=bench.path("ttyS1")) as other:
         def attach_anew():
             line.settle(2.2)
             line.picture = Picture()
@@ -532,7 +532,6 @@ def a_repaint_is_small(bench):
             line.wait_picture(step)
             largest = max(largest, line.answer(b"\x0c"))
             line.send(key)
-        line.answer("\t")
         one_key = line.answer("7")
     check(largest < 4096, "a full repaint takes %d bytes" % largest)
     check(one_key < 200, "one typed character takes %d bytes" % one_key)

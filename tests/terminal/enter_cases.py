@@ -20,8 +20,7 @@ class Scene(NamedTuple):
 
 
 SCENES = {
-    "one survivor": Scene(["newer"], ["newer"], "Are control-plane000000 and control-plane000002 switched off|"
-                                                "Are control-plane000002 and control-plane000000 switched off"),
+    "one survivor": Scene(["newer"], ["newer"], "Are control-plane000000 and control-plane000002 switched off"),
     "two intact survivors": Scene(["older", "newer"], ["older", "newer"], "No rescue is needed", is_written=False),
     "the older one lacks its database": Scene(["older:db", "newer"], ["newer"], "recover control-plane000001"),
     "the newer one lacks its database": Scene(["older", "newer:db"], ["newer"], "rebuild the database of control-plane000001"),

@@ -142,7 +142,7 @@ def press_only_enter(next_screen, send, enter_secret=None):
     """Takes every default, up to the one that leaves the wizard. next_screen(last) returns the next screen that
     waits for input."""
     screens, keys = [""], 0
-    while not re.search(r"> (Yes: )?(Power off|Quit)", screens[-1]):
+    while not re.search(r"> (Power off|Quit|Yes: power off|Yes: quit)", screens[-1]):
         screen = next_screen(screens[-1])
         screens.append(screen)
         check(len(screens) <= MOST_SCREENS + 1, "Enter leads nowhere:\n" + "\n".join(screens))
