@@ -12,6 +12,10 @@ void ArriveAtDisks(Model& model, Finished finished) {
     model.notice = ErrorLines(finished.status.error());
     return;
   }
+  // An emptied disk may also be a node's root, whose etcd has its data on another disk.
+  if (std::ranges::none_of(finished.disks, &disk::FoundDisk::is_candidate)) {
+    for (disk::FoundDisk& disk : finished.disks) disk.is_candidate = disk.is_emptied;
+  }
   // A machine may show twenty disks that cannot be chosen.
   std::ranges::stable_partition(finished.disks, std::identity(), &disk::FoundDisk::is_candidate);
   // Every candidate is marked, unless the operator has cleared its mark before.

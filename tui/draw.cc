@@ -165,8 +165,10 @@ class Painter {
     const std::vector<Row> body = Lay(view_.body, width_);
     const int room = size_.rows - 4;
     std::vector<Row> below = LayBelow(/*is_airy=*/true);
-    const int gap = !below.empty() && !body.empty() ? 1 : 0;
+    int gap = !below.empty() && !body.empty() ? 1 : 0;
+    // Empty rows are given up before any text is hidden.
     if (Count(body) + gap + Count(below) > room) below = LayBelow(/*is_airy=*/false);
+    if (Count(body) + Count(below) == room) gap = 0;
     // Fields and choices come first, but some of the text always stays in sight.
     const int text = std::min(Count(body), std::max(room - gap - Count(below), room / 3));
     const int items = std::min(Count(below), room - gap - text);

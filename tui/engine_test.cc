@@ -29,8 +29,8 @@ Finished Do(Engine& engine, Task task, std::vector<session::Stage>& stages) {
   }
 }
 
-RunTask LookAt(std::vector<Place> places) {
-  RunTask task{session::Command::kPlan, std::move(places), {}, {}};
+RunTask LookAt(Place place) {
+  RunTask task{session::Command::kPlan, std::move(place), {}, {}};
   task.change.recommend = true;
   return task;
 }
@@ -54,27 +54,27 @@ TEST_CASE("AnEngineRunsTheWholeWayOneTaskAtATime") {
   const Survivor survivor;
   Engine engine;
   std::vector<session::Stage> stages;
-  const auto look = Do(engine, LookAt({survivor.place()}), stages);
+  const auto look = Do(engine, LookAt(survivor.place()), stages);
   REQUIRE(look.status);
   REQUIRE(look.outcome.advice);
   CHECK(stages.front() == session::Stage::kInspect);
   session::ChangeRequest change;
   change.options = look.outcome.advice->alternatives[*look.outcome.advice->recommended].options;
   const auto plan =
-      Do(engine, RunTask{session::Command::kPlan, {survivor.place()}, change, {}}, stages);
+      Do(engine, RunTask{session::Command::kPlan, survivor.place(), change, {}}, stages);
   REQUIRE(plan.status);
   change.confirmed_plan = std::string(64, '0');
   const auto stale =
-      Do(engine, RunTask{session::Command::kApply, {survivor.place()}, change, {}}, stages);
+      Do(engine, RunTask{session::Command::kApply, survivor.place(), change, {}}, stages);
   REQUIRE_FALSE(stale.status);
   CHECK(stale.status.error().code == "plan-stale");
   change.confirmed_plan = plan.outcome.plan->fingerprint;
   const auto applied =
-      Do(engine, RunTask{session::Command::kApply, {survivor.place()}, change, {}}, stages);
+      Do(engine, RunTask{session::Command::kApply, survivor.place(), change, {}}, stages);
   REQUIRE(applied.status);
   CHECK(applied.outcome.applied);
   const auto undone =
-      Do(engine, RunTask{session::Command::kUndo, {survivor.place()}, {}, {}}, stages);
+      Do(engine, RunTask{session::Command::kUndo, survivor.place(), {}, {}}, stages);
   REQUIRE(undone.status);
   CHECK(undone.outcome.undone);
 }
@@ -83,18 +83,18 @@ TEST_CASE("ARestoreWithNewIdsGivesThePlanThatWasConfirmed") {
   const Survivor survivor;
   Engine engine;
   std::vector<session::Stage> stages;
-  const auto look = Do(engine, LookAt({survivor.place()}), stages);
+  const auto look = Do(engine, LookAt(survivor.place()), stages);
   REQUIRE(look.status);
   // The token was chosen at random once, by the first look.
   session::ChangeRequest change;
   change.options = look.outcome.advice->alternatives.back().options;
   REQUIRE_FALSE(change.options.token.empty());
   const auto plan =
-      Do(engine, RunTask{session::Command::kPlan, {survivor.place()}, change, {}}, stages);
+      Do(engine, RunTask{session::Command::kPlan, survivor.place(), change, {}}, stages);
   REQUIRE(plan.status);
   change.confirmed_plan = plan.outcome.plan->fingerprint;
   const auto applied =
-      Do(engine, RunTask{session::Command::kApply, {survivor.place()}, change, {}}, stages);
+      Do(engine, RunTask{session::Command::kApply, survivor.place(), change, {}}, stages);
   REQUIRE(applied.status);
 }
 
@@ -120,19 +120,22 @@ TEST_CASE("TwoSurvivorsAreCompared") {
   const Survivor two;
   Engine engine;
   std::vector<session::Stage> stages;
-  const auto compared = Do(engine, LookAt({one.place(), two.place()}), stages);
+  const auto compared = Do(engine, ExamineTask{{one.place(), two.place()}, {}}, stages);
   REQUIRE(compared.status);
-  REQUIRE(compared.comparison);
-  CHECK(compared.comparison->survivors.size() == 2);
+  REQUIRE(compared.examined.size() == 2);
+  for (const Examined& examined : compared.examined) {
+    CHECK(examined.summary.hash);
+    CHECK(examined.proposal);
+  }
 }
 
 TEST_CASE("AFailureIsReportedAndTheNextTaskRuns") {
   Engine engine;
   std::vector<session::Stage> stages;
-  const auto look = Do(engine, LookAt({{"/nowhere/etcd", "", ""}}), stages);
+  const auto look = Do(engine, LookAt({"/nowhere/etcd", "", ""}), stages);
   REQUIRE_FALSE(look.status);
   const Survivor survivor;
-  CHECK(Do(engine, LookAt({survivor.place()}), stages).status);
+  CHECK(Do(engine, LookAt(survivor.place()), stages).status);
 }
 
 TEST_CASE("AReportIsSavedAsTextAndJson") {

@@ -44,6 +44,7 @@ void FindOwnBackups(Examined& examined, session::Request request) {
   session::Observer silent;
   session::Outcome outcome;
   request.command = session::Command::kReadOnlyTask;
+  if (request.disk) request.disk->may_be_emptied = true;
   request.look = [&](const datadir::Target& target) -> Result<std::string> {
     if (target.volume != nullptr) {
       examined.backups = FindBackupsOnNode(*target.volume, examined.place.disk);
@@ -64,7 +65,8 @@ Examined ExamineOne(const Place& place, const RequestFor& request_for,
   examined.status = session::Run(request, observer, examined.look);
   TakeIdentity(examined);
   Propose(examined, request_for(place), observer);
-  if (place.is_disk() && examined.look.findings) FindOwnBackups(examined, request_for(place));
+  if (place.is_disk() && (examined.look.findings || examined.is_empty()))
+    FindOwnBackups(examined, request_for(place));
   return examined;
 }
 

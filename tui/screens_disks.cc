@@ -12,7 +12,7 @@ bool HasCandidates(const Model& model) {
   return !UsesDisks(model) || std::ranges::any_of(model.disks, &disk::FoundDisk::is_candidate);
 }
 
-// An unencrypted disk whose etcd data is gone looks like any other file system.
+// Without the node's files, a disk whose etcd data is gone looks like any other file system.
 bool CanTakeBackup(const disk::FoundDisk& disk) {
   return disk.inside.kind == disk::ContentKind::kFileSystem && !disk.in_use;
 }
@@ -36,6 +36,7 @@ Choice DescribeCandidate(const disk::FoundDisk& disk) {
     choice.label += "  encrypted";
   }
   for (const std::string& etcd : disk.etcds) choice.details.push_back(Text(etcd));
+  if (disk.is_emptied) choice.details.push_back(Text(disk.why));
   std::vector<std::string> identity;
   if (!disk.luks_uuid.empty()) identity.push_back("UUID " + disk.luks_uuid);
   if (!disk.serial.empty()) identity.push_back("serial " + disk.serial);

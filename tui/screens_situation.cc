@@ -293,7 +293,7 @@ void ShowNoData(const Model& model, Page& page) {
   if (cause != nullptr) SayCure(*cause, page);
   page.Say("Another member's disk has newer data than any backup. Attach one if you can.");
   page.view.question = "What do you want to do?";
-  const bool has_backups = !model.backups.empty();
+  const bool has_backups = !model.backups.empty() || !chosen.backups.empty();
   if (has_backups) AddBackups(page);
   AddLeave(model, page);
   if (!has_backups) AddBackups(page);

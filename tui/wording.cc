@@ -33,6 +33,14 @@ std::string Excerpt(const std::string& name, std::size_t begin) {
          (begin + kRoom < name.size() ? "..." : "");
 }
 
+// For names that differ both at their end and further ahead, as those of two clusters do.
+std::string ExcerptAndEnd(const std::string& name, std::size_t begin) {
+  constexpr std::size_t kEnd = 11;
+  constexpr std::size_t kExcerpt = ShortNames::kLongest - kEnd - 3;
+  return name.substr(std::min(begin, name.size() - kEnd), kExcerpt) + "..." +
+         name.substr(name.size() - kEnd);
+}
+
 // ---- options ----
 
 bool IsOurOption(std::string_view name) {
@@ -133,6 +141,10 @@ ShortNames::ShortNames(std::set<std::string> names) {
     return true;
   };
   if (takes(LastWords)) return;
+  const std::string& first = *names.begin();
+  const auto common = static_cast<std::size_t>(
+      std::ranges::mismatch(first, *names.rbegin()).in1 - first.begin());
+  if (takes([&](const std::string& name) { return ExcerptAndEnd(name, common); })) return;
   constexpr std::size_t kLongestName = 256;
   for (std::size_t begin = 0; begin < kLongestName; ++begin) {
     if (takes([&](const std::string& name) { return Excerpt(name, begin); })) return;
