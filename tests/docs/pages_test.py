@@ -20,7 +20,7 @@ REPOSITORY = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__fi
 PAGES = ["README.md", "rescue/manual/*.md", "image/guides/*.md"]
 ALL_PAGES = ["*.md", *(top + "/**/*.md" for top in (".ci", ".github", "image", "initramfs", "rescue", "tests", "tui"))]
 ERRORS = "rescue/manual/errors.md"
-LONGEST_README = 160   # lines: it is read in a hurry
+LONGEST_README = 130   # lines: it is read in a hurry
 LONGEST_LINE = 100
 # Lines that cannot be wrapped: a single link, and a heading that quotes a message of etcd.
 UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|\[[^]]+\]: \S+|<?https?://\S+)|#+ `[^`]+`")
