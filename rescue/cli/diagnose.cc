@@ -25,6 +25,21 @@ struct DiagnosedEtcd {
   }
 };
 
+// Advice to run diagnose on a member is needless if that member's diagnosis stands above it.
+void DropReferrals(std::vector<DiagnosedEtcd>& all) {
+  std::vector<std::string> above;
+  for (DiagnosedEtcd& one : all) {
+    if (!one.outcome.diagnosis) continue;
+    causes::Cause& cause = one.outcome.diagnosis->causes.front();
+    const auto is_answered = [&](const Step& step) {
+      return step.action == Action::kDiagnose &&
+             std::ranges::contains(above, step.place, &StepPlace::On);
+    };
+    if (std::erase_if(cause.steps, is_answered) > 0 && cause.steps.empty()) cause.note.clear();
+    above.push_back(one.outcome.diagnosis->member);
+  }
+}
+
 struct DiagnoseCommand {
   PlaceWords places;
   datadir::ClusterAccess access;
@@ -44,10 +59,9 @@ struct DiagnoseCommand {
     const DiagnosedEtcd& worst = all.front();
     const int code = Finish(worst.status, /*has_written=*/false, [&](Console& out) {
       if (places.json) return out.Line(JsonText(JsonOf(all)));
-      // The one that needs attention most comes last, right above the prompt.
-      for (const DiagnosedEtcd& one : all | std::views::reverse) {
-        out.Lines(LinesOf(typed, one));
+      for (const DiagnosedEtcd& one : all) {
         if (&one != &worst) out.Line("");
+        out.Lines(LinesOf(typed, one));
       }
     });
     return code == 0 && !worst.outcome.diagnosis->is_healthy() ? 1 : code;
@@ -66,6 +80,7 @@ struct DiagnoseCommand {
       all[i].status = Diagnose(typed, std::move(words), all[i].outcome);
     }
     std::ranges::stable_sort(all, {}, &DiagnosedEtcd::severity);
+    DropReferrals(all);
     return all;
   }
 
