@@ -1,10 +1,13 @@
 #include "rescue/live/peer_probe.h"
 
+#include <unistd.h>
+
 #include <condition_variable>
 #include <mutex>
 #include <ranges>
 #include <thread>
 
+#include "rescue/host/network.h"
 #include "rescue/host/sockets.h"
 #include "rescue/http/connect.h"
 #include "rescue/live/member_client.h"
@@ -38,7 +41,13 @@ bool IsOwn(const std::string& url, const node::Manifest* etcd) {
       std::ranges::any_of(etcd->initial_advertise_peer_urls, has_name)) {
     return true;
   }
-  return IsLocalUrl(url);
+  if (IsLocalUrl(url)) return true;
+  // A container with published ports advertises the address of the machine around it.
+  bool is_of_machine = false;
+  if (!host::SharesNetworkWith(::getpid())) {
+    host::RunIn(host::NetworkOf(::getpid()), [&] { is_of_machine = IsLocalUrl(url); });
+  }
+  return is_of_machine;
 }
 
 // The name of a StatefulSet's pod resolves only inside its own Kubernetes cluster. It is enough if
