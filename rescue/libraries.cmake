@@ -17,7 +17,7 @@ endif()
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
 set(test_batch_1 base host edit raftlog kubernetes mvcc node secret disk http store)
-set(test_batch_2 inspect backup causes report datadir live rejoin observe session_disk undelete unattended)
+set(test_batch_2 inspect backup causes procedures report datadir live rejoin observe session_disk undelete unattended)
 
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
 # hot, cold or test. A precompiled header only fits code with the same optimization level.

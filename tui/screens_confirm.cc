@@ -1,8 +1,9 @@
 // The fourth screen: what will be written and lost, and the word that allows it.
 
+#include "rescue/procedures/steps.h"
+#include "rescue/report/answer.h"
 #include "rescue/report/compaction_text.h"
 #include "rescue/report/next_steps.h"
-#include "rescue/report/steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -34,7 +35,7 @@ std::vector<std::string> AllLosses(const Model& model) {
   std::ranges::move(LossesOf(outcome), std::back_inserter(losses));
   for (const session::Outcome& other : outcome.others) {
     for (const std::string& loss : LossesOf(other)) {
-      losses.push_back(fmt::format("of {}: {}", report::NameOf(other.plan->survivor), loss));
+      losses.push_back(fmt::format("of {}: {}", causes::NameOf(other.plan->survivor), loss));
     }
   }
   return losses;
@@ -64,7 +65,7 @@ void SayWhatIsKept(const Model& model, Page& page) {
 void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
   if (!plan.removed.empty()) {
-    page.Say(Labelled("Removed", report::NamesOf(plan.removed) +
+    page.Say(Labelled("Removed", causes::NamesOf(plan.removed) +
                                      ", which must never start with the old data again"));
   }
   if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));
@@ -103,7 +104,7 @@ void SayWarnings(const Model& model, Page& page) {
   Append(first, outcome.full_disk);
   if (!outcome.kind->hold_back.empty()) {
     first.push_back({.sentence = "before you confirm",
-                     .command = report::HoldBack(*outcome.kind, outcome.plan->removed)});
+                     .command = procedures::HoldBack(*outcome.kind, outcome.plan->removed)});
   }
   page.Say(StepLines({first}));
   for (Line& line : BootLines(outcome)) {
@@ -217,7 +218,7 @@ Effects Undo(Model& model, std::optional<SecretFrom> secret) {
 
 std::string DescribeRepair(const Proposal& proposal) {
   const etcd::Plan& plan = *proposal.outcome.plan;
-  const std::string name = report::NameOf(plan.survivor);
+  const std::string name = causes::NameOf(plan.survivor);
   const std::string compacts = plan.compaction ? " and compact it" : "";
   if (proposal.outcome.backup) return fmt::format("restore the backup as {}{}", name, compacts);
   if (plan.strategy == etcd::Strategy::kRebuild) {

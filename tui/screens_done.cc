@@ -1,10 +1,11 @@
 // The last screen: what to do next. Saving the report and undoing the rescue are one step away.
 
 #include "rescue/base/json.h"
+#include "rescue/procedures/steps.h"
+#include "rescue/report/answer.h"
 #include "rescue/report/lines.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
-#include "rescue/report/steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -43,7 +44,7 @@ void SayNextSteps(const Model& model, Page& page) {
   for (const session::Outcome& other : result.others) {
     if (!other.applied) continue;
     page.Say("");
-    page.Say(fmt::format("For {}:", report::NameOf(other.plan->survivor)), Style::kStrong);
+    page.Say(fmt::format("For {}:", causes::NameOf(other.plan->survivor)), Style::kStrong);
     page.Say(StepLines(StepsAfter(other)));
   }
 }

@@ -1,6 +1,6 @@
 // The side paths to a plan: another strategy or disk, a backup, and the settings of either.
 
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/session/options.h"
 #include "rescue/store/access.h"
 #include "tui/screens.h"
@@ -180,7 +180,7 @@ Page OptionsPage(const Model& model) {
   const Examined& chosen = model.chosen();
   if (chosen.look.advice) {
     page.Say(fmt::format("Each strategy makes {} a single-member cluster. Its settings come next.",
-                         report::NameOf(chosen.member)));
+                         causes::NameOf(chosen.member)));
     AddStrategies(*chosen.look.advice, page);
   }
   page.view.question = "Which repair do you want?";

@@ -1,7 +1,8 @@
 // The third screen: the members, what is wrong with them, and the one question that matters.
 
+#include "rescue/procedures/steps.h"
+#include "rescue/report/answer.h"
 #include "rescue/report/next_steps.h"
-#include "rescue/report/steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -41,7 +42,7 @@ void SayMembers(const Model& model, Page& page) {
   std::vector<TableRow> rows = {{"Member", "Seen on", "", "State"}};
   const auto name_of = [&](const raftlog::Member& member) {
     return member.name.empty() && member.peer_urls.empty() ? "unknown"
-                                                           : model.names.In(report::NameOf(member));
+                                                           : model.names.In(causes::NameOf(member));
   };
   const auto add_disk = [&](std::size_t i) {
     const Examined& one = model.examined[i];
@@ -88,7 +89,7 @@ std::string DescribeQuorum(const Model& model) {
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (model.assessment.cluster.size() > 1) {
     return fmt::format("Too few members are intact for quorum, and {} has the best data.",
-                       report::NameOf(chosen.member));
+                       causes::NameOf(chosen.member));
   }
   return fmt::format("Only 1 of {} members is here, and etcd needs {} for quorum.", voters,
                      voters / 2 + 1);
@@ -182,7 +183,7 @@ void ShowRepair(const Model& model, Page& page) {
     AddRepair(model, "", page);
   } else {
     page.view.question = fmt::format("{} {} switched off, or lost for good?",
-                                     unseen.size() > 1 ? "Are" : "Is", report::NamesOf(unseen));
+                                     unseen.size() > 1 ? "Are" : "Is", causes::NamesOf(unseen));
     AddRepair(model, "Yes: ", page);
     page.Add(Choice{"No, or I am not sure"},
              [](Model& m) { return Open(m, Screen::kOthersMayRun); });
@@ -205,7 +206,7 @@ void ShowMajority(const Model& model, Page& page) {
   }
   if (chosen.place.is_disk()) {
     page.Say("Give each intact disk back to its node.");
-    page.Say(StepLines({report::StartNodeStep(*chosen.look.kind, chosen.member.name)}));
+    page.Say(StepLines({procedures::StartNodeStep(*chosen.look.kind, chosen.member.name)}));
   }
   std::vector<Line> boot;
   for (const std::size_t i : assessment.majority) {
@@ -226,7 +227,7 @@ void ShowNothingToDo(const Model& model, Page& page) {
   const session::Outcome& outcome = chosen.proposal->outcome;
   const causes::Cause* const cause = FindCause(chosen);
   if (cause != nullptr) page.Say(cause->summary, Style::kStrong);
-  page.Say(report::NameOf(outcome.plan->survivor) +
+  page.Say(causes::NameOf(outcome.plan->survivor) +
                " is already a single-member cluster: there is nothing to repair.",
            Style::kGood);
   for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, false)) {
@@ -307,7 +308,7 @@ void ShowSeveralClusters(const Model& model, Page& page) {
     const Examined& one = model.examined[i];
     const std::uint64_t id = one.summary.cluster_id;
     if (!one.has_data() || (id != 0 && !offered.insert(id).second)) continue;
-    page.Add(Choice{fmt::format("The cluster of {} on {}", report::NameOf(one.member),
+    page.Add(Choice{fmt::format("The cluster of {} on {}", causes::NameOf(one.member),
                                 one.place.Name())},
              [i](Model& m) {
                m.preference.cluster = i;
@@ -354,7 +355,7 @@ Page OthersMayRunPage(const Model& model) {
          .command = "etcd-rescue diagnose"}},
        {{.sentence = fmt::format("otherwise switch off {}; if you can, attach their disks to this "
                                  "machine too, so that the newest data is kept",
-                                 report::NamesOf(model.assessment.unseen))}}}));
+                                 causes::NamesOf(model.assessment.unseen))}}}));
   page.view.question = "What do you want to do?";
   AddLeave(model, page);
   page.Add(Choice{"Go back: they are switched off now"}, GoBack);

@@ -1,9 +1,9 @@
-#include "rescue/diagnose/readiness.h"
+#include "rescue/check/readiness.h"
 
 #include <ctime>
 
 #include "rescue/base/step_list.h"
-#include "rescue/diagnose/readiness_backup.h"
+#include "rescue/check/readiness_backup.h"
 #include "rescue/disk/tree.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/certificate_checks.h"
@@ -11,7 +11,7 @@
 #include "rescue/observe/observe.h"
 #include "rescue/session/unlock.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 namespace {
 
 constexpr std::int64_t kDay = std::int64_t{24} * 60 * 60;
@@ -182,4 +182,4 @@ Result<Readiness> CheckReadiness(const session::Request& request, const CheckOpt
   return ready;
 }
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

@@ -1,10 +1,10 @@
 // The command `check`: the diagnosis of a member, and what would hinder its rescue later.
 #pragma once
 
-#include "rescue/diagnose/readiness_report.h"
+#include "rescue/check/readiness_report.h"
 #include "rescue/session/pipeline.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 
 struct CheckOptions {
   session::BackupOptions backup = {};  // not checked if it names no backup
@@ -23,4 +23,4 @@ Result<Readiness> CheckReadiness(const session::Request& request, const CheckOpt
 // Checks only that the secret unlocks the disk, for a machine that has no etcd.
 Readiness CheckSecretOnly(const session::DiskRequest& disk);
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

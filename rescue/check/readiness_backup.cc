@@ -1,9 +1,9 @@
-#include "rescue/diagnose/readiness_backup.h"
+#include "rescue/check/readiness_backup.h"
 
 #include <ctime>
 #include <ranges>
 
-namespace rescue::diagnose {
+namespace rescue::check {
 namespace {
 
 constexpr std::int64_t kSecondsPerHour = 3600;
@@ -145,4 +145,4 @@ void CheckBackup(const session::BackupOptions& options, const datadir::Target& t
   }
 }
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

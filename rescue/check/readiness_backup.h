@@ -1,10 +1,10 @@
 // The part of `check` that examines the newest backup.
 #pragma once
 
-#include "rescue/diagnose/readiness_report.h"
+#include "rescue/check/readiness_report.h"
 #include "rescue/session/open_backups.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 
 // Returns when a backup was made. `named` is the time in its name, taken as UTC, and `modified` is
 // the file's. A name may have only a day, or the local time of any zone, so the file's time counts
@@ -16,4 +16,4 @@ std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t 
 void CheckBackup(const session::BackupOptions& options, const datadir::Target& target,
                  const std::string& backend_path, const std::string& save, Readiness& readiness);
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

@@ -1,11 +1,11 @@
-#include "rescue/diagnose/readiness_report.h"
+#include "rescue/check/readiness_report.h"
 
 #include <ranges>
 
 #include "rescue/base/step_list.h"
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 namespace {
 
 constexpr Topic kLastOfLoss = Topic::kSecret;
@@ -152,4 +152,4 @@ std::string ToMetrics(const Readiness& readiness, std::int64_t now) {
 // The failure counts as a concern, so that alerts on that metric fire.
 std::string FailureMetrics(std::int64_t now) { return OutcomeMetrics(now, /*succeeded=*/false, 1); }
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

@@ -6,7 +6,7 @@
 #include "rescue/causes/diagnosis.h"
 #include "rescue/report/answer.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 
 // Worst first: with one of the first three, a rescue would lose something for good.
 enum class Topic {
@@ -58,4 +58,4 @@ std::string ToMetrics(const Readiness& readiness, std::int64_t now);
 // The same for a check that failed or was killed.
 std::string FailureMetrics(std::int64_t now);
 
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

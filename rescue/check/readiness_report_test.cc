@@ -1,10 +1,10 @@
-#include "rescue/diagnose/readiness_report.h"
+#include "rescue/check/readiness_report.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/diagnose/readiness_backup.h"
+#include "rescue/check/readiness_backup.h"
 
-namespace rescue::diagnose {
+namespace rescue::check {
 namespace {
 
 std::string Said(const Readiness& readiness) {
@@ -73,4 +73,4 @@ TEST_CASE("MetricsNameOnlyWhatIsKnown") {
 }
 
 }  // namespace
-}  // namespace rescue::diagnose
+}  // namespace rescue::check

@@ -1,4 +1,4 @@
-rescue_library(cli DEPENDS lib_rpc lib_diagnose lib_rejoin lib_undelete lib_unattended lib_tui CLI11::CLI11)
+rescue_library(cli DEPENDS lib_rpc lib_check lib_rejoin lib_undelete lib_unattended lib_tui CLI11::CLI11)
 add_executable(etcd-rescue main/main.cc)
 target_link_libraries(etcd-rescue PRIVATE lib_cli)
 target_compile_definitions(etcd-rescue PRIVATE ETCD_RESCUE_COMMIT="$ENV{ETCD_RESCUE_COMMIT}")  # of a release

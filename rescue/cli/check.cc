@@ -1,11 +1,11 @@
 #include <ctime>
 
 #include "rescue/base/json.h"
+#include "rescue/check/readiness.h"
 #include "rescue/cli/check_textfile.h"
 #include "rescue/cli/check_unit.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
-#include "rescue/diagnose/readiness.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/report.h"
 
@@ -37,33 +37,33 @@ struct CheckCommand {
       return Finish({}, /*has_written=*/false, [&](Console& out) { out.Line(CheckUnits(typed)); });
     }
     std::optional<CheckTextfile> file;
-    if (!textfile.empty()) file.emplace(textfile, diagnose::FailureMetrics(std::time(nullptr)));
+    if (!textfile.empty()) file.emplace(textfile, check::FailureMetrics(std::time(nullptr)));
     GuardSecrets();
-    const Result<diagnose::Readiness> ready = Look();
+    const Result<check::Readiness> ready = Look();
     Status status = !ready ? Fail(ready.error()) : ready->error ? Fail(*ready->error) : Status();
     if (file) {
       const std::int64_t now = std::time(nullptr);
       Status written =
-          file->Write(ready ? diagnose::ToMetrics(*ready, now) : diagnose::FailureMetrics(now));
+          file->Write(ready ? check::ToMetrics(*ready, now) : check::FailureMetrics(now));
       if (status) status = std::move(written);
     }
     const int worried = ready && !ready->concerns.empty() ? 1 : 0;
     const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
       if (places.json) {
         nlohmann::json document = report::FrameJson("check", status);
-        if (ready) document["check"] = diagnose::ToJson(*ready);
+        if (ready) document["check"] = check::ToJson(*ready);
         if (ready && !ready->is_secret_only)
           document["diagnosis"] = causes::ToJson(ready->diagnosis);
         if (status) document["exit"] = document["exit_code"] = worried;
         return out.Line(JsonText(document));
       }
-      if (ready) out.Lines(report::ToText(diagnose::Answer(*ready), out.emphasis()));
+      if (ready) out.Lines(report::ToText(check::Answer(*ready), out.emphasis()));
     });
     return code == 0 ? worried : code;
   }
 
  private:
-  Result<diagnose::Readiness> Look() const {
+  Result<check::Readiness> Look() const {
     PlaceWords here = places;
     const auto backup = std::exchange(here.request.change.backup, {});
     PlaceWords disk = here;
@@ -86,7 +86,7 @@ struct CheckCommand {
       const bool has_no_etcd = found && found->empty();
       // Metrics without a member would hide that it is gone.
       if (has_no_etcd && backup.from.empty() && textfile.empty()) {
-        return diagnose::CheckSecretOnly(*locked.disk);
+        return check::CheckSecretOnly(*locked.disk);
       }
       if (has_no_etcd) {
         return Fail(ErrorKind::kUsage, "no-target",
@@ -96,7 +96,7 @@ struct CheckCommand {
       }
     }
     ASSIGN_OR_RETURN(const auto request, MakeRequest(here));
-    return diagnose::CheckReadiness(
+    return check::CheckReadiness(
         request, {.backup = backup, .disk = locked.disk, .probe = !no_probe, .step_back = [] {
                     StepBack(/*is_waiting=*/false);
                   }});

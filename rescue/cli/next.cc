@@ -3,10 +3,10 @@
 #include "rescue/base/json.h"
 #include "rescue/cli/conversation.h"
 #include "rescue/cli/look.h"
-#include "rescue/live/rejoin_status.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/disk.h"
+#include "rescue/session/rejoin_status.h"
 
 namespace rescue::cli {
 namespace {
@@ -21,8 +21,8 @@ Status FindProgress(const datadir::Target& target, Progress& progress) {
   observe::Observed observed = observe::Observe(target);
   progress.diagnosis = observed.diagnosis;
   if (observed.error) return Fail(*observed.error);
-  progress.way = live::FindWayBack(target, *observed.findings, observed.observations,
-                                   std::move(observed.diagnosis));
+  progress.way = session::FindWayBack(target, *observed.findings, observed.observations,
+                                      std::move(observed.diagnosis));
   return {};
 }
 

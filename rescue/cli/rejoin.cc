@@ -8,7 +8,7 @@
 #include "rescue/cli/output.h"
 #include "rescue/cli/words.h"
 #include "rescue/rejoin/answer.h"
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 #include "rescue/secret/prompt.h"
 #include "rescue/secret/supply.h"
 

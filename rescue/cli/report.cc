@@ -1,7 +1,7 @@
 #include "rescue/cli/look.h"
-#include "rescue/live/rejoin_status.h"
 #include "rescue/observe/observe.h"
 #include "rescue/report/markdown.h"
+#include "rescue/session/rejoin_status.h"
 
 namespace rescue::cli {
 namespace {
@@ -13,7 +13,8 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   const observe::Observed observed = observe::Observe(target, {.check_database = false});
   std::optional<report::WayBack> way;
   if (!observed.error) {
-    way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
+    way =
+        session::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
   }
   std::string page = kept ? report::Page(*kept, way && way->runs) : "";
   if (page.empty()) {

@@ -1,1 +1,1 @@
-rescue_library(datadir DEPENDS lib_report lib_host lib_kubernetes TEST_DEPENDS lib_session)
+rescue_library(datadir DEPENDS lib_plan lib_backup lib_node lib_host lib_kubernetes TEST_DEPENDS lib_session)

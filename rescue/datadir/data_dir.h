@@ -6,12 +6,12 @@
 #include "rescue/base/real_file_system.h"
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/node/facts.h"
 #include "rescue/node/layout.h"
-#include "rescue/report/outcome.h"
 
 namespace rescue::datadir {
 
-using report::NodeFacts;
+using node::NodeFacts;
 
 // Where the journals of a data directory lie: a directory in a file system.
 struct JournalPlace {

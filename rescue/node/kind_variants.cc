@@ -120,6 +120,8 @@ const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid) {
     variant.Set(&NodeKind::stop,
                 fmt::format("systemctl stop kubelet; crictl stop $({})", containers));
     variant.Set(&NodeKind::is_stopped, containers + " prints nothing");
+    variant.kind.etcdctl.exec = "crictl exec";
+    variant.kind.etcdctl.program = fmt::format("$({} --name '^etcd$') etcdctl", containers);
     variant.kind.start_note = {};
     variant.kind.start = "systemctl restart kubelet";
   });

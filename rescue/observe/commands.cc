@@ -5,9 +5,9 @@
 #include "rescue/datadir/full_disk.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
-#include "rescue/report/etcdctl_steps.h"
-#include "rescue/report/replace_member.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/etcdctl_steps.h"
+#include "rescue/procedures/replace_member.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::observe {
 namespace {
@@ -38,7 +38,7 @@ std::string RejoinArguments(const datadir::Target& target, const raftlog::Member
 
 std::string LauncherOf(const datadir::Target& target, const raftlog::Member& self) {
   if (live::IsCopy(target)) return {};
-  const std::string host = report::HostOf(self);
+  const std::string host = procedures::HostOf(self);
   const StandIn address[] = {{"ADDRESS", host}};
   return FillIn(target.places.kind->launcher, address);
 }
@@ -46,15 +46,16 @@ std::string LauncherOf(const datadir::Target& target, const raftlog::Member& sel
 void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
                      const causes::Observations& observed, causes::Commands& commands) {
   const std::string& name = observed.self.member.name;
-  commands.start = live::IsCopy(target) ? report::StartNodeStep(kind, name)
-                                        : report::StartStep(kind, datadir::StartsPod(target), name);
+  commands.start = live::IsCopy(target)
+                       ? procedures::StartNodeStep(kind, name)
+                       : procedures::StartStep(kind, datadir::StartsPod(target), name);
   const bool is_stopped_for_good =
       target.node && target.node->layout.stays_stopped && !observed.process.is_running;
   // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
   const bool is_left_crashing =
       kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
   if (!is_stopped_for_good && !is_left_crashing && !live::IsCopy(target))
-    commands.stop = report::StopStep(kind);
+    commands.stop = procedures::StopStep(kind);
   // The commands for a StatefulSet scale all of it, which would stop the other members.
   const bool may_have_running_members =
       std::ranges::any_of(observed.others, [](const causes::MemberState& other) {
@@ -85,18 +86,18 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
                               const node::CertificateFaults& faults) {
   const etcd::Backend backend =
       findings != nullptr ? findings->backend.value_or(etcd::Backend()) : etcd::Backend();
-  const node::NodeKind& kind = report::WithUser(*target.places.kind, backend.users);
-  const raftlog::Member self = report::AsItListens(observed.self.member, target.manifest());
+  const node::NodeKind& kind = procedures::WithUser(*target.places.kind, backend.users);
+  const raftlog::Member self = procedures::AsItListens(observed.self.member, target.manifest());
   causes::Commands commands;
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
   commands.access = OptionsOf(target.access);
   commands.launcher = LauncherOf(target, self);
   commands.has_etcdctl = kind.compacts;
-  commands.get_etcdctl = report::GetEtcdctlStep(kind, self);
+  commands.get_etcdctl = procedures::GetEtcdctlStep(kind, self);
   std::vector<raftlog::Member> serving;
   raftlog::Member healthy;
-  commands.etcdctl = commands.etcdctl_of_others = report::EtcdctlOn(kind, self);
+  commands.etcdctl = commands.etcdctl_of_others = procedures::EtcdctlOn(kind, self);
   for (const causes::MemberState& other : observed.others) {
     if (other.reach != causes::Reach::kHasLeader) continue;
     healthy = other.member;
@@ -104,16 +105,17 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
     const auto own_entry =
         std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
     commands.etcdctl_of_others =
-        report::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
+        procedures::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
   }
   AddStartAndStop(target, kind, observed, commands);
-  commands.restart = report::RestartStep(kind);
+  commands.restart = procedures::RestartStep(kind);
   commands.renew = node::RenewStep(kind, faults);
-  commands.rejoin = report::ReplaceMemberStep(kind, self, RejoinArguments(target, self), healthy);
+  commands.rejoin =
+      procedures::ReplaceMemberStep(kind, self, RejoinArguments(target, self), healthy);
   if (observed.access.free_bytes) {
     commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
   }
-  commands.free_quota = report::CompactionStep(
+  commands.free_quota = procedures::CompactionStep(
       kind, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);
   return commands;
 }

@@ -1,10 +1,10 @@
-#include "rescue/report/etcdctl_steps.h"
+#include "rescue/procedures/etcdctl_steps.h"
 
 #include "rescue/base/step_list.h"
 #include "rescue/node/etcdctl.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 namespace {
 
 // etcdctl's default of 5 seconds is too short for a full database.
@@ -99,4 +99,4 @@ Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
   return steps;
 }
 
-}  // namespace rescue::report
+}  // namespace rescue::procedures

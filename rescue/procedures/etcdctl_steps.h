@@ -4,7 +4,7 @@
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/node/kinds.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 
 // Returns the kind of node with --user in its etcdctl, if authentication is enabled.
 const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& users);
@@ -17,4 +17,4 @@ Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
 // Returns how to get etcdctl, or nothing if the node has it.
 Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self);
 
-}  // namespace rescue::report
+}  // namespace rescue::procedures

@@ -1,9 +1,9 @@
-#include "rescue/report/replace_member.h"
+#include "rescue/procedures/replace_member.h"
 
 #include "rescue/base/step_list.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 
 bool Rejoins(const node::NodeKind& kind) { return kind.manager.name.empty(); }
 
@@ -73,4 +73,4 @@ Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
   return steps;
 }
 
-}  // namespace rescue::report
+}  // namespace rescue::procedures

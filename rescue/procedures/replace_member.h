@@ -5,7 +5,7 @@
 #include "rescue/node/kinds.h"
 #include "rescue/raftlog/member.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 
 // Returns whether `etcd-rescue rejoin` works on this kind of node.
 bool Rejoins(const node::NodeKind& kind);
@@ -27,4 +27,4 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
 Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
                 const std::vector<raftlog::Member>& others, bool is_detailed);
 
-}  // namespace rescue::report
+}  // namespace rescue::procedures

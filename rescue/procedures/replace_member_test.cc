@@ -1,8 +1,8 @@
-#include "rescue/report/replace_member.h"
+#include "rescue/procedures/replace_member.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-namespace rescue::report {
+namespace rescue::procedures {
 namespace {
 
 raftlog::Member MemberOnHost(unsigned host) {
@@ -58,4 +58,4 @@ TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {
 }
 
 }  // namespace
-}  // namespace rescue::report
+}  // namespace rescue::procedures

@@ -1,4 +1,4 @@
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 #include <cctype>
 
@@ -7,7 +7,7 @@
 #include "rescue/node/certificates.h"
 #include "rescue/node/etcdctl.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 namespace {
 
 using raftlog::Member;
@@ -182,32 +182,6 @@ Steps RestartStep(const node::NodeKind& kind) {
            .action = Action::kRestart}};
 }
 
-void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines) {
-  const std::vector<StepLine> rendered = Render(steps);
-  auto line = rendered.begin();
-  const auto say = [&](bool stays_whole) {
-    lines.push_back({std::exchange(label, ""), (line++)->text, stays_whole});
-  };
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].command.empty()) {
-      say(i > 0 && !IsHeading(steps, i));
-      continue;
-    }
-    if (!line->has_command) say(false);  // the command's own sentence
-    say(true);
-  }
-}
-
-void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& lines) {
-  std::size_t number = 0;
-  for (const Steps& item : items) {
-    if (item.empty()) continue;
-    const std::size_t first = lines.size();
-    SaySteps(++number == 1 ? "next" : "", item, lines);
-    lines[first].text.insert(0, fmt::format("{}. ", number));
-  }
-}
-
 Member AsItListens(Member member, const node::Manifest* etcd) {
   if (etcd != nullptr && !etcd->listen_client_urls.empty()) {
     member.client_urls = etcd->listen_client_urls;
@@ -233,4 +207,4 @@ std::vector<Member> ToBringBack(std::vector<Member> removed, const std::vector<M
   return removed;
 }
 
-}  // namespace rescue::report
+}  // namespace rescue::procedures

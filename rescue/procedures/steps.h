@@ -4,9 +4,9 @@
 
 #include "rescue/causes/names.h"
 #include "rescue/node/kinds.h"
-#include "rescue/report/answer.h"
+#include "rescue/node/manifest.h"
 
-namespace rescue::report {
+namespace rescue::procedures {
 
 // How a member is called, and what it may be called when it is added again: nothing that a program
 // takes for an option.
@@ -48,10 +48,4 @@ Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name);
 Steps StopStep(const node::NodeKind& kind);
 Steps RestartStep(const node::NodeKind& kind);
 
-// Adds the steps to an answer, under one label. Commands, and the instructions among them, are not
-// wrapped.
-void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines);
-// Adds a numbered list under the label "next".
-void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& lines);
-
-}  // namespace rescue::report
+}  // namespace rescue::procedures

@@ -1,1 +1,1 @@
-rescue_library(rejoin DEPENDS lib_live)
+rescue_library(rejoin DEPENDS lib_live lib_report)

@@ -2,8 +2,8 @@
 
 #include <ranges>
 
+#include "rescue/procedures/steps.h"
 #include "rescue/report/report.h"
-#include "rescue/report/steps.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -99,7 +99,7 @@ std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {
   const Plan& plan = *outcome.plan;
   std::vector<AnswerLine> lines = {
       {"", fmt::format("{} can rejoin the cluster of {}.", OwnName(plan),
-                       report::NamesOf(plan.voters, " and "))},
+                       causes::NamesOf(plan.voters, " and "))},
       {"why", plan.reason}};
   if (plan.lost.any()) {
     lines.push_back({"lost", DescribeLoss(plan.lost), false, AnswerLine::Weight::kBad});

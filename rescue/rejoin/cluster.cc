@@ -4,7 +4,7 @@
 
 #include "rescue/base/side_by_side.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -99,7 +99,7 @@ std::unexpected<Error> Ambiguous(const std::vector<const Contact*>& clusters) {
   for (const Contact* contact : clusters) {
     choices.push_back(
         fmt::format("--endpoints={} for {} at revision {}", ShellWord(Printable(contact->endpoint)),
-                    report::NamesOf(contact->members, " and "), contact->status->revision));
+                    causes::NamesOf(contact->members, " and "), contact->status->revision));
   }
   return Fail(ErrorKind::kRefused, "ambiguous-cluster",
               fmt::format("rejoin: the other members run as {} separate clusters", clusters.size()),

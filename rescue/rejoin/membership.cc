@@ -1,6 +1,6 @@
 #include "rescue/rejoin/membership.h"
 
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -128,7 +128,7 @@ Error Membership::ExplainRefusedAddition(const Cluster& cluster, const Error& er
   const causes::RejoinFacts facts = GatherFacts(local_, cluster, nullptr);
   for (ClusterMember each : cluster.members) {
     if (each.member.is_learner != is_full || each.status) continue;
-    const std::string name = report::NameOf(each.member);
+    const std::string name = causes::NameOf(each.member);
     if (is_full) {
       const Step removal = causes::MemberRemovalStep(
           facts, each.member, fmt::format("unless {} is joining right now, remove it", name));

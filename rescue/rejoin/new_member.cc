@@ -1,7 +1,7 @@
 #include "rescue/rejoin/new_member.h"
 
+#include "rescue/procedures/steps.h"
 #include "rescue/rejoin/local_etcd.h"
-#include "rescue/report/steps.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -36,7 +36,7 @@ std::unexpected<Error> ListedAsVoter() {
 // is built from the WAL as long as the leader has no snapshot, and a restore writes one.
 std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target& target,
                                    std::uint64_t revision, std::uint64_t leader_revision) {
-  const std::string leader = report::NameOf(cluster.leader().member);
+  const std::string leader = causes::NameOf(cluster.leader().member);
   Error error(ErrorKind::kVerificationFailed, "log-diverges",
               fmt::format("rejoin: the Raft log of {} leads to revision {}, but its database is at "
                           "{}, as happens after --force-new-cluster",
@@ -222,7 +222,7 @@ Result<std::size_t> NewMember::Verify() {
     if (matches) return true;
     return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
                 fmt::format("rejoin: the new member's hash differs from that of {}",
-                            report::NameOf(reference.member)),
+                            causes::NameOf(reference.member)),
                 "one of the two members is corrupt: `etcdctl endpoint hashkv` on each running "
                 "member shows which members agree. Run rejoin on the member whose hash differs");
   }));

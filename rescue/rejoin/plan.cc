@@ -3,7 +3,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/node/etcdctl.h"
 #include "rescue/node/quota.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -43,7 +43,7 @@ std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
     return "this member's data belongs to another cluster";
   }
   if (const ClusterMember* const owner = cluster.Find(local.id); owner != nullptr && owner != own) {
-    return fmt::format("this member's data is a copy of {}'s", report::NameOf(owner->member));
+    return fmt::format("this member's data is a copy of {}'s", causes::NameOf(owner->member));
   }
   if (own == nullptr || (local.id != 0 && local.id != own->member.id)) {
     return "this member was removed from the cluster";
@@ -63,7 +63,7 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
   }
   for (const ClusterMember& each : cluster.members) {
     if (each.member.id == own_id) continue;
-    const std::string name = report::NameOf(each.member);
+    const std::string name = causes::NameOf(each.member);
     if (each.member.is_learner && cluster.FollowsLeader(each) && !local.site.max_learners) {
       warnings.push_back(fmt::format(
           "{} is a learner. Unless etcd's --max-learners allows another one, this member has to "
@@ -161,7 +161,7 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
   facts.cluster_version = VersionOf(cluster);
   facts.site = local.site;
   facts.etcdctl = node::EtcdctlFor(*local.kind, cluster.leader().endpoint);
-  if (own != &cluster.leader()) facts.etcdctl_on = report::NameOf(cluster.leader().member);
+  if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);
   facts.rejoin = local.command;
   return facts;
 }

@@ -3,10 +3,10 @@
 #include <filesystem>
 
 #include "rescue/live/member_client.h"
+#include "rescue/procedures/replace_member.h"
 #include "rescue/rejoin/local_etcd.h"
 #include "rescue/rejoin/member_files.h"
 #include "rescue/rejoin/new_member.h"
-#include "rescue/report/replace_member.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -80,9 +80,9 @@ Status Rejoin::Observe(SecretBytes password) {
   const datadir::Target& target = machine_.target;
   LocalMember& local = machine_.local;
   outcome_.directory = target.name;
-  if (!report::Rejoins(*target.places.kind)) {
-    outcome_.own_way = report::ReplaceMemberStep(*target.places.kind,
-                                                 {local.id, local.name, local.peer_urls, {}}, {});
+  if (!procedures::Rejoins(*target.places.kind)) {
+    outcome_.own_way = procedures::ReplaceMemberStep(
+        *target.places.kind, {local.id, local.name, local.peer_urls, {}}, {});
     return Fail(ErrorKind::kRefused, "managed-membership",
                 fmt::format("rejoin: on a {} node, the distribution manages etcd's membership",
                             target.places.kind->name),

@@ -1,1 +1,1 @@
-rescue_library(report DEPENDS lib_causes lib_plan lib_backup lib_node lib_disk)
+rescue_library(report DEPENDS lib_procedures lib_plan lib_backup lib_disk)

@@ -5,12 +5,13 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/report/compaction_text.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/report/plan_summary.h"
 #include "rescue/report/report.h"
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 
 namespace rescue::report {
 namespace {
@@ -29,11 +30,12 @@ std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
   const auto member = state.store.members.find(self);
   return member == state.store.members.end() || member->second.name.empty()
              ? "the survivor"
-             : NameOf(member->second);
+             : causes::NameOf(member->second);
 }
 
 std::string SurvivorOf(const Outcome& outcome) {
-  if (outcome.plan && !outcome.plan->survivor.name.empty()) return NameOf(outcome.plan->survivor);
+  if (outcome.plan && !outcome.plan->survivor.name.empty())
+    return causes::NameOf(outcome.plan->survivor);
   if (outcome.verdict) return NameIn(outcome.verdict->state, outcome.verdict->self);
   if (outcome.findings && outcome.findings->log) {
     const etcd::Findings& findings = *outcome.findings;
@@ -77,7 +79,7 @@ void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   if (kind.undone_by.empty()) return;
   lines.push_back({"caution", std::string(kind.undone_by)});
   if (kind.hold_back.empty()) return;
-  lines.push_back({"first", HoldBack(kind, outcome.plan->removed), true});
+  lines.push_back({"first", procedures::HoldBack(kind, outcome.plan->removed), true});
 }
 
 // Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
@@ -205,7 +207,7 @@ void SayOthers(const Outcome& outcome, Lines& lines) {
                             : FormatTime(outcome.ended_at, "since %T UTC");
   lines.push_back({"note", fmt::format("etcd was down on this node {}: if {} were running then, "
                                        "the writes that they acknowledged are only on their disks",
-                                       when, NamesOf(outcome.plan->removed, " and "))});
+                                       when, causes::NamesOf(outcome.plan->removed, " and "))});
 }
 
 void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines) {

@@ -1,6 +1,6 @@
 #include "rescue/report/cluster_plan_text.h"
 
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 
 namespace rescue::report {
 

@@ -2,7 +2,7 @@
 
 #include "rescue/base/step_list.h"
 #include "rescue/node/quota.h"
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::report {
 namespace {
@@ -34,7 +34,8 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   if (!kind.compacts) {
     return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
   }
-  const std::string client = EtcdctlOn(kind, AsItListens(outcome.plan->survivor, manifest));
+  const std::string client =
+      procedures::EtcdctlOn(kind, procedures::AsItListens(outcome.plan->survivor, manifest));
   const bool lacks_user = has_users && kind.etcdctl.user.empty();
   return {
       heading,

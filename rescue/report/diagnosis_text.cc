@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 
 namespace rescue::report {
 namespace {

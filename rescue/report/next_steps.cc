@@ -1,10 +1,10 @@
 #include "rescue/report/next_steps.h"
 
 #include "rescue/base/step_list.h"
+#include "rescue/procedures/etcdctl_steps.h"
+#include "rescue/procedures/replace_member.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/report/compaction_text.h"
-#include "rescue/report/etcdctl_steps.h"
-#include "rescue/report/replace_member.h"
-#include "rescue/report/steps.h"
 
 namespace rescue::report {
 namespace {
@@ -14,14 +14,14 @@ using raftlog::Member;
 // `rejoin` needs learners, which etcd has had since 3.4.
 Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
                           const std::vector<Member>& lost) {
-  if (!kind.others.empty()) return BringBack(survivor, lost, kind);
+  if (!kind.others.empty()) return procedures::BringBack(survivor, lost, kind);
   const node::NodeKind by_hand = {
       .others = {{.command = "member add NAME --peer-urls=URL", .place = StepPlace::Here()},
                  {.sentence = "start etcd (same version) with an empty data directory and the "
                               "settings that member add prints",
                   .place = StepPlace::There()}}};
-  Steps steps = BringBack(survivor, lost, by_hand);
-  steps.front().command.insert(0, EtcdctlOn(kind, survivor) + " ");
+  Steps steps = procedures::BringBack(survivor, lost, by_hand);
+  steps.front().command.insert(0, procedures::EtcdctlOn(kind, survivor) + " ");
   return steps;
 }
 
@@ -37,9 +37,9 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
     const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
     if (!configured.empty()) advertised.client_urls = configured;
   }
-  Steps steps = {Heading(fmt::format("bring {} back{}", NamesOf(lost, " and "),
+  Steps steps = {Heading(fmt::format("bring {} back{}", causes::NamesOf(lost, " and "),
                                      lost.size() == 1 ? "" : ", one at a time"))};
-  Append(steps, has_learners ? JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
+  Append(steps, has_learners ? procedures::JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
                              : JoinWithoutLearners(kind, survivor, lost));
   return steps;
 }
@@ -49,7 +49,8 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
 Steps FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
                     const etcd::Backend& backend, std::uint64_t revision) {
   constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
-  Steps steps = CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0);
+  Steps steps =
+      procedures::CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0);
   steps.push_back(
       {.sentence = fmt::format(
            "then, if the database is still full, start etcd with --quota-backend-bytes={}",
@@ -110,8 +111,9 @@ std::string OtherOrigin(const Outcome& outcome) {
 std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;
-  std::erase_if(before, [&](const Member& member) { return IsSame(member, plan.survivor); });
-  const std::vector<Member> lost = ToBringBack(plan.removed, before);
+  std::erase_if(before,
+                [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
+  const std::vector<Member> lost = procedures::ToBringBack(plan.removed, before);
   const node::NodeKind& kind = *outcome.kind;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {
@@ -126,7 +128,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
         fmt::join(outcome.other_directories, ", ")));
   }
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
-  const Member survivor = AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
+  const Member survivor = procedures::AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
     say(fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
@@ -141,7 +143,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
   const bool has_old_data = !started.empty() || plan.former_cluster_id != plan.cluster_id;
   const std::string keep_off =
-      fmt::format("never start {} again with the old data", NamesOf(started, " or "));
+      fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
   const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
   if (has_old_data && unlocks_all) {
@@ -150,9 +152,9 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
     const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
-    add(is_elsewhere     ? StartNodeStep(kind, plan.survivor.name)
+    add(is_elsewhere     ? procedures::StartNodeStep(kind, plan.survivor.name)
         : is_first_start ? FirstStart(outcome)
-                         : StartStep(kind, outcome.starts_itself, plan.survivor.name));
+                         : procedures::StartStep(kind, outcome.starts_itself, plan.survivor.name));
   }
   if (!outcome.api_server.empty()) {
     // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
@@ -188,8 +190,10 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   add(RemoveOldDatabaseStep(outcome));
   // With a disk or a copy, the operator is on neither of these nodes.
   if (is_elsewhere) {
-    const StepPlace there = lost.empty() ? StepPlace::There() : StepPlace::On(NameOf(lost.front()));
-    for (Steps& item : steps) item = WithPlaces(item, StepPlace::On(NameOf(survivor)), there);
+    const StepPlace there =
+        lost.empty() ? StepPlace::There() : StepPlace::On(causes::NameOf(lost.front()));
+    for (Steps& item : steps)
+      item = WithPlaces(item, StepPlace::On(causes::NameOf(survivor)), there);
   }
   return steps;
 }

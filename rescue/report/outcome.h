@@ -9,7 +9,7 @@
 #include "rescue/edit/executor.h"
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/node/layout.h"
+#include "rescue/node/facts.h"
 #include "rescue/report/boot_safety.h"
 #include "rescue/report/markdown.h"
 
@@ -56,13 +56,6 @@ struct StageTime {
   std::string text;  // one line: what came of it
 };
 
-// What the node's other files say. Absent for a data directory of no known node.
-struct NodeFacts {
-  node::Layout layout;
-  node::NodeState node_state;         // of a state disk
-  std::vector<std::string> warnings;  // one line each
-};
-
 struct DiskFacts {
   disk::FoundDisk found;
   disk::Profile profile = disk::Profile::kConstellation;
@@ -80,7 +73,7 @@ struct DiskFacts {
 struct Outcome {
   std::vector<StageTime> stages;
   std::optional<DiskFacts> disk;
-  std::optional<NodeFacts> node;
+  std::optional<node::NodeFacts> node;
   const node::NodeKind* kind = &node::NodeKinds().back();
   std::string server_version;  // of the etcd that the node starts; "" when that is not known
   std::string running;         // the etcd that runs on the data, or was ended for the apply; or ""

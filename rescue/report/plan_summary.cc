@@ -1,6 +1,6 @@
 #include "rescue/report/plan_summary.h"
 
-#include "rescue/report/steps.h"
+#include "rescue/procedures/steps.h"
 
 namespace rescue::report {
 namespace {
@@ -38,7 +38,8 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
   std::uint64_t bytes = 0;
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
   const std::string removes =
-      plan.removed.empty() ? "" : fmt::format("removes {}; ", NamesOf(plan.removed, " and "));
+      plan.removed.empty() ? ""
+                           : fmt::format("removes {}; ", causes::NamesOf(plan.removed, " and "));
   // An etcd that is restarted at once writes to the data, which rules out an undo.
   std::string text = fmt::format("{}writes {}{}", removes, FormatSize(bytes),
                                  outcome.running.empty() ? ", which undo can roll back" : "");

@@ -19,7 +19,7 @@ using nlohmann::json;
 
 constexpr int kReportVersion = 1;
 
-json NodeJson(const NodeFacts& facts) {
+json NodeJson(const node::NodeFacts& facts) {
   json document = {{"layout", facts.layout.kind->name},
                    {"data_directory", facts.layout.data_directory},
                    {"manifest", facts.layout.manifest},
@@ -54,7 +54,7 @@ json JournalsJson(const Outcome& outcome) {
 
 void DescribeNode(const Outcome& outcome, TextLines& lines) {
   if (!outcome.node) return;
-  const NodeFacts& facts = *outcome.node;
+  const node::NodeFacts& facts = *outcome.node;
   const auto& directory = facts.layout.data_directory;
   Row(lines, "node", "{} layout, data directory {}{}", facts.layout.kind->name,
       directory.empty() ? "." : directory,

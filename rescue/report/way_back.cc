@@ -2,9 +2,10 @@
 
 #include "rescue/base/step_list.h"
 #include "rescue/etcd/plan/json.h"
+#include "rescue/procedures/replace_member.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/report/diagnosis_text.h"
-#include "rescue/report/replace_member.h"
-#include "rescue/report/steps.h"
+#include "rescue/report/steps_text.h"
 
 namespace rescue::report {
 namespace {
@@ -29,13 +30,13 @@ bool Serves(const MemberNow& each) { return each.reach == Reach::kHasLeader; }
 Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
               const Member& member) {
   Steps steps = {Heading(std::move(heading))};
-  Append(steps, JoinSteps(*way.kind, survivor, {member}, /*is_detailed=*/true));
+  Append(steps, procedures::JoinSteps(*way.kind, survivor, {member}, /*is_detailed=*/true));
   return steps;
 }
 
 // A member was added and has not started, perhaps because of a typo in its address.
 Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& added) {
-  const std::string name = NameOf(added.member);
+  const std::string name = causes::NameOf(added.member);
   // Without quorum, etcd can neither remove that member nor let it join again.
   if (!way.diagnosis.serves) {
     return {{.sentence = fmt::format(
@@ -82,8 +83,8 @@ Steps NextStep(const WayBack& way) {
   if (const MemberNow* const joining = FindJoining(way)) return FinishJoin(way, survivor, *joining);
   const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
   if (!learners.empty()) {
-    const std::string name = NameOf(learners.front());
-    if (!Rejoins(*way.kind)) {
+    const std::string name = causes::NameOf(learners.front());
+    if (!procedures::Rejoins(*way.kind)) {
       return {
           {.sentence = fmt::format(
                "wait until {} has caught up; it is then promoted to a voting member automatically",
@@ -99,7 +100,7 @@ Steps NextStep(const WayBack& way) {
   const Member& first = way.missing.front();
   // Whose a backup was, nobody may know.
   const bool perhaps = first.peer_urls.empty() && way.members.size() == 1;
-  return JoinOne(fmt::format("bring {} back{}", NameOf(first),
+  return JoinOne(fmt::format("bring {} back{}", causes::NameOf(first),
                              perhaps ? ", if the cluster had other members" : ""),
                  way, survivor, first);
 }
@@ -107,7 +108,7 @@ Steps NextStep(const WayBack& way) {
 std::vector<AnswerLine> Answer(const WayBack& way) {
   std::map<bool, std::vector<std::string>> names;  // by whether it is a learner
   for (const MemberNow& each : way.members) {
-    names[each.member.is_learner].push_back(NameOf(each.member) +
+    names[each.member.is_learner].push_back(causes::NameOf(each.member) +
                                             (each.here                    ? " (here)"
                                              : each.other_cluster         ? " (another cluster)"
                                              : Hangs(each)                ? " (hangs)"
@@ -140,7 +141,7 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   std::vector<std::string> missing;
   missing.reserve(way.missing.size());
   for (const Member& member : way.missing) {
-    missing.push_back(member.peer_urls.empty() ? "an unknown member" : NameOf(member));
+    missing.push_back(member.peer_urls.empty() ? "an unknown member" : causes::NameOf(member));
   }
   say("missing", missing);
   if (follows_diagnosis) {

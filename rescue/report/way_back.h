@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/causes/diagnosis.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/report/answer.h"
-#include "rescue/report/steps.h"
 
 namespace rescue::report {
 

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
-#include "rescue/report/etcdctl_steps.h"
+#include "rescue/procedures/etcdctl_steps.h"
 
 namespace rescue::report {
 namespace {
@@ -40,7 +40,7 @@ std::string Said(const WayBack& way) {
 
 TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
   const auto start = [](std::string_view kind, std::string_view member) {
-    return TextOf(StartStep(node::KindOf(kind), false, member));
+    return TextOf(procedures::StartStep(node::KindOf(kind), false, member));
   };
   CHECK(start("gardener", "etcd-main-12").ends_with(R"("ordinals":{"start":12}}}')"));
   CHECK(start("gardener", "cp").ends_with(R"("ordinals":{"start":N}}}')"));
@@ -51,14 +51,14 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
 TEST_CASE("StartingAndStoppingAreKnownByTheirAction") {
   for (const node::NodeKind& kind : node::NodeKinds()) {
     INFO(kind.name);
-    CHECK(StartStep(kind, false, "m1").front().action ==
+    CHECK(procedures::StartStep(kind, false, "m1").front().action ==
           (kind.name == "talos" ? Action::kWait : Action::kStart));
-    CHECK(StartStep(kind, true, "m1").front().action == Action::kWait);
-    CHECK(StopStep(kind).front().action == Action::kStop);
-    CHECK(RestartStep(kind).front().action == Action::kRestart);
+    CHECK(procedures::StartStep(kind, true, "m1").front().action == Action::kWait);
+    CHECK(procedures::StopStep(kind).front().action == Action::kStop);
+    CHECK(procedures::RestartStep(kind).front().action == Action::kRestart);
   }
-  CHECK(TextOf(StopStep(node::KindOf("debian"))) == "stop etcd: systemctl stop etcd");
-  CHECK(StopStep(node::KindOf("talos")).front().command.empty());
+  CHECK(TextOf(procedures::StopStep(node::KindOf("debian"))) == "stop etcd: systemctl stop etcd");
+  CHECK(procedures::StopStep(node::KindOf("talos")).front().command.empty());
 }
 
 TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
@@ -117,10 +117,11 @@ TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
 TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
   const raftlog::Member typo = {0xa9, "", {"http://10.0.0.22:2380"}, {}, false};
   const std::vector<raftlog::Member> before = {Numbered(2), Numbered(3)};
-  CHECK(ToBringBack({typo}, before) == before);
-  CHECK(ToBringBack({Numbered(3), typo}, before) == std::vector{Numbered(3), Numbered(2)});
-  CHECK(ToBringBack({typo}, {}) == std::vector{typo});
-  CHECK(ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4)});
+  CHECK(procedures::ToBringBack({typo}, before) == before);
+  CHECK(procedures::ToBringBack({Numbered(3), typo}, before) ==
+        std::vector{Numbered(3), Numbered(2)});
+  CHECK(procedures::ToBringBack({typo}, {}) == std::vector{typo});
+  CHECK(procedures::ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4)});
 }
 
 TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {
@@ -158,17 +159,18 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
   raftlog::Member other = Numbered(2);
   self.client_urls = {"http://10.0.0.1:2379"};
   other.client_urls = {"http://10.0.0.2:2379"};
-  const node::NodeKind& kind =
-      WithUser(node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
+  const node::NodeKind& kind = procedures::WithUser(
+      node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
   CHECK(
-      TextOf(CompactionStep(kind, self, {other}, 81)) ==
+      TextOf(procedures::CompactionStep(kind, self, {other}, 81)) ==
       "free space in the database, so that etcd accepts writes again:\n"
       "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
       "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
       "here:  etcdctl defrag --endpoints=http://10.0.0.2:2379 --command-timeout=10m\n"
       "here:  etcdctl alarm disarm");
   other.client_urls = self.client_urls;
-  CHECK(TextOf(CompactionStep(kind, self, {other}, 81)).contains("\non m2: run the same defrag\n"));
+  CHECK(TextOf(procedures::CompactionStep(kind, self, {other}, 81))
+            .contains("\non m2: run the same defrag\n"));
 }
 
 TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
@@ -177,7 +179,7 @@ TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
     raftlog::Member other = Numbered(2);
     self.client_urls = {own_url};
     other.client_urls = {"http://127.0.0.1:2379", "http://10.0.0.2:2379"};
-    return TextOf(CompactionStep(node::KindOf(kind), self, {other}, 0));
+    return TextOf(procedures::CompactionStep(node::KindOf(kind), self, {other}, 0));
   };
   CHECK_THAT(defrag("k3s", "http://10.0.0.1:2379"),
              ContainsSubstring("defrag --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
@@ -228,9 +230,10 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
       CHECK_FALSE(step.contains(" --$"));
     };
     check(TextOf(NextStep(way)));
-    check("\n" + HoldBack(*way.kind, way.missing));
-    check("\n" + TextOf(StartStep(*way.kind, false, "")));
-    check("\n" + TextOf(CompactionStep(*way.kind, way.members.front().member, way.missing, 81)));
+    check("\n" + procedures::HoldBack(*way.kind, way.missing));
+    check("\n" + TextOf(procedures::StartStep(*way.kind, false, "")));
+    check("\n" + TextOf(procedures::CompactionStep(*way.kind, way.members.front().member,
+                                                   way.missing, 81)));
     way.members.push_back({way.missing.front(), false, false, causes::Reach::kDown});
     check(TextOf(NextStep(way)));
     way.members.back().started = true;

@@ -11,8 +11,8 @@
 #include "rescue/disk/crypt.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/live/local_etcd.h"
+#include "rescue/procedures/steps.h"
 #include "rescue/report/next_steps.h"
-#include "rescue/report/steps.h"
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/compaction_checks.h"
@@ -245,7 +245,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
 std::vector<raftlog::Member> OthersIn(const etcd::Findings& restored, const etcd::Plan& plan) {
   auto others = restored.backend ? restored.backend->members : std::vector<raftlog::Member>();
   const std::size_t self = std::erase_if(
-      others, [&](const auto& member) { return report::IsSame(member, plan.survivor); });
+      others, [&](const auto& member) { return procedures::IsSame(member, plan.survivor); });
   const bool known = self == 1 && !std::ranges::contains(others, "", &raftlog::Member::name);
   return known ? others : std::vector<raftlog::Member>();
 }

@@ -17,8 +17,8 @@
 #include "rescue/live/local_etcd.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/observe.h"
+#include "rescue/procedures/etcdctl_steps.h"
 #include "rescue/report/answer.h"
-#include "rescue/report/etcdctl_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/session/apply_gate.h"
 #include "rescue/session/change.h"
@@ -342,7 +342,7 @@ Status Apply(const Context& context, Place& place, Change& change, bool anew) {
   RETURN_IF_ERROR(Verify(context, place.target(), check_backend));
   place.Describe(context);
   if (const etcd::Findings* const result = outcome.result(); result != nullptr && result->backend) {
-    context.outcome.kind = &report::WithUser(*outcome.kind, result->backend->users);
+    context.outcome.kind = &procedures::WithUser(*outcome.kind, result->backend->users);
   }
   if (!context.request.change.keep_report) return {};
   const datadir::JournalPlace& journal = place.target().journal;

@@ -4,8 +4,8 @@
 
 #include "rescue/datadir/full_disk.h"
 #include "rescue/live/api_server.h"
-#include "rescue/live/rejoin_status.h"
 #include "rescue/node/machine.h"
+#include "rescue/session/rejoin_status.h"
 
 namespace rescue::session {
 
@@ -18,7 +18,7 @@ void Place::Describe(const Context& context) const {
   outcome.node = target_.node;
   if (!outcome.plan)
     outcome.missing_before =
-        live::MissingBefore(target_.journal).value_or(std::vector<raftlog::Member>());
+        MissingBefore(target_.journal).value_or(std::vector<raftlog::Member>());
   const node::Manifest* const manifest = target_.manifest();
   if (manifest != nullptr) outcome.server_version = manifest->version;
   const bool stays_stopped = target_.node && target_.node->layout.stays_stopped;

@@ -1,10 +1,11 @@
-#include "rescue/live/rejoin_status.h"
+#include "rescue/session/rejoin_status.h"
 
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/live/api_server.h"
-#include "rescue/report/etcdctl_steps.h"
+#include "rescue/procedures/etcdctl_steps.h"
+#include "rescue/procedures/steps.h"
 
-namespace rescue::live {
+namespace rescue::session {
 namespace {
 
 using raftlog::Member;
@@ -58,21 +59,23 @@ std::vector<Member> RemovedInLog(const etcd::Findings& findings) {
   for (const auto& at : findings.conf_changes) {
     const etcd::MemberChange* const change = at.done();
     if (change == nullptr || change->type != raftlog::ConfChangeType::kRemoveNode) continue;
-    if (at.index != last + 1) missing = report::ToBringBack(std::exchange(members, {}), missing);
+    if (at.index != last + 1)
+      missing = procedures::ToBringBack(std::exchange(members, {}), missing);
     last = at.index;
     const auto row = std::ranges::find(audit.rows, change->id, &etcd::MembershipRow::id);
     if (row == audit.rows.end()) continue;
     members.push_back({change->id, row->name, row->peer_urls, {}, false});
   }
-  return report::ToBringBack(std::move(members), missing);
+  return procedures::ToBringBack(std::move(members), missing);
 }
 
 // Those that have not come back, also under another name.
 void FindMissing(const std::vector<Member>& removed, report::WayBack& way) {
   const std::size_t wanted = removed.size() + 1;
   for (const Member& former : removed) {
-    const auto now = std::ranges::find_if(
-        way.members, [&](const MemberNow& each) { return report::IsSame(former, each.member); });
+    const auto now = std::ranges::find_if(way.members, [&](const MemberNow& each) {
+      return procedures::IsSame(former, each.member);
+    });
     if (now == way.members.end()) {
       way.missing.push_back(former);
     } else if (now->member.name.empty()) {
@@ -99,7 +102,7 @@ std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& jo
   if (!report || (*report)->document.is_null()) return std::nullopt;
   std::vector<Member> removed = Removed(**report);
   if (std::ranges::none_of(removed, &std::string::empty, &Member::name)) return removed;
-  return report::ToBringBack(
+  return procedures::ToBringBack(
       std::move(removed),
       MissingBefore(journal, (*report)->journal).value_or(std::vector<Member>()));
 }
@@ -107,8 +110,8 @@ std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& jo
 report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
                             const causes::Observations& observations, causes::Diagnosis diagnosis) {
   report::WayBack way;
-  way.kind = &report::WithUser(*target.places.kind,
-                               findings.backend ? findings.backend->users : etcd::Users());
+  way.kind = &procedures::WithUser(*target.places.kind,
+                                   findings.backend ? findings.backend->users : etcd::Users());
   way.diagnosis = std::move(diagnosis);
   way.plan = "etcd-rescue plan " + target.words;
   way.runs = observations.process.is_running;
@@ -118,11 +121,11 @@ report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings&
     if (problem.kind == causes::CertificateProblem::Kind::kExpired)
       way.expired.push_back(problem.text);
   }
-  if (FindApiServer(target) == ApiServer::kBackOff)
-    way.api_server = BackOffStep(ApiServer::kBackOff);
+  if (live::FindApiServer(target) == live::ApiServer::kBackOff)
+    way.api_server = live::BackOffStep(live::ApiServer::kBackOff);
   const auto reported = MissingBefore(target.journal);
   FindMissing(reported ? *reported : RemovedInLog(findings), way);
   return way;
 }
 
-}  // namespace rescue::live
+}  // namespace rescue::session

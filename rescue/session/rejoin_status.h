@@ -5,7 +5,7 @@
 #include "rescue/datadir/data_dir.h"
 #include "rescue/report/way_back.h"
 
-namespace rescue::live {
+namespace rescue::session {
 
 report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
                             const causes::Observations& observations, causes::Diagnosis diagnosis);
@@ -14,4 +14,4 @@ report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings&
 std::optional<std::vector<raftlog::Member>> MissingBefore(const datadir::JournalPlace& journal,
                                                           std::string_view before = {});
 
-}  // namespace rescue::live
+}  // namespace rescue::session

@@ -1,0 +1,1 @@
+rescue_library(procedures DEPENDS lib_causes lib_node)
