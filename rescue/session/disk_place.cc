@@ -324,10 +324,15 @@ Status Disk::Open(disk::Access access) {
 Status Disk::SwitchTo(const Context& context) {
   const Request& request = context.request;
   lock_ = {};
-  ASSIGN_OR_RETURN(target_, datadir::OpenVolumeData(
-                                volume_->files(), volume_->mount_point(), request.data_directory,
-                                request.journal_directory, request.log_directory, beside_,
-                                PreferenceOf(request).may_be_emptied));
+  auto opened = datadir::OpenVolumeData(
+      volume_->files(), volume_->mount_point(), request.data_directory, request.journal_directory,
+      request.log_directory, beside_, PreferenceOf(request).may_be_emptied);
+  if (!opened && opened.error().code == "no-data-directory" && RestoresBackup(request)) {
+    opened.error().hint =
+        "specify the disk that had etcd's data with --disk, and the directory on it with "
+        "--data-dir; that is / if the node mounts this disk as its data directory";
+  }
+  ASSIGN_OR_RETURN(target_, std::move(opened));
   target_.name = found_.path;
   if (!request.disk_words.empty()) target_.words = request.disk_words;
   context.outcome.disk = facts();

@@ -194,7 +194,7 @@ def emptied_disks(bench):
     unchanged = sha256(intact), sha256(backup)
     steps = bench.guest("""
 rescue inspect inspect --disk /dev/ubdc
-rescue plan plan --disk /dev/ubda --secret "$SECRET" --from LABEL=BACKUP:/snapshot.db
+rescue plan plan --disk /dev/ubda --secret "$SECRET" --from LABEL=BACKUP:/snapshot.db --name a --peer-url http://a:2380
 rescue corrupt apply --disk /dev/ubda --secret "$SECRET" --from LABEL=BACKUP:/corrupt.db --name a --peer-url http://a:2380 --yes
 by_hand /dev/ubda test ! -e var/lib/etcd || exit 1
 rescue apply apply --disk /dev/ubdc --from LABEL=BACKUP:/snapshot.db --yes
@@ -202,16 +202,20 @@ rescue undo undo --disk /dev/ubdc --yes
 rescue undone inspect --disk /dev/ubdc
 step call sh -c '"$PROGRAM" serve' <"$WORK/call"
 rescue job run --job "$WORK/job.json" --secret "$SECRET" --json
+rescue secret check --disk /dev/ubda --secret "$SECRET"
+rescue other-secret check --disk /dev/ubda --secret "$OTHER_SECRET"
 """, state, intact, plain, backup)
     for name in ("inspect", "undone"):
-        steps[name].expect(6, "no-data-directory", "--from")
-    steps["corrupt"].expect(6, "checksum")
+        steps[name].expect(6, "no member/", "--from")
+    steps["corrupt"].expect(8, "checksum")
     for name in ("plan", "apply", "undo"):
         steps[name].expect(0)
     answer = next(message for message in _client_module().Records().feed(steps["call"].expect(0).out.encode()) if "id" in message)
     check(answer["result"]["refuses_writes"] and "refuse writes" in answer["result"]["text"], "the quota is not mentioned: %s" % answer)
     job = steps["job"].expect(0).json()
     check(job["applied"] and not job["refuses_writes"], "the job's result is %s" % job["text"])
+    steps["secret"].expect(0, "has no etcd", "the secret unlocks /dev/ubda")
+    steps["other-secret"].expect(1, "has no etcd")
     check((sha256(intact), sha256(backup)) == unchanged, "another disk was changed")
     bench.read_disk(state, bench.path("after"))
     process.leads_alone(bench.path("after/var/lib/etcd/member"), versions.program(versions.newest("3.5"), "etcd"), bench.path("started"))
