@@ -35,9 +35,10 @@ bool AreOfOneCluster(const Examined& a, const Examined& b) {
     return std::ranges::any_of(
         one.others, [&](const auto& listed) { return IsSameMember(listed, other.member); });
   };
+  // Without a WAL there is no ID. Data that may belong to the cluster must not be set aside.
   const std::uint64_t id = a.summary.cluster_id;
-  return (id != 0 && id == b.summary.cluster_id) || IsSameMember(a.member, b.member) ||
-         lists(a, b) || lists(b, a);
+  return id == 0 || b.summary.cluster_id == 0 || id == b.summary.cluster_id ||
+         IsSameMember(a.member, b.member) || lists(a, b) || lists(b, a);
 }
 
 Positions ClusterOf(const std::vector<Examined>& all, std::size_t one) {
@@ -163,7 +164,9 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
     if (i == assessment.chosen) continue;
     const Examined& other = all[i];
     const std::string name =
-        fmt::format("{} on {}", causes::NameOf(other.member), other.place.Name());
+        other.member.name.empty()
+            ? other.place.Name()
+            : fmt::format("{} on {}", causes::NameOf(other.member), other.place.Name());
     if (restores_backup || !chosen.has_data()) {
       losses.push_back(fmt::format("any writes of {} that are newer than the backup", name));
       continue;

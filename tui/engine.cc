@@ -108,7 +108,11 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
 Result<secret::Secret> Engine::ReadOnce(const SecretFrom& from) {
   if (from.tpm && unsealed_) return secret::CopyOf(*unsealed_);
   if (!read_) read_ = session::ReadSecret(from, finished_.pin_tries);
-  if (!*read_) return Fail(read_->error());
+  if (!*read_) {
+    // Whatever the reason is, such as a missing file, the disk stays locked.
+    read_->error().kind = ErrorKind::kCannotUnlock;
+    return Fail(read_->error());
+  }
   if (from.tpm) {
     unsealed_ = secret::CopyOf(**read_);
     finished_.has_unsealed = true;

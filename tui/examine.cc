@@ -15,7 +15,11 @@ void TakeIdentity(Examined& examined) {
   examined.summary.label = examined.place.Name();
   const bool has_manifest = look.node && look.node->layout.etcd;
   auto identity = etcd::Identify(*look.findings, has_manifest ? look.node->layout.etcd->name : "");
-  if (!identity) return;
+  if (!identity) {
+    // Without a WAL, it is one of the members that its database lists.
+    if (look.findings->backend) examined.others = look.findings->backend->members;
+    return;
+  }
   examined.member = std::move(identity->self);
   examined.others = std::move(identity->others);
 }

@@ -142,8 +142,8 @@ ShortNames::ShortNames(std::set<std::string> names) {
   };
   if (takes(LastWords)) return;
   const std::string& first = *names.begin();
-  const auto common = static_cast<std::size_t>(
-      std::ranges::mismatch(first, *names.rbegin()).in1 - first.begin());
+  const auto common =
+      static_cast<std::size_t>(std::ranges::mismatch(first, *names.rbegin()).in1 - first.begin());
   if (takes([&](const std::string& name) { return ExcerptAndEnd(name, common); })) return;
   constexpr std::size_t kLongestName = 256;
   for (std::size_t begin = 0; begin < kLongestName; ++begin) {

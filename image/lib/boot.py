@@ -147,8 +147,8 @@ def main() -> int:
     if options.secret:
         credentials[vm.SECRET_CREDENTIAL] = options.secret
     machine = vm.Machine(disks=options.disk, credentials=credentials, via=options.via, memory=options.memory,
-                         direct=options.direct, tpm=options.tpm, tpm_state=options.tpm_state, log=options.log,
-                         rpc=bool(options.rpc),
+                         direct=options.direct, tpm=options.tpm, log=options.log, rpc=bool(options.rpc),
+                         tpm_state=options.tpm_state and os.path.abspath(options.tpm_state),
                          secure_boot=os.path.join(vm.IMAGE_DIR, "etcd-rescue.cer") if options.secure_boot else "")
     return boot(machine, bool(options.job), options.timeout, options.rpc or "")
 

@@ -532,6 +532,7 @@ def a_repaint_is_small(bench):
             line.wait_picture(step)
             largest = max(largest, line.answer(b"\x0c"))
             line.send(key)
+        line.answer("\t7")
         one_key = line.answer("7")
     check(largest < 4096, "a full repaint takes %d bytes" % largest)
     check(one_key < 200, "one typed character takes %d bytes" % one_key)

@@ -69,6 +69,7 @@ def _make_main(out, work):
     members[1].wait_ready(120, EtcdClient.reads)
     folder.copy_folder(directories[1], os.path.join(out, "newer-copy"))
     keys["newer"] = write_up_to(ON_NEWER)
+    client.snapshot()  # It commits the database, so that a scene can remove the WAL without losing a write.
     for member in members:
         member.kill()
     folder.copy_folder(directories[0], os.path.join(out, "older"))
