@@ -6,6 +6,7 @@ import re
 import hosts
 import load
 from etcdlab import check
+from etcdlab.waiting import wait_until
 
 MEMBER = "/var/lib/etcd/member"
 STOP = "mv /etc/kubernetes/manifests/etcd.yaml /root/; while pgrep -x etcd > /dev/null; do sleep 0.2; done"
@@ -24,7 +25,7 @@ def three_hosts(bench):
 
 def refused(host, reason):
     """Until etcd, which kubelet starts again and again, is away for a moment."""
-    load.wait_until("a refusal", lambda: reason in " ".join(host.type("etcd-rescue apply /var/lib/etcd --yes 2>&1 || true").split()), 120)
+    wait_until("a refusal", lambda: reason in " ".join(host.type("etcd-rescue apply /var/lib/etcd --yes 2>&1 || true").split()), 120)
 
 
 def heal(ill):
@@ -36,7 +37,7 @@ def heal(ill):
         command = re.search("^next +(etcd-rescue rejoin.*)", ill.type("etcd-rescue next"), re.MULTILINE)
         return command
 
-    load.wait_until("the advice to rejoin", is_named, 120)
+    wait_until("the advice to rejoin", is_named, 120)
     ill.type(command[1] + " --yes", 900)
     hosts.wait_for_api(ill, 600)
 
@@ -57,7 +58,7 @@ def healed_from_the_others(bench):
     ill.type("%s; cp -a %s /root/before; %s" % (STOP, MEMBER, START))
     hosts.wait_for_api(ill)
     writer = load.Writer(alive[0], "w0")
-    load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
+    wait_until("objects", lambda: len(writer.acknowledged) > 300)
     ill.type("%s; rm -r %s; mv /root/before %s; %s" % (STOP, MEMBER, MEMBER, START))
     refused(ill, "the cluster is running")
     heal(ill)
@@ -71,7 +72,7 @@ def removed_and_back(bench):
     for host in away:
         host.type(STOP)
     survivor.lead_to(survivor.address)
-    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
+    wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     survivor.type("etcd-rescue apply --yes /var/lib/etcd")
     hosts.wait_for_api(survivor, 600)
     writer = load.Writer(survivor, "w0")
@@ -79,7 +80,7 @@ def removed_and_back(bench):
         host.type(START)
         refused(host, "this member was removed")
         heal(host)
-    load.wait_until("objects", lambda: len(writer.acknowledged) > 300)
+    wait_until("objects", lambda: len(writer.acknowledged) > 300)
     return check_written(away[0], writer)
 
 

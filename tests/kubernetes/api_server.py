@@ -13,7 +13,7 @@ import time
 import hosts
 import take_over
 from etcdlab import check, process, versions
-from load import wait_until
+from etcdlab.waiting import wait_until
 
 TOKEN = "t0"
 LACKS = 15

@@ -16,6 +16,7 @@ import load
 import people
 from etcdlab import check, tier
 from etcdlab.client import EtcdError
+from etcdlab.waiting import wait_until
 
 OBJECTS = 3000
 ETCDCTL = ("etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/pki/etcd/ca.crt --cert=/etc/kubernetes/pki/etcd/server.crt "
@@ -70,11 +71,11 @@ def three_members_again(bench):
     first = hosts.first_host(bench)
     alive = [first, *(hosts.join(bench, number, first, hosts.GROW) for number in (1, 2))]
     first.type("kubectl create namespace load; " + DEPLOYMENT % 2)
-    load.wait_until("two pods", lambda: replicas(first, 2))
+    wait_until("two pods", lambda: replicas(first, 2))
     survivor = next(host for host in alive if leads(host))   # a follower may lack the last moment
     writers = [load.Writer(host, "w%d" % number) for number, host in enumerate(alive * 2)]
     watcher = load.Watcher(survivor)
-    load.wait_until("objects", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS, 300)
+    wait_until("objects", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS, 300)
     ready = survivor.type("etcd-rescue check")
     check("could be recovered today." in ready, "a healthy control plane is said to be ill: " + ready)
 
@@ -84,7 +85,7 @@ def three_members_again(bench):
             host.lose()
     survivor.lead_to(survivor.address)   # as a load balancer does by itself
     # etcd takes some seconds to let go of the dead.
-    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
+    wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     apply = diagnose(survivor)
     applied_at = time.monotonic()
     printed = survivor.type_and_confirm(apply)
@@ -94,14 +95,14 @@ def three_members_again(bench):
     written = check_all(survivor, writers)
 
     survivor.type("kubectl scale deployment shop --replicas=5")
-    load.wait_until("the controllers", lambda: replicas(survivor, 5))
+    wait_until("the controllers", lambda: replicas(survivor, 5))
     alive = bring_back(survivor, printed, functools.partial(hosts.join, bench))
     for writer in writers:
         writer.stop()
     total = [check_all(host, writers) for host in alive][0]
     check(total > written, "nothing was written after the rescue")
     maps = {name: uid for writer in writers for (folder, name), uid in writer.acknowledged.items() if folder == load.MAPS}
-    load.wait_until("the watcher", lambda: maps.items() <= watcher.known.items())
+    wait_until("the watcher", lambda: maps.items() <= watcher.known.items())
     watcher.stop()
     return "the API was away for %.0f s, %.0f of them after `apply`; %d acknowledged objects, none lost; three members vote again" % (
         back_at - away_since, back_at - applied_at, total)
@@ -115,11 +116,11 @@ def rejoined(bench):
     others = [host for host in alive if host is not survivor]
     survivor.lead_to(survivor.address)
     writers = [load.Writer(survivor, "w")]
-    load.wait_until("objects", lambda: len(writers[0].acknowledged) > 300)
+    wait_until("objects", lambda: len(writers[0].acknowledged) > 300)
     for host in others:
         host.type(living.STOP)
     others[0].type("rm -r " + living.MEMBER)
-    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
+    wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     printed = survivor.type_and_confirm("etcd-rescue apply")
     hosts.wait_for_api(survivor, 600)
     written = check_all(survivor, writers)
@@ -159,13 +160,13 @@ def three_members_of_etcdadm(bench):
     first = etcdadm.first_host(bench)
     alive = [first, *(etcdadm.join(bench, number, first) for number in (1, 2))]
     writers = [etcdadm.Writer(host, "w%d" % number) for number, host in enumerate(alive)]
-    load.wait_until("writes", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS)
+    wait_until("writes", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS)
     survivor = next(host for host in alive if leads(host, etcdadm.ETCDCTL))
 
     for host in alive:
         if host is not survivor:
             host.lose()
-    load.wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
+    wait_until("the loss", lambda: "has lost quorum" in survivor.type("etcd-rescue next"))
     printed = survivor.type_and_confirm(diagnose(survivor))
 
     written = check_written([survivor], writers)
@@ -183,12 +184,12 @@ def three_members_of_gardener(bench):
     seed = gardener.Seed(bench)
     *lost, name = gardener.NAMES
     survivor = seed.pods[name]
-    load.wait_until("three members", lambda: is_written(survivor))
+    wait_until("three members", lambda: is_written(survivor))
     for pod in seed.pods.values():
         if pod is not survivor and leads(pod, "etcdctl "):
             pod.type("etcdctl move-leader %x" % int(survivor.client().status()["header"]["member_id"]))
     writers = [etcdadm.Writer(pod, pod.name) for pod in seed.pods.values()]
-    load.wait_until("writes", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS)
+    wait_until("writes", lambda: sum(len(writer.acknowledged) for writer in writers) > OBJECTS)
     for each in lost:
         seed.lose(each)
 
@@ -202,12 +203,12 @@ def three_members_of_gardener(bench):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])
 
     seed.type(start.replace("N", name[-1]), run)
-    load.wait_until("the survivor", lambda: is_written(seed.pods[name]))
+    wait_until("the survivor", lambda: is_written(seed.pods[name]))
     written = check_written(seed.pods.values(), writers)
     for each in lost:
         seed.type(delete.partition(",")[0].replace("N", each[-1]))
     seed.type(grow, run)
-    load.wait_until("three members", lambda: [member["learner"] for member in seed.pods[name].client().members()[1]] == [False] * 3, 240)
+    wait_until("three members", lambda: [member["learner"] for member in seed.pods[name].client().members()[1]] == [False] * 3, 240)
     seed.type(release)
     for writer in writers:
         writer.stop()

@@ -13,7 +13,7 @@ import hosts
 import take_over
 from api_server import TOKEN, ApiServer
 from etcdlab import check, process, versions
-from load import wait_until
+from etcdlab.waiting import wait_until
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 KEYS = {"secrets": "aescbc", "configmaps": "aesgcm", "serviceaccounts": "secretbox"}
@@ -26,7 +26,7 @@ AGAIN = {"Event", "Lease", "EndpointSlice", "ControllerRevision", "IPAddress", "
 DEFAULTS = {("ServiceAccount", "default"), ("ConfigMap", "kube-root-ca.crt"), ("Endpoints", "web")}
 
 
-class Cluster:
+class Kubernetes:
     """An etcd, an API server that encrypts, and the controllers."""
 
     def __init__(self, bench):
@@ -161,7 +161,7 @@ def bring_back(cluster, command, before):
 
 def from_log(bench):
     """The log has all of it, long after the deletion was compacted."""
-    cluster = Cluster(bench)
+    cluster = Kubernetes(bench)
     before = fill(cluster)
     delete(cluster)
     times = bring_back(cluster, lambda: "etcd-rescue deleted --data-dir " + bench.path("m0"), before)
@@ -170,7 +170,7 @@ def from_log(bench):
 
 def from_snapshot(bench):
     """The log begins after the objects were written: last night's snapshot has them, and the log proves it."""
-    cluster = Cluster(bench)
+    cluster = Kubernetes(bench)
     before = fill(cluster)
     with open(bench.path("night.db"), "wb") as file:
         file.write(cluster.client.snapshot())
@@ -209,7 +209,7 @@ def run_operator(cluster, stop):
 
 def with_controllers(bench):
     """One paste restores a namespace with its old data, while an operator and the StatefulSet controller are ready to create new data."""
-    cluster = Cluster(bench)
+    cluster = Kubernetes(bench)
     fill(cluster)
     cluster.type("kubectl create -f " + os.path.join(HERE, "deleted_stateful.yaml"))
     stop = threading.Event()

@@ -6,8 +6,8 @@ import os
 import shutil
 
 import hosts
-import load
 from etcdlab import client, versions
+from etcdlab.waiting import wait_until
 
 SERIES = "3.5"   # that backup-restore knows
 NAMES = ["etcd-main-%d" % number for number in range(3)]
@@ -92,7 +92,7 @@ class Seed:
     def run_pods(self, start):
         """What kubelets do once the StatefulSet's controller is done."""
         wanted = "{.metadata.generation} {.spec.replicas}", "{.status.observedGeneration} {.status.replicas}"
-        load.wait_until("the StatefulSet's controller", lambda: len({
+        wait_until("the StatefulSet's controller", lambda: len({
             self.node.type("kubectl get statefulset etcd-main -o jsonpath='%s'" % each) for each in wanted}) == 1)
         names = self.node.type("kubectl get pods -l instance=etcd-main -o jsonpath={.items[*].metadata.name}").split()
         for name in set(self.pods) - set(names):

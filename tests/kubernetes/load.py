@@ -4,11 +4,10 @@ import contextlib
 import http.client
 import json
 import threading
-import time
 
 import kubelet
-from etcdlab import LabError
 from etcdlab.client import EtcdError
+from etcdlab.waiting import wait_until
 
 NAMESPACE = "/api/v1/namespaces/load"
 MAPS, EVENTS = NAMESPACE + "/configmaps", NAMESPACE + "/events"   # the API gives every event a lease
@@ -108,11 +107,3 @@ def stored(host):
             raise ValueError("%s: %s" % (folder, answer))
         found.update({(folder, item["metadata"]["name"]): item["metadata"]["uid"] for item in answer["items"]})
     return found
-
-
-def wait_until(what, is_so, seconds=120):
-    end = time.monotonic() + seconds
-    while not is_so():
-        if time.monotonic() > end:
-            raise LabError("%s: not within %d s" % (what, seconds))
-        time.sleep(0.2)

@@ -16,6 +16,7 @@ import signal
 from bench import check, process, versions
 from etcdlab import LabError, folder, model
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
+from etcdlab.cluster import QUICK_ELECTIONS, Cluster
 from etcdlab.join import _hash as hash_of_member, join, repeat
 from refused import History, before_the_raise
 
@@ -77,29 +78,6 @@ class FullHistory(History):
         raise LabError("the test itself: etcd never reaches its quota")
 
 
-class Cluster:
-    def __init__(self, bench, version):
-        self.bench, self.version, self.port = bench, version, process.reserve_ports()
-        self.size = bench.random.choice((1, 1, 1, 3))
-        self.flags = ["--quota-backend-bytes=%d" % QUOTA, "--bcrypt-cost=4",
-                      "--snapshot-count=%d" % bench.random.choice((40, 100000)),
-                      *process.QUICK_ELECTIONS]
-
-    def url(self, number, is_peer):
-        return "http://127.0.0.1:%d" % (self.port + 2 * number + is_peer)
-
-    def start(self, number, data_dir, *more):
-        members = ",".join("m%d=%s" % (other, self.url(other, True)) for other in range(self.size))
-        client, peer = self.url(number, False), self.url(number, True)
-        etcd = process.Etcd(versions.program(self.version, "etcd"), [
-            "--name=m%d" % number, "--data-dir=" + data_dir, "--initial-cluster=" + members,
-            "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
-            "--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer,
-            *self.flags, *more], self.bench.path("m%d.log" % number))
-        etcd.start()
-        return etcd
-
-
 def live(history, draw):
     """Returns a few words about the history."""
     with_nested, with_users = draw.random() < 0.3, draw.random() < 0.3
@@ -137,8 +115,8 @@ def state_of(client):
             "asks for a login": client.token is not None, "alarms": client.alarms()}
 
 
-def hash_after_a_write(cluster, client):
-    return hash_of_member(cluster.url(0, is_peer=True), client.put(PROBE, b"written"))
+def hash_after_a_write(member, client):
+    return hash_of_member(member.peer_url, client.put(PROBE, b"written"))
 
 
 def compact_online(client):
@@ -181,13 +159,13 @@ def choose_options(bench, history):
     return options
 
 
-def frozen_copy(bench, member, data_dir, name):
-    member.process.send_signal(signal.SIGSTOP)
-    os.waitid(os.P_PID, member.process.pid, os.WSTOPPED)
+def frozen_copy(bench, member, name):
+    member.etcd.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, member.etcd.process.pid, os.WSTOPPED)
     try:
-        return bench.copy(data_dir, name)
+        return bench.copy(member.data, name)
     finally:
-        member.process.send_signal(signal.SIGCONT)
+        member.etcd.process.send_signal(signal.SIGCONT)
 
 
 def compact_offline(bench, data_dir, options):
@@ -213,60 +191,60 @@ def compact_offline(bench, data_dir, options):
     return plan
 
 
-def serve(cluster, data_dir, expected):
-    etcd = cluster.start(0, data_dir)
-    etcd.wait_ready(60, EtcdClient.reads)
-    client = EtcdClient(etcd.endpoint)
+def serve(member, expected):
+    member.start()
+    member.wait_ready()
+    client = EtcdClient(member.url)
     found = state_of(client)
     wrong = [(name, found.get(name), expected.get(name)) for name in found.keys() | expected.keys()
              if found.get(name) != expected.get(name)]
     check(not wrong, "%d differ, as (name, offline, online): %.600s" % (len(wrong), wrong[:2]))
-    return etcd, client
+    return client
 
 
-def judge(cluster, data_dir, expected, expected_hash):
-    bench = cluster.bench
-    etcd, client = serve(cluster, data_dir, expected)
+def judge(bench, version, member, expected, expected_hash):
+    client = serve(member, expected)
     # etcd 3.4 applies the end of its WAL again at each start, until something is written.
-    if versions.series(cluster.version) == "3.4" or bench.random.random() < 0.2:
+    if versions.series(version) == "3.4" or bench.random.random() < 0.2:
         client.snapshot()
-        etcd.kill()
-        etcd, client = serve(cluster, data_dir, expected)
+        member.kill()
+        client = serve(member, expected)
     revision = revision_of(client.status())
     if revision > 2:
         check(watch_is_compacted(client, revision - 1), "a watcher at an old revision gets events")
-    found_hash = hash_after_a_write(cluster, client)
+    found_hash = hash_after_a_write(member, client)
     if 1 < revision < model.RAISED_BY:
         check(found_hash == expected_hash, "hash %s, online %s" % (found_hash, expected_hash))
     client.snapshot()
-    later = bench.rescue.run("verify", frozen_copy(bench, etcd, data_dir, "used"))
+    later = bench.rescue.run("verify", frozen_copy(bench, member, "used"))
     check(later.status == 0, "after etcd has used the result: " + later.describe())
-    join(etcd.binary, client, bench.work, learner=True)
+    join(member.cluster.binary, client, bench.work, learner=True)
 
 
 def compacted_history(bench, version):
-    cluster = Cluster(bench, version)
+    size = bench.random.choice((1, 1, 1, 3))
+    cluster = Cluster(bench.work, versions.program(version, "etcd"), {
+        "quota-backend-bytes": QUOTA, "bcrypt-cost": 4,
+        "snapshot-count": bench.random.choice((40, 100000)), **QUICK_ELECTIONS})
     # A long interval leaves everything after the last explicit commit in the WAL only.
-    interval = bench.random.choice(("1h", "1h", "100ms"))
-    members = [cluster.start(number, bench.path("m%d" % number),
-                             "--backend-batch-interval=" + interval)
-               for number in range(cluster.size)]
-    members[0].wait_ready(60, EtcdClient.reads)
-    history = FullHistory(bench, members[0].endpoint, version)
+    cluster.flags["backend-batch-interval"] = bench.random.choice(("1h", "1h", "100ms"))
+    member, *_ = cluster.start(size)
+    history = FullHistory(bench, member.url, version)
     client = history.admin
-    repeat("cluster version", lambda: check(client.knows_version(), "is not decided"))
     told = live(history, bench.random)
     repeat("read", client.alarms)  # goes through the Raft log, after every earlier request
     options = choose_options(bench, history)
-    data_dir = frozen_copy(bench, members[0], bench.path("m0"), "offline")
+    data_dir = frozen_copy(bench, member, "offline")
 
     repeat("compact online", functools.partial(compact_online, client))
-    expected, expected_hash = state_of(client), hash_after_a_write(cluster, client)
+    expected, expected_hash = state_of(client), hash_after_a_write(member, client)
     process.kill_everything()
     plan = compact_offline(bench, data_dir, options)
-    judge(cluster, data_dir, expected, expected_hash)
+    member.data = data_dir
+    del cluster.flags["backend-batch-interval"]
+    judge(bench, version, member, expected, expected_hash)
     return "%s x%d, %s, %d entries only in the WAL, %d rejected: %s" % (
-        version, cluster.size, told, plan["only_in_log_kept"],
+        version, size, told, plan["only_in_log_kept"],
         plan["compaction"]["rejected_writes"], " ".join(map(os.path.basename, options)))
 
 

@@ -19,8 +19,8 @@ PAGE, COLD = 4096, b"written once, and never again"
 
 
 def restart(node, *flags):
-    node.write(people.MANIFEST, [*node.flags, *node.first, *flags])
-    node.stop()
+    node.write(people.MANIFEST, [*node.arguments(), *flags])
+    node.kill()
     node.kubelet()
     node.etcd.wait_ready(60, EtcdClient.reads)
 
@@ -39,7 +39,7 @@ def start_alone(bench, program, *flags, name="alone"):
 
 def ready(bench, version):
     """One thing after the other goes wrong on a healthy node."""
-    cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE)
     node = cluster.leader
     look = "etcd-rescue check %s --from /root/backup.db" % cluster.data
 
@@ -71,9 +71,9 @@ def ready(bench, version):
             break
     worries("quota", "90 % of the quota")
     restart(node)
-    node.write(people.MANIFEST, [*node.flags, *node.first, "--force-new-cluster"])
+    node.write(people.MANIFEST, [*node.arguments(), "--force-new-cluster"])
     worries("manifest", "removes all other members")
-    node.write(people.MANIFEST, [*node.flags, *node.first])
+    node.write(people.MANIFEST, node.arguments())
     check("could be recovered today." in node.type(look), "what was mended is still said")
     client = EtcdClient(start_alone(bench, versions.program(version, "etcd"))[1])
     for number in range(200):
@@ -247,12 +247,12 @@ def nightly(bench, version):
 
 def embedded_quota(bench, version):
     """K3s runs etcd inside its own process, which has none of etcd's flags. A renamed etcd stands in for it."""
-    node = people.Node(bench, version, 0, process.reserve_ports(), people.PLAIN_NODE, ())
+    node, = people.Nodes(bench, version, people.PLAIN_NODE).create_members(1)
     data = "/var/lib/rancher/k3s/server/db/etcd"
     os.makedirs(node.path(data))
     with open(node.path(data + "/config"), "w") as config:
-        json.dump({"name": "cp-0", "data-dir": data, "quota-backend-bytes": 1_000_000, "listen-peer-urls": node.peer,
-                   "initial-advertise-peer-urls": node.peer, "initial-cluster": "cp-0=" + node.peer,
+        json.dump({"name": "cp-0", "data-dir": data, "quota-backend-bytes": 1_000_000, "listen-peer-urls": node.peer_url,
+                   "initial-advertise-peer-urls": node.peer_url, "initial-cluster": "cp-0=" + node.peer_url,
                    "listen-client-urls": node.url, "advertise-client-urls": node.url}, config)
     # The kernel names a process after the link that it was started by. The configuration comes through the environment.
     node.type("ln -s %s k3s-server; ETCD_CONFIG_FILE=%s/config ./k3s-server 2> log & k3s=$!" % (node.etcd_program, data))

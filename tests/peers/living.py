@@ -14,15 +14,15 @@ from bench import HERE, check, folder, versions
 
 def rolled_back(bench, version):
     """The disk of one member has an older state: its etcd ends at every start, and the two others serve."""
-    cluster = people.Cluster(bench, version, people.PLAIN_NODE)
+    cluster = people.three_nodes(bench, version, people.PLAIN_NODE)
     ill = cluster.others(cluster.leader)[0]
-    data, flags = ill.path(cluster.data), [*ill.flags, *ill.first]
-    ill.stop()
+    data = ill.path(cluster.data)
+    ill.kill()
     folder.copy_folder(data, bench.path("before"))
-    ill.start(flags)
+    ill.start()
     ill.etcd.wait_ready(60)
     cluster.fill("later")
-    ill.stop()
+    ill.kill()
     shutil.rmtree(data)
     folder.copy_folder(bench.path("before"), data)
     refused = ill.type("etcd-rescue apply --yes " + cluster.data, status=7)
@@ -34,14 +34,14 @@ def rolled_back(bench, version):
 
 def two_hang(bench, version):
     """Two machines are paused: their kernels go on taking connections."""
-    cluster = people.Cluster(bench, version, people.PLAIN_NODE)
+    cluster = people.three_nodes(bench, version, people.PLAIN_NODE)
     survivor = cluster.leader
     check("nothing is left to do" in survivor.type("etcd-rescue next " + cluster.data), "a cluster that serves has something left to do")
     for node in cluster.others(survivor):
         node.etcd.process.send_signal(signal.SIGSTOP)
     said = survivor.type("etcd-rescue next " + cluster.data)
     check("lost quorum" in said and said.count("(hangs)") == 2, "two that hang are taken for members: " + said)
-    survivor.stop()
+    survivor.kill()
     refused = survivor.type("etcd-rescue plan " + cluster.data, status=7)
     check("do not respond" in refused, "nothing is said of two that hang: " + refused)
     check("can be recovered" in survivor.type("etcd-rescue plan --accept members-answer " + cluster.data), "nobody may know better")
@@ -50,14 +50,14 @@ def two_hang(bench, version):
 
 def back_meanwhile(bench, version):
     """The two others come back while somebody reads the plan."""
-    cluster = people.Cluster(bench, version, people.PLAIN_NODE)
+    cluster = people.three_nodes(bench, version, people.PLAIN_NODE)
     survivor, others = cluster.leader, cluster.others(cluster.leader)
-    for node in cluster.nodes:
-        node.stop()
+    for node in cluster.members:
+        node.kill()
     survivor.shell.send("etcd-rescue apply %s\n" % cluster.data)
     asked = survivor.shell.wait("anything else to cancel: ")
     for node in others:
-        node.start([*node.flags, *node.first])
+        node.start()
     for node in others:
         node.etcd.wait_ready(60)
     survivor.shell.send(survivor.name + "\n")
@@ -68,12 +68,12 @@ def back_meanwhile(bench, version):
 
 def emptied(bench, version):
     """One member has lost its data while the two others serve. Only its manifest still lists them."""
-    cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE)
     ill = cluster.others(cluster.leader)[0]
     ill.kubelet = lambda: None
     ill.client.reads()
     ill.client.snapshot()  # commits the database
-    ill.stop()
+    ill.kill()
     data = ill.path(cluster.data)
 
     def check_refused(*commands, has_keys=False):
@@ -91,7 +91,7 @@ def emptied(bench, version):
     said = ill.type("etcd-rescue plan --from /root/backup.db " + cluster.data)
     check(re.search(r"\A.*\nwarning .*the cluster is running", said), "a restore does not warn first: " + said)
     # etcd creates an empty database before it exits with "member has already been bootstrapped".
-    ill.start([*ill.flags, *ill.first])
+    ill.start()
     ill.etcd.process.wait(60)
     check(os.path.exists(os.path.join(data, "member/snap/db")), "etcd left no database: " + ill.etcd.complaint())
     check_refused(*commands)

@@ -9,21 +9,21 @@ from bench import check, versions
 
 
 def only_next(bench, version):
-    cluster = people.Cluster(bench, version, people.PLAIN_NODE)
+    cluster = people.three_nodes(bench, version, people.PLAIN_NODE)
     survivor = cluster.leader
     nodes = {node.name: node for node in cluster.others(survivor)}
     cluster.lose(survivor)
-    survivor.stop()
+    survivor.kill()
     survivor.type("etcd-rescue apply " + cluster.data)
     said, end = "", time.monotonic() + 120
     while "The cluster has 3 voting members: nothing is left to do." not in said:
         check(time.monotonic() < end, "no end to it: " + said)
         said = survivor.type("etcd-rescue next " + cluster.data)
-        check(not survivor.etcd or "has lost quorum" not in said, "it serves: " + said)
+        check(not survivor.runs() or "has lost quorum" not in said, "it serves: " + said)
         step = said.partition("\nnext ")[2]
-        if not survivor.etcd:
+        if not survivor.runs():
             check("start etcd with its usual flags" in step, "nothing says to start etcd: " + said)
-            survivor.start([*survivor.flags, *survivor.first])
+            survivor.start()
             survivor.etcd.wait_ready(60)
             for look_back in ("verify", "undo --yes"):
                 late = survivor.type("etcd-rescue %s %s" % (look_back, cluster.data), status=7)

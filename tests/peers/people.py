@@ -10,7 +10,8 @@ import sys
 import time
 
 from bench import HERE, check, process, versions
-from etcdlab.client import EtcdClient, EtcdError
+from etcdlab.client import EtcdError
+from etcdlab.cluster import QUICK_ELECTIONS, Cluster, Member
 
 sys.path.insert(0, os.path.join(HERE, "..", "terminal"))
 
@@ -22,6 +23,7 @@ KUBEADM_NODE, PLAIN_NODE = "/var/lib/etcd", "/var/lib/etcd-data"   # their data 
 FIRST_SEGMENT = "/member/wal/0000000000000000-0000000000000000.wal"
 PROMPT = re.compile(r"\[(\d+)\]# $")
 ARGUMENT = "    - "
+SET_BY_JOIN = ("--name=", "--initial-advertise-peer-urls=", "--initial-cluster=")
 POD = """apiVersion: v1
 kind: Pod
 metadata: {name: etcd, namespace: kube-system}
@@ -69,17 +71,13 @@ exec "$@"
 """
 
 
-class Node:
+class Node(Member):
     """A machine with a shell, in which /var/lib, /etc and /root are its own. On a kubeadm node etcd runs as long as its manifest
     is there."""
 
-    def __init__(self, bench, version, number, base, data, flags):
-        self.etcd_program, self.data = versions.program(version, "etcd"), data
-        self.root, self.name = bench.path("node-%d" % number), "cp-%d" % number
-        self.peer, self.url = ("http://127.0.0.1:%d" % (base + 2 * number + n) for n in (0, 1))
-        self.flags = ["--data-dir=" + data, "--listen-peer-urls=" + self.peer, "--listen-client-urls=" + self.url,
-                      "--advertise-client-urls=" + self.url, *process.QUICK_ELECTIONS, *flags]
-        self.etcd = self.client = None
+    def __init__(self, cluster, number):
+        super().__init__(cluster, number)
+        bench, self.etcd_program, self.data = cluster.bench, cluster.binary, cluster.data
         self.is_supervised = False
         programs = os.path.join(self.root, "root", "bin")
         os.makedirs(programs)
@@ -92,7 +90,7 @@ class Node:
             with open(os.path.join(programs, name), "w") as script:
                 script.write(content)
             os.chmod(script.name, 0o755)
-        self.write("/root/flags", self.flags)
+        self.write_join_flags()
         os.makedirs(bench.path("ready"), exist_ok=True)
         with open(bench.path("ready", self.name), "w"):
             pass
@@ -100,7 +98,7 @@ class Node:
                           "done; cd /root; stty -echo; exec sh -i" % self.root],
                          environment={**process.environment(), "PATH": "/root/bin:%s:%s" % (
                              os.path.dirname(self.etcd_program), os.environ["PATH"]), "PS1": "[$?]# ", "TERM": "dumb",
-                             "URL": self.url, "NAME": self.name, "PEER": self.peer, "READY": bench.path("ready")})
+                             "URL": self.url, "NAME": self.name, "PEER": self.peer_url, "READY": bench.path("ready")})
         self.read_to_prompt()
 
     def path(self, path):
@@ -111,32 +109,32 @@ class Node:
             file.write(POD)
             file.writelines("%s%s\n" % (ARGUMENT, flag) for flag in flags)
 
-    def start(self, flags):
-        flags = [flag.replace("--data-dir=", "--data-dir=" + self.root) for flag in flags]
-        self.etcd = process.Etcd(self.etcd_program, flags, self.root + ".log")
-        self.etcd.start()
-        self.client = EtcdClient(self.url, timeout=10)
+    def write_join_flags(self):
+        """These are the flags that `kubeadm join` starts from."""
+        flags = [flag for flag in self.arguments() if not flag.startswith(SET_BY_JOIN)]
+        self.write("/root/flags", flags)
 
-    def stop(self):
-        if self.etcd:
-            self.etcd.kill()
-            self.etcd = None
+    def start(self):
+        self.start_with(self.arguments())
+
+    def start_with(self, flags):
+        flags = [flag.replace("--data-dir=", "--data-dir=" + self.root) for flag in flags]
+        self.launch([self.etcd_program, *flags])
 
     def kubelet(self):
         """Starts and stops what the manifest says."""
-        if self.etcd and self.etcd.process.poll() is not None:
-            self.etcd = None
-        if self.is_supervised and not self.etcd and os.path.exists(self.path(self.data + FIRST_SEGMENT)):
-            self.start([*self.flags, *self.first])
-        if self.data != KUBEADM_NODE or os.path.exists(self.path(MANIFEST)) == bool(self.etcd):
+        has_wal = self.is_supervised and os.path.exists(self.path(self.data + FIRST_SEGMENT))
+        if has_wal and not self.runs():
+            self.start()
+        if self.data != KUBEADM_NODE or os.path.exists(self.path(MANIFEST)) == self.runs():
             return
-        if self.etcd:
-            return self.stop()
+        if self.runs():
+            return self.kill()
         with open(self.path(MANIFEST)) as manifest:
             flags = [line.strip().removeprefix("- ") for line in manifest if line.startswith(ARGUMENT + "--")]
         # What is moved there from another file system is empty for a moment.
         if flags:
-            self.start(flags)
+            self.start_with(flags)
 
     def rejoin(self, command):
         """Types a printed `rejoin` on a node without data. etcd starts with its first flags once it has a WAL."""
@@ -169,42 +167,38 @@ class Node:
         return printed
 
 
-class Cluster:
+class Nodes(Cluster):
+    member_class = Node
+    name_prefix = "cp-"
+
     def __init__(self, bench, version, data, flags=()):
-        base = process.reserve_ports()
-        self.data = data
-        self.nodes = [Node(bench, version, number, base, data, flags) for number in range(3)]
-        names = ",".join("%s=%s" % (node.name, node.peer) for node in self.nodes)
-        for node in self.nodes:
-            node.first = ["--name=" + node.name, "--initial-advertise-peer-urls=" + node.peer, "--initial-cluster=" + names]
-            if data == KUBEADM_NODE:
-                node.write(MANIFEST, [*node.flags, *node.first])
-                node.kubelet()
-            else:
-                node.start([*node.flags, *node.first])
-        for node in self.nodes:
-            node.etcd.wait_ready(60)
-            node.etcd.wait_ready(60, EtcdClient.knows_version)
-        self.leader = next(node for node in self.nodes if node.client.status()["leader"] == node.client.status()["header"]["member_id"])
-        self.written = {}
-        self.fill("first")
+        super().__init__(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS)
+        self.flags.update(flags)
+        self.bench, self.data = bench, data
+        self.leader = None  # the first one
 
     def fill(self, prefix):
-        for number in range(100):
-            key = b"/%s/%d" % (prefix.encode(), number)
-            self.leader.client.put(key, key)
-            self.written[key] = key
-
-    def others(self, survivor):
-        return [node for node in self.nodes if node is not survivor]
+        self.write(prefix, 100, self.leader)
 
     def lose(self, survivor):
         """The others' machines, for good: what comes back is empty."""
         for node in self.others(survivor):
-            node.stop()
+            node.kill()
             shutil.rmtree(node.path(self.data))
             with contextlib.suppress(FileNotFoundError):
                 os.remove(node.path(MANIFEST))
+
+
+def three_nodes(bench, version, data, flags=()):
+    """Returns a cluster that serves, and has some keys."""
+    cluster = Nodes(bench, version, data, flags)
+    for node in cluster.create_members(3):
+        if data == KUBEADM_NODE:
+            node.write(MANIFEST, node.arguments())
+    cluster.start(3)
+    cluster.leader = cluster.find_leader()
+    cluster.fill("first")
+    return cluster
 
 
 def first_command():
@@ -229,7 +223,7 @@ def stop_etcd(survivor):
     """As the refusal of --no-take-over says it."""
     refused = survivor.type("etcd-rescue apply --no-take-over " + survivor.data, status=7)
     survivor.type(re.search(r"stop etcd: (.*?);", refused)[1])
-    check(not survivor.etcd, "this does not stop etcd: " + refused)
+    check(not survivor.runs(), "this does not stop etcd: " + refused)
 
 
 def steps(printed):
@@ -259,7 +253,7 @@ def follow(cluster, survivor, printed):
             if command:
                 survivor.type(command)
             else:
-                survivor.start([*survivor.flags, *survivor.first])
+                survivor.start()
         elif what.startswith("bring "):
             survivor.client.put(b"/last", b"one member serves")
             cluster.written[b"/last"] = b"one member serves"
@@ -268,12 +262,9 @@ def follow(cluster, survivor, printed):
             for command in commands:
                 if command.startswith("here:"):
                     survivor.type(command.removeprefix("here:"))
-    _, members = survivor.client.members()
-    check([member["learner"] for member in members] == [False] * 3, "members in the end: %s" % members)
-    for node in cluster.nodes:
-        node.etcd.wait_ready(60)
-        missing = [key for key, value in cluster.written.items() if (node.client.get(key) or {}).get("value") != value]
-        check(not missing, "%s lacks %d keys, such as %s" % (node.name, len(missing), missing[:1]))
+    cluster.check_serves()
+    for node in cluster.members:
+        node.etcd.wait_ready(60)  # /health also reports alarms
     return "three healthy members, and every write that the survivor had"
 
 
@@ -296,7 +287,7 @@ def bring_back(survivor, others, commands):
 
 def node_that_boots(bench, version):
     """kubeadm; etcd still runs there, without a quorum."""
-    cluster = Cluster(bench, version, KUBEADM_NODE)
+    cluster = three_nodes(bench, version, KUBEADM_NODE)
     survivor = cluster.leader
     cluster.lose(survivor)
     printed = diagnose_and_apply(survivor)
@@ -307,7 +298,7 @@ def node_that_boots(bench, version):
 
 def no_space(bench, version):
     """The disk's quota was full before the others were lost."""
-    cluster = Cluster(bench, version, KUBEADM_NODE, ["--quota-backend-bytes=%d" % (4 << 20)])
+    cluster = three_nodes(bench, version, KUBEADM_NODE, {"quota-backend-bytes": 4 << 20})
     survivor = cluster.leader
     with contextlib.suppress(EtcdError):
         while True:
@@ -315,8 +306,9 @@ def no_space(bench, version):
     check(survivor.client.alarms(), "etcd refused a write for another reason than its space")
     cluster.lose(survivor)
     # Who joins writes all of it once more, and may be full before it comes to the compaction.
+    del cluster.flags["quota-backend-bytes"]
     for node in cluster.others(survivor):
-        node.write("/root/flags", [flag for flag in node.flags if "quota" not in flag])
+        node.write_join_flags()
     printed = survivor.type("etcd-rescue apply")
     check("refuse every write" in printed, "the alarm is not mentioned")
     return follow(cluster, survivor, printed)
@@ -324,7 +316,7 @@ def no_space(bench, version):
 
 def old_follower(bench, version):
     """A follower that had stopped an hour before the others were lost."""
-    cluster = Cluster(bench, version, KUBEADM_NODE)
+    cluster = three_nodes(bench, version, KUBEADM_NODE)
     survivor = cluster.others(cluster.leader)[0]
     survivor.client.get(b"/first/99")   # answers when it has caught up
     had = dict(cluster.written)
@@ -343,9 +335,9 @@ def old_follower(bench, version):
 
 def several_survivors(bench, version):
     """Two data directories, one of them behind; their owner types what each command prints as the next one."""
-    cluster = Cluster(bench, version, KUBEADM_NODE)
+    cluster = three_nodes(bench, version, KUBEADM_NODE)
     survivor, older = cluster.leader, cluster.others(cluster.leader)[0]
-    older.stop()
+    older.kill()
     # Of one that runs, too, whoever it is connected to.
     survivor.type("etcd-rescue inspect --json > a.json")
     cluster.fill("later")
@@ -360,8 +352,8 @@ def several_survivors(bench, version):
 
 def only_a_snapshot(bench, version):
     """Every member's disk is gone; who this one was says its manifest."""
-    cluster = Cluster(bench, version, KUBEADM_NODE)
-    survivor = cluster.nodes[0]
+    cluster = three_nodes(bench, version, KUBEADM_NODE)
+    survivor = cluster.members[0]
     with open(survivor.path("/root/backup.db"), "wb") as file:
         file.write(cluster.leader.client.snapshot())
     survivor.type("mv %s /root/" % MANIFEST)
@@ -375,10 +367,10 @@ def only_a_snapshot(bench, version):
 
 def etcd_alone(bench, version):
     """No Kubernetes around it: the others come back by `rejoin`."""
-    cluster = Cluster(bench, version, PLAIN_NODE)
+    cluster = three_nodes(bench, version, PLAIN_NODE)
     survivor = cluster.leader
     cluster.lose(survivor)
-    survivor.stop()
+    survivor.kill()
     return follow(cluster, survivor, survivor.type("etcd-rescue apply " + cluster.data))
 
 

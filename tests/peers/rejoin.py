@@ -15,7 +15,8 @@ import subprocess
 import rejoin_checks
 from alarms import set_alarm
 from bench import check, folder, versions
-from rejoin_lab import IN_A_POD, PASSWORD, Cluster, corrupt, empty, wait_until
+from etcdlab.waiting import wait_until
+from rejoin_lab import IN_A_POD, PASSWORD, RejoinCluster, corrupt, empty
 
 # The calls that change the data directory, and the one that begins each request to the cluster.
 STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,pidfd_send_signal"
@@ -27,14 +28,14 @@ KILL_PARTS = 16
 def remove(cluster, member):
     own = member.id()
     member.power_off()
-    wait_until("the removal", lambda: cluster.members[0].client().call("/v3/cluster/member/remove", {"ID": own}))
+    wait_until("the removal", lambda: cluster.members[0].client.call("/v3/cluster/member/remove", {"ID": own}))
 
 
 def roll_back(cluster, member):
     member.power_off()
     folder.copy_folder(member.data, member.root + "/before")
     member.start()
-    cluster.write(member, "rolled-back", 3)
+    cluster.write("rolled-back", 3, member)
     member.power_off()
     shutil.rmtree(member.data)
     os.rename(member.root + "/before", member.data)
@@ -42,7 +43,7 @@ def roll_back(cluster, member):
 
 def change_a_record(_cluster, member):
     """etcd starts on this database and serves it. Only its hash differs."""
-    member.client().snapshot()   # commits the database
+    member.client.snapshot()   # commits the database
     member.power_off()
     with open(member.data + "/member/snap/db", "r+b") as database:
         content = database.read()
@@ -54,13 +55,13 @@ def change_a_record(_cluster, member):
 def found_own_cluster(cluster, member, key=b"/first/0"):
     empty(cluster, member)
     member.start("--initial-cluster=%s=%s" % (member.name, member.peer_url))
-    wait_until("a write", lambda: member.client().put(key, key))
+    wait_until("a write", lambda: member.client.put(key, key))
     member.power_off()
 
 
 def broken_members(bench, version, breakages, **setup):
-    with Cluster(bench, version, **setup) as cluster:
-        cluster.lead(cluster.members[0])
+    with RejoinCluster(bench, version, **setup) as cluster:
+        cluster.make_leader(cluster.members[0])
         cluster.keep_writing(cluster.members[0])
         for breakage in breakages:
             member = bench.random.choice(cluster.members[1:])
@@ -77,9 +78,9 @@ def broken_members(bench, version, breakages, **setup):
 
 
 def refusals(bench, version):
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, second, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         member.check_refused("member-healthy")
         first.check_refused("member-healthy")
 
@@ -89,28 +90,28 @@ def refusals(bench, version):
         check("remove the old member" in planned.said and "next etcd-rescue rejoin" in planned.said, planned.said)
         check("--yes" in member.rejoin(status=7).said, "it does not say how to confirm")
         member.check_refused("password-in-arguments", "--user=root:x", status=2)
-        member.write_unit([*member.flags, "--force-new-cluster"])
+        member.write_unit("--force-new-cluster")
         member.check_refused("force-new-cluster")
-        member.write_unit(member.flags)
-        set_alarm(first.client(), first.id(), "NOSPACE")
+        member.write_unit()
+        set_alarm(first.client, first.id(), "NOSPACE")
         member.check_refused("cluster-alarm")
-        set_alarm(first.client(), first.id(), "NOSPACE", "DEACTIVATE")
+        set_alarm(first.client, first.id(), "NOSPACE", "DEACTIVATE")
 
         second.power_off()
-        wait_until("the loss of quorum", lambda: not first.client().status().get("leader"))
+        wait_until("the loss of quorum", lambda: not first.client.status().get("leader"))
         member.check_refused("no-leader")
         check(not folder.differences(before, folder.fingerprint(member.data)), "a refusal changed the data")
 
         # With this member the cluster has its quorum again, but not without it.
         member.start()
         member.wait_ready()
-        set_alarm(first.client(), member.id(), "CORRUPT")
+        set_alarm(first.client, member.id(), "CORRUPT")
         member.check_refused("no-quorum")
     return "refused seven times, and nothing changed"
 
 
 def only_member(bench, version):
-    with Cluster(bench, version, size=1) as cluster:
+    with RejoinCluster(bench, version, size=1) as cluster:
         member = cluster.members[0]
         member.check_refused("only-member")
         member.check_refused("only-member", "--endpoints", member.url)
@@ -124,10 +125,10 @@ def only_member(bench, version):
 
 def corrupt_leader(bench, version):
     """The leader has a CORRUPT alarm, which blocks all writes. It needs a password too."""
-    with Cluster(bench, version, tls=True, auth=True) as cluster:
+    with RejoinCluster(bench, version, tls=True, auth=True) as cluster:
         member = cluster.members[1]
-        cluster.lead(member)
-        set_alarm(member.client(), member.id(), "CORRUPT")
+        cluster.make_leader(member)
+        set_alarm(member.client, member.id(), "CORRUPT")
         hint = member.check_refused("access-denied")["error"]["hint"]
         check("--user" in hint and "--cert and --key" in hint, hint)
         member.check_refused("access-denied", "--user=root", stdin="wrong\n")
@@ -139,15 +140,15 @@ def corrupt_leader(bench, version):
 
 def after_a_rescue(bench, version, strategy):
     """The survivor missed the last writes. Then both other machines run `rejoin` at once."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         survivor, *others = cluster.members
-        cluster.lead(others[0])
+        cluster.make_leader(others[0])
         survivor.wait_ready()
         survivor.power_off()
-        cluster.write(others[0], "missed", 3)
+        cluster.write("missed", 3, others[0])
         for member in others:
             member.power_off()
-        cluster.acknowledged = {key: key for key in cluster.acknowledged if b"missed" not in key}
+        cluster.written = {key: key for key in cluster.written if b"missed" not in key}
         printed = survivor.run("apply", survivor.data, "--yes", "--strategy", strategy).stdout
         survivor.start()
         survivor.wait_ready()
@@ -177,9 +178,9 @@ def after_a_rescue(bench, version, strategy):
 
 def in_a_pod(bench, version):
     """rejoin sees the volume, but neither etcd's configuration nor its process."""
-    with Cluster(bench, version, tls=True, hosts="dns") as cluster:
+    with RejoinCluster(bench, version, tls=True, hosts="dns") as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         cluster.keep_writing(first)
         os.remove(member.root + "/etc/systemd/system/etcd.service")
         options = ["--name", member.name, "--endpoints", first.url, "--cacert", bench.path("pki/ca.crt"),
@@ -196,7 +197,7 @@ def in_a_pod(bench, version):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             run = pool.submit(member.rejoin, "--yes", "--accept-loss", *options, **IN_A_POD)
             wait_until("the guard", lambda: run.done() or glob.glob(member.data + "/member/wal/ffff*.wal"))
-            member.etcd.kill()   # kubectl delete pod
+            member.kill()   # kubectl delete pod
             run.result()
         with open(member.data + "/member_id") as file:
             check(int(file.read(), 16) == int(member.id()), "member_id has the old ID")
@@ -207,9 +208,9 @@ def in_a_pod(bench, version):
 
 def under_systemd(bench, version):
     """The unit has hit its start limit, and the WAL is on its own disk."""
-    with Cluster(bench, version, flags=["--wal-dir=ROOT/wal"]) as cluster:
+    with RejoinCluster(bench, version, has_wal_dir=True) as cluster:
         member = cluster.members[2]
-        cluster.lead(cluster.members[0])
+        cluster.make_leader(cluster.members[0])
         corrupt(cluster, member)
         old_files = member.file_hashes()
         os.makedirs(bench.path("bin"))
@@ -235,8 +236,8 @@ def under_systemd(bench, version):
 
 def two_of_five(bench, version):
     """Old releases add no member while a voter is down, so neither run may wait for the other."""
-    with Cluster(bench, version, size=5, hosts="ipv6") as cluster:
-        cluster.lead(cluster.members[0])
+    with RejoinCluster(bench, version, size=5, hosts="ipv6") as cluster:
+        cluster.make_leader(cluster.members[0])
         cluster.keep_writing(cluster.members[0])
         broken = cluster.members[3:]
         empty(cluster, broken[0])
@@ -251,9 +252,9 @@ def two_of_five(bench, version):
 
 def killed(bench, version, part):
     """rejoin is killed at a system call and run again. All parts together cover every call."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         trace = bench.path("trace")
 
         def traced_rejoin(*options):
@@ -283,7 +284,7 @@ def killed(bench, version, part):
             print("kill at %s %d" % (call, number), flush=True)
             was_killed = traced_rejoin("-e", "inject=%s:signal=KILL:when=%d" % (call, number)) != 0
             kills += was_killed
-            cluster.write(first, "between", 1)
+            cluster.write("between", 1, first)
             # A run that was killed after it removed its marker has nothing left to do.
             is_done = not glob.glob(member.data + "/before-rejoin-*/unfinished") and is_member(member, first)
             member.rejoin("--yes", status=7 if is_done else 0)
@@ -295,7 +296,7 @@ def killed(bench, version, part):
 
 def is_member(member, healthy):
     with contextlib.suppress(OSError):
-        return member.client().members() == healthy.client().members()
+        return member.client.members() == healthy.client.members()
     return False
 
 
@@ -314,7 +315,7 @@ def groups():
         kills,
         {**of_each_version("plain", broken_members, breakages=everything),
          **of_each_version("tls-auth-dns", broken_members, breakages=everything[:4], tls=True, auth=True,
-                           hosts="dns", flags=["--snapshot-count=10"]),
+                           hosts="dns", flags={"snapshot-count": 10}),
          **of_each_version("five-ipv6", two_of_five)},
         {**of_each_version("after-apply", after_a_rescue, strategy="force-new-cluster"),
          **of_each_version("after-restore", after_a_rescue, strategy="restore")},

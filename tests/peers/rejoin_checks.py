@@ -10,7 +10,8 @@ import subprocess
 
 from bench import check, folder, versions
 from etcdlab.client import EtcdError
-from rejoin_lab import IN_A_POD, Cluster, corrupt, empty, wait_until
+from etcdlab.waiting import wait_until
+from rejoin_lab import IN_A_POD, RejoinCluster, corrupt, empty
 
 
 def hide_configuration(member):
@@ -19,15 +20,15 @@ def hide_configuration(member):
 
 def listed_at(source, member):
     """Returns the entry with this member's peer URL in the member list of `source`, or None."""
-    members = source.client().call("/v3/cluster/member/list", {})["members"]
+    members = source.client.call("/v3/cluster/member/list", {})["members"]
     return next((entry for entry in members if entry["peerURLs"] == [member.peer_url]), None)
 
 
 def wrong_data(bench, version):
     """The data of a live member is never moved. A clone of it is."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, live, broken = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         corrupt(cluster, broken)
         as_broken = ["--name", broken.name, "--endpoints", first.url]
         live.check_refused("live-member", *as_broken, "--peer-url", broken.peer_url, "--accept-loss")
@@ -36,7 +37,7 @@ def wrong_data(bench, version):
         live.check_refused("live-member", *as_broken, "--accept-loss", **IN_A_POD)
 
         empty(cluster, broken)
-        live.client().snapshot()   # commits the database
+        live.client.snapshot()   # commits the database
         folder.copy_folder(live.data, broken.data)
         broken.before_start = lambda: os.path.exists(broken.data + "/before-rejoin-1/member/snap")
         broken.start()
@@ -46,13 +47,13 @@ def wrong_data(bench, version):
 
 def obstacles(bench, version):
     """Each obstacle is refused before the first change. An outdated flag and a mount at member/ are none."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         corrupt(cluster, member)
 
         def refused_with(code, *flags, **options):
-            member.write_unit([*member.flags, *flags])
+            member.write_unit(*flags)
             steps = member.check_refused(code, **options)["error"]["steps"]
             check(len(steps) == 2 and steps[-1]["action"] == "rejoin", "the steps are %s" % steps)
 
@@ -65,7 +66,7 @@ def obstacles(bench, version):
             unit.write("User=nobody\n")
         member.check_refused("etcd-cannot-write")
 
-        member.set_flag("--initial-advertise-peer-urls", "http://127.0.0.1:1")
+        member.set_flag("initial-advertise-peer-urls", "http://127.0.0.1:1")
         member.start()
         done = member.rejoin("--yes", "--json", setup="mount --bind {0} {0} &&".format(member.data + "/member"))
         kept = json.loads(done.stdout)["rejoin"]["old_data"]
@@ -75,20 +76,20 @@ def obstacles(bench, version):
 
 def only_copy(bench, version):
     """The others have bootstrapped again with the same IDs. One key is the same, at the same revision."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         *others, member = cluster.members
-        member.client().snapshot()   # commits the database
+        member.client.snapshot()   # commits the database
         member.power_off()
         for other in others:
             other.power_off()
             shutil.rmtree(other.data)
         for other in others:
             other.start()
-        cluster.acknowledged = {}
-        cluster.write(others[0], "other", 29)
-        others[0].client().put(b"/first/29", b"/first/29")
-        cluster.write(others[0], "later", 40)
-        others[0].client().compact(others[0].client().put(b"/last", b""))
+        cluster.written = {}
+        cluster.write("other", 29, others[0])
+        others[0].client.put(b"/first/29", b"/first/29")
+        cluster.write("later", 40, others[0])
+        others[0].client.compact(others[0].client.put(b"/last", b""))
 
         plan = member.check_refused("would-lose-writes")["rejoin"]["plan"]
         check(plan["lost_keys"] == ["/first/%d" % n for n in range(28, -1, -1)], str(plan))
@@ -104,10 +105,10 @@ def only_copy(bench, version):
 
 def others_lost(bench, version):
     """After the old data has been moved, it becomes the only copy."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         *others, member = cluster.members
-        cluster.lead(others[0])
-        member.client().snapshot()   # commits the database
+        cluster.make_leader(others[0])
+        member.client.snapshot()   # commits the database
         member.power_off()
         check(json.loads(member.rejoin("--dry-run", "--json").stdout)["rejoin"]["plan"]["cluster_has_all_writes"],
               "the comparison of intact data proves nothing")
@@ -122,32 +123,32 @@ def others_lost(bench, version):
         os.rename(kept[0] + "/member", member.data + "/member")
         member.start()
         member.wait_ready()
-        check(set(member.client().range_all()[1]) >= set(cluster.acknowledged), "writes are missing")
+        check(set(member.client.range_all()[1]) >= set(cluster.written), "writes are missing")
     return "the old data is named, and has every write"
 
 
 def first_node_emptied(bench, version):
     """The founding member is emptied, and bootstraps again with the same member ID and cluster ID."""
-    with Cluster(bench, version, size=1) as cluster:
+    with RejoinCluster(bench, version, size=1) as cluster:
         member = cluster.members[0]
         for number in (1, 2):
             joined = cluster.start_learner(number)
             cluster.members.append(joined)
-            wait_until("the promotion", lambda: member.client().member_promote(listed_at(member, joined)["ID"]) or True)
+            wait_until("the promotion", lambda: member.client.member_promote(listed_at(member, joined)["ID"]) or True)
         other = cluster.members[1]
-        cluster.write(member, "grown", 3)
+        cluster.write("grown", 3, member)
         for each in cluster.members:
             each.wait_ready()
-            each.client().snapshot()   # commits the database
-        ids = member.client().status()["header"]
+            each.client.snapshot()   # commits the database
+        ids = member.client.status()["header"]
         for each in cluster.members:
             each.power_off()
         shutil.rmtree(member.data)
         member.start()
-        wait_until("a write", lambda: member.client().put(b"/only-here", b""))
-        again = member.client().status()["header"]
+        wait_until("a write", lambda: member.client.put(b"/only-here", b""))
+        again = member.client.status()["header"]
         check(all(ids[name] == again[name] for name in ("cluster_id", "member_id")), "the IDs are new")
-        member.client().snapshot()   # commits the database
+        member.client.snapshot()   # commits the database
         for each in cluster.members[1:]:
             each.start()
         other.wait_ready()
@@ -159,16 +160,16 @@ def first_node_emptied(bench, version):
 
 def member_update(bench, version):
     """The start script runs `member update`, which clears the learner flag in the member list only."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         cluster.keep_writing(first)
         corrupt(cluster, member)
 
         def update():
             with contextlib.suppress(OSError, EtcdError):
                 if entry := listed_at(first, member):
-                    return first.client().call("/v3/cluster/member/update", {"ID": entry["ID"], "peerURLs": [member.peer_url]})
+                    return first.client.call("/v3/cluster/member/update", {"ID": entry["ID"], "peerURLs": [member.peer_url]})
             return False
 
         member.before_start = update
@@ -179,9 +180,9 @@ def member_update(bench, version):
 
 def closed_client_port(bench, version):
     """As long as the member is a learner, its start script keeps the advertised client port closed."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         corrupt(cluster, member)
         hide_configuration(member)
         member.start("--listen-client-urls=" + member.plain_url)
@@ -199,12 +200,12 @@ def closed_client_port(bench, version):
 def learners(bench, version):
     """A permanent learner blocks only where etcd allows no other. A learner that gets nothing is removed."""
     allows_two = versions.series(version) not in ("3.4", "3.5")
-    with Cluster(bench, version, flags=["--max-learners=2"] if allows_two else []) as cluster:
+    with RejoinCluster(bench, version, flags={"max-learners": 2} if allows_two else {}) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
-        standby = cluster.start_learner(3, *["--max-learners=2"] * allows_two)
+        cluster.make_leader(first)
+        standby = cluster.start_learner(3)
         try:
-            wait_until("the learner to serve", lambda: standby.client().status())
+            wait_until("the learner to serve", lambda: standby.client.status())
             corrupt(cluster, member)
             hide_configuration(member)
             options = ["--endpoints", first.url]
@@ -219,7 +220,7 @@ def learners(bench, version):
                 check(steps[0]["command"].endswith("member remove %x" % int(standby_id)), str(steps))
         finally:
             standby.power_off()
-        wait_until("the removal", lambda: first.client().call("/v3/cluster/member/remove", {"ID": standby_id}))
+        wait_until("the removal", lambda: first.client.call("/v3/cluster/member/remove", {"ID": standby_id}))
 
         # The lock stands for an etcd that runs, but is cut off from its peers.
         words = member.command(bench.program, "rejoin", member.data, "--yes", "--timeout=8", *options, **IN_A_POD)
@@ -241,16 +242,16 @@ def learners(bench, version):
 
 def unknown_quota(bench, version):
     """rejoin cannot see the quota of an etcd in another container, and takes the member out again."""
-    with Cluster(bench, version) as cluster:
+    with RejoinCluster(bench, version) as cluster:
         first, _, member = cluster.members
-        cluster.lead(first)
+        cluster.make_leader(first)
         corrupt(cluster, member)
         hide_configuration(member)
         options = ["--yes", "--json", "--endpoints", first.url]
         member.start("--quota-backend-bytes=8192")
         error = json.loads(member.rejoin(*options, status=10, **IN_A_POD).stdout)["error"]
         check(error["code"] == "quota-too-small" and not listed_at(first, member), str(error))
-        cluster.write(first, "afterwards", 1)
+        cluster.write("afterwards", 1, first)
         member.power_off()
         member.start()
         member.rejoin(*options, **IN_A_POD)

@@ -21,14 +21,14 @@ class Survivor:
     """The last of three members. Its etcd is started from the node's shell, and nothing stops or restarts it."""
 
     def __init__(self, bench, version):
-        cluster = people.Cluster(bench, version, DATA)
+        cluster = people.three_nodes(bench, version, DATA)
         self.node = node = cluster.leader
         node.kubelet = lambda: None
         with open(node.path("/root/backup.db"), "wb") as backup:
             backup.write(node.client.snapshot())
         cluster.lose(node)
-        node.stop()
-        self.command = shlex.join([node.etcd_program, *node.flags, *node.first])
+        node.kill()
+        self.command = shlex.join([node.etcd_program, *node.arguments()])
 
     def start(self):
         node = self.node
@@ -85,7 +85,7 @@ def unit_without_restart(bench, version):
 
 def api_server_back_off(bench):
     """kube-apiserver has a manifest and no process."""
-    cluster = people.Cluster(bench, versions.all_versions()[-1], DATA)
+    cluster = people.three_nodes(bench, versions.all_versions()[-1], DATA)
     node = cluster.leader
     node.type("touch /etc/kubernetes/manifests/kube-apiserver.yaml")
     cluster.lose(node)

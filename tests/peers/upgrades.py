@@ -10,8 +10,8 @@ from etcdlab.client import EtcdClient
 from etcdlab.join import repeat
 
 
-def set_image(node, version, flags):
-    node.write(people.MANIFEST, flags)
+def set_image(node, version):
+    node.write(people.MANIFEST, node.arguments())
     with open(node.path(people.MANIFEST), "a") as manifest:
         manifest.write("    image: etcd:%s-0\n" % version)
     node.etcd_program = versions.program(version, "etcd")
@@ -19,7 +19,7 @@ def set_image(node, version, flags):
 
 def rescue_as_planned(cluster, survivor, is_refused=False):
     """Types the command that `plan` prints, without a kubelet that starts etcd meanwhile. Returns the plan."""
-    survivor.stop()
+    survivor.kill()
     survivor.data = None
     plan = survivor.type("etcd-rescue plan", status=6 if is_refused else 0)
     if is_refused:
@@ -32,18 +32,19 @@ def rescue_as_planned(cluster, survivor, is_refused=False):
 def check_serves(cluster, survivor):
     survivor.kubelet()
     survivor.etcd.wait_ready(60)
-    missing = [key for key, value in cluster.written.items() if (survivor.client.get(key) or {}).get("value") != value]
-    check(not missing, "%d keys are missing" % len(missing))
+    cluster.check_has_writes(survivor)
 
 
 def v2_data_case(bench, version, snapshot_count):
     """A key of the v2 API is in a snapshot or only in the WAL, and the node is set to start etcd 3.6."""
-    cluster = people.Cluster(bench, version, people.KUBEADM_NODE, ["--enable-v2", "--snapshot-count=%d" % snapshot_count])
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE,
+                                 {"enable-v2": "true", "snapshot-count": snapshot_count})
     survivor = cluster.leader
     with urllib.request.urlopen(urllib.request.Request(survivor.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
         cluster.fill("later")
     cluster.lose(survivor)
-    set_image(survivor, versions.newest("3.6"), [flag for flag in survivor.flags + survivor.first if flag != "--enable-v2"])
+    del cluster.flags["enable-v2"]
+    set_image(survivor, versions.newest("3.6"))
     plan = rescue_as_planned(cluster, survivor, is_refused=True)
     check("keys of the v2 API: this node is configured to run etcd 3.6" in plan, "the v2 data is not stated as a loss: " + plan)
     check_serves(cluster, survivor)
@@ -52,7 +53,7 @@ def v2_data_case(bench, version, snapshot_count):
 
 def v2_in_new_snap_case(bench, version):
     """The default strategy writes a first .snap file, and states that it has no v2 keys."""
-    cluster = people.Cluster(bench, version, people.KUBEADM_NODE, ["--enable-v2"])
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE, {"enable-v2": "true"})
     survivor = cluster.leader
     put = urllib.request.Request(survivor.url + "/v2/keys/old", b"value=1", method="PUT")
     with urllib.request.urlopen(put, timeout=10):
@@ -67,7 +68,7 @@ def v2_in_new_snap_case(bench, version):
 
 def downgrade_case(bench, version):
     """The node restarts etcd 3.6 after the rescue, and is switched to 3.5 later."""
-    cluster = people.Cluster(bench, version, people.KUBEADM_NODE)
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE)
     survivor = cluster.leader
     repeat("enable the downgrade", lambda: survivor.client.call("/v3/maintenance/downgrade", {"action": "ENABLE", "version": "3.5"}))
 
@@ -76,14 +77,14 @@ def downgrade_case(bench, version):
 
     wait_for_downgrade()
     cluster.lose(survivor)
-    set_image(survivor, version, survivor.flags + survivor.first)
+    set_image(survivor, version)
     plan = rescue_as_planned(cluster, survivor)
     check("downgrade to etcd 3.5 is still in progress" in plan, plan)
     check_serves(cluster, survivor)
     wait_for_downgrade()
     survivor.client.snapshot()  # commits the database
-    survivor.stop()
-    set_image(survivor, versions.newest("3.5"), survivor.flags + survivor.first)
+    survivor.kill()
+    set_image(survivor, versions.newest("3.5"))
     check_serves(cluster, survivor)
     survivor.etcd.wait_ready(60, EtcdClient.knows_version)
     return "etcd 3.6 and then 3.5 serve every key"

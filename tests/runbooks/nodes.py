@@ -14,12 +14,12 @@ import ssl
 import struct
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "lib"))
 
-from etcdlab import LabError, Skipped, check, network, process, tier, versions  # noqa: E402
-from etcdlab.client import EtcdClient, EtcdError  # noqa: E402
+from etcdlab import Skipped, check, network, process, tier, versions  # noqa: E402
+from etcdlab.client import EtcdClient  # noqa: E402
+from etcdlab.cluster import Cluster, Member, make_certificates, tls_flags  # noqa: E402
 
 PATIENCE = 180  # seconds
 DATA = "/var/lib/etcd"
@@ -46,16 +46,6 @@ spec:
     - etcd
 """
 
-MAKE_CERTIFICATES = """export OPENSSL_CONF=/dev/null
-new="-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-openssl req -x509 $new -days 365 -subj /CN=ca -addext basicConstraints=critical,CA:true -keyout ca.key -out ca.crt
-openssl req $new -subj /CN=node -keyout server.key -out server.csr
-echo "subjectAltName=$1" > names
-openssl x509 -req -days 365 -in server.csr -CA ca.crt -CAkey ca.key -extfile names -out server.crt
-for name in peer healthcheck-client; do cp server.crt $name.crt; cp server.key $name.key; done
-rm server.csr names
-"""
-
 # The first process of a node. The node's other processes die with it.
 BOOT = """root=$1 checkout=$2; hostname "$3"; shift 3
 cd "$root"
@@ -78,14 +68,21 @@ class TlsClient(EtcdClient):
         return super()._exchange(method, path, body)
 
 
-class Node:
+class Node(Member):
     def __init__(self, cluster, number):
-        self.cluster, self.name, self.address = cluster, "cp-%d" % number, "10.0.0.%d" % (10 + number)
-        self.root = cluster.bench.path(self.name)
-        self.peer_url, self.url = ("https://%s:%d" % (self.address, port) for port in (2380, 2379))
+        self.address = "10.0.0.%d" % (10 + number)
+        super().__init__(cluster, number)
+        self.data = DATA
         self.log = self.path("/var/log/pods/kube-system_etcd-%s_0/etcd/0.log" % self.name)
-        self.machine = self.etcd = self.client = None
+        self.machine = self.container = None
         self.is_backing_off = False
+
+    def choose_urls(self):
+        return ["https://%s:%d" % (self.address, port) for port in (2380, 2379)]
+
+    @property
+    def client(self):
+        return TlsClient(self.url, self.path(PKI))
 
     def path(self, path):
         return self.root + path
@@ -97,25 +94,19 @@ class Node:
         os.mkdir(self.path(DATA), 0o700)
         shutil.copytree(pki, self.path(PKI))
         shutil.copy(self.cluster.bench.program, self.path("/usr/local/bin/etcd-rescue"))
-        self.client = TlsClient(self.url, pki)
         with socket.socket() as control:
             fcntl.ioctl(control, SIOCSIFADDR, struct.pack(
                 "16sH2x4s16x", b"lo:" + self.name.encode(), socket.AF_INET, socket.inet_aton(self.address)))
         self.write_manifest("new")
 
     def write_manifest(self, cluster_state):
-        flags = {"name": self.name, "data-dir": DATA, "listen-client-urls": self.url, "advertise-client-urls": self.url,
-                 "listen-peer-urls": self.peer_url, "initial-advertise-peer-urls": self.peer_url,
-                 "initial-cluster": ",".join("%s=%s" % (node.name, node.peer_url) for node in self.cluster.nodes),
-                 "initial-cluster-state": cluster_state}
-        for prefix, pair in (("", "server"), ("peer-", "peer")):
-            flags |= {prefix + "cert-file": "%s/%s.crt" % (PKI, pair), prefix + "key-file": "%s/%s.key" % (PKI, pair),
-                      prefix + "trusted-ca-file": PKI + "/ca.crt", prefix + "client-cert-auth": "true"}
+        self.flags["initial-cluster-state"] = cluster_state
         with open(self.path(MANIFEST), "w", encoding="utf-8") as manifest:
             manifest.write(POD % {"data": DATA, "pki": PKI, "version": self.cluster.version})
-            manifest.writelines("    - --%s=%s\n" % flag for flag in flags.items())
+            manifest.writelines("    - %s\n" % flag for flag in self.arguments())
 
-    def boot(self):
+    def start(self):
+        """Boots the node. Its kubelet starts etcd while the cluster is waited for."""
         self.machine = subprocess.Popen(
             ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--uts", "--pid", "--mount-proc", "--kill-child",
              "sh", "-ec", BOOT, "boot", self.root, tier.REPOSITORY, self.name, *OWN_DIRECTORIES],
@@ -123,14 +114,19 @@ class Node:
         check(self.machine.stdout.readline() == "booted\n", "%s does not boot" % self.name)
         self.is_backing_off = False
 
+    def runs(self):
+        return self.container is not None
+
+    def wait_ready(self):
+        self.cluster.wait(self.name + " to serve", self.client.reads)
+
     def power_off(self):
-        self.client.close()
         if self.machine:
             self.machine.kill()
             self.machine.communicate()
-        if self.etcd:
-            self.etcd.wait()
-        self.machine = self.etcd = None
+        if self.container:
+            self.container.wait()
+        self.machine = self.container = None
 
     def inside(self, *command):
         """Returns the words that run a command on this node, in /root."""
@@ -141,100 +137,88 @@ class Node:
     def run_kubelet(self):
         """Runs etcd while its manifest exists. A killed etcd restarts at once, a crashed one after the back-off."""
         if not os.path.exists(self.path(MANIFEST)):
-            check(not self.etcd, "stopping a running etcd is not simulated")
+            check(not self.container, "stopping a running etcd is not simulated")
             self.is_backing_off = False
             return
-        if self.etcd and self.etcd.poll() is not None:
-            self.is_backing_off, self.etcd = self.etcd.returncode > 0, None
-        if self.etcd or self.is_backing_off or not self.machine:
+        if self.container and self.container.poll() is not None:
+            self.is_backing_off, self.container = self.container.returncode > 0, None
+        if self.container or self.is_backing_off or not self.machine:
             return
         with open(self.path(MANIFEST), encoding="utf-8") as manifest:
             flags = re.findall(r"^    - (--.*)$", manifest.read(), re.MULTILINE)
         with open(self.log, "ab") as log:
-            self.etcd = subprocess.Popen(self.inside(versions.program(self.cluster.version, "etcd"), *flags), env=process.environment(),
-                                         stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+            self.container = subprocess.Popen(
+                self.inside(self.cluster.binary, *flags), env=process.environment(),
+                stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
 
     def read_log(self):
         with open(self.log, encoding="utf-8", errors="replace") as log:
             return log.read()
 
 
-class Cluster:
+class ControlPlane(Cluster):
     """Nodes cp-0, cp-1 and so on, on a network of their own."""
+
+    member_class = Node
+    name_prefix = "cp-"
+    patience = PATIENCE
 
     def __init__(self, bench):
         self.bench, self.version = bench, versions.newest("3.5")
-        self.nodes, self.written = [], {}
+        super().__init__(bench.work, versions.program(self.version, "etcd"),
+                         tls_flags(PKI, server="server", peer="peer"))
         try:
             os.unshare(os.CLONE_NEWNS | os.CLONE_NEWNET)
         except PermissionError as error:
             raise Skipped("namespaces are not permitted here") from error
         network.leave()
 
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        for node in self.nodes:
-            node.power_off()
-
     def start(self, size):
-        self.nodes = [Node(self, number) for number in range(size)]
         pki = self.bench.path("pki")
-        os.mkdir(pki)
-        subprocess.run(["sh", "-ec", MAKE_CERTIFICATES, "sh", ",".join("IP:" + node.address for node in self.nodes)],
-                       cwd=pki, check=True, capture_output=True)
-        for node in self.nodes:
+        make_certificates(pki, ["IP:" + node.address for node in self.create_members(size)])
+        for suffix in (".crt", ".key"):
+            for name in ("peer", "healthcheck-client"):
+                shutil.copy(pki + "/node" + suffix, os.path.join(pki, name + suffix))
+            os.rename(pki + "/node" + suffix, pki + "/server" + suffix)
+        for node in self.members:
             node.install(pki)
-            node.boot()
-        for node in self.nodes:
-            self.wait_until("%s to serve" % node.name, lambda node=node: node.client.reads() and node.client.knows_version())
-            node.write_manifest("existing" if node is not self.nodes[0] else "new")
-        return self.nodes
+        for node in super().start(size)[1:]:
+            node.write_manifest("existing")
+        return self.members
 
     def node(self, name):
-        return next(node for node in self.nodes if node.name == name)
+        return next(node for node in self.members if node.name == name)
 
     def boot_into_crash_loop(self, node):
-        node.boot()
-        self.wait_until("etcd on %s to crash" % node.name, lambda: node.is_backing_off)
+        node.start()
+        self.wait("etcd on %s to crash" % node.name, lambda: node.is_backing_off)
 
     def run_kubelets(self):
-        for node in self.nodes:
+        for node in self.members:
             node.run_kubelet()
 
-    def wait_until(self, what, condition):
-        """Returns the first true result. Errors of etcd and of connections count as false."""
-        deadline, last = time.monotonic() + PATIENCE, ""
-        while time.monotonic() < deadline:
+    def wait(self, what, condition):
+        """The kubelets run meanwhile."""
+        def is_met():
             self.run_kubelets()
-            try:
-                if result := condition():
-                    return result
-            except (OSError, EtcdError) as error:
-                last = ": %s" % error
-            time.sleep(0.1)
-        raise LabError("timed out waiting for %s%s" % (what, last))
+            return condition()
+        return super().wait(what, is_met)
 
-    def write(self, namespace, count):
+    def make_record(self, prefix, number):
+        key = b"/registry/configmaps/%s/settings-%d" % (prefix.encode(), number)
+        return key, self.bench.random.randbytes(200).hex().encode()
+
+    def write_and_commit(self, namespace, count):
         """Writes keys, and waits until every member has committed them to its database."""
-        for number in range(count):
-            key = b"/registry/configmaps/%s/settings-%d" % (namespace.encode(), number)
-            value = self.bench.random.randbytes(200).hex().encode()
-            self.wait_until("a write", lambda key=key, value=value: self.nodes[0].client.put(key, value))
-            self.written[key] = value
-        for node in self.nodes:
-            self.wait_until("a commit", lambda node=node: node.client.reads() and node.client.call("/v3/maintenance/hash", {}))
+        self.write(namespace, count)
+        for node in self.members:
+            node.wait_ready()
+            node.commit()
 
     def check_healthy(self):
         """Every node is a voter, accepts writes, and has exactly the expected keys."""
-        expected = {**self.written, b"probe": b"1"}
-        for node in self.nodes:
-            self.wait_until("a write on " + node.name, lambda node=node: node.client.put(b"probe", b"1"))
-            keys = self.wait_until("a read on " + node.name, node.client.range_all)[1]
-            found = {key: record["value"] for key, record in keys.items()}
-            check(found == expected, "%s has %d keys, or wrong values; %d are expected" % (node.name, len(found), len(expected)))
-            members = self.wait_until("the member list", node.client.members)[1]
-            check(sorted((member["name"], member["learner"]) for member in members) == [(each.name, False) for each in self.nodes],
-                  "the members on %s are %s" % (node.name, members))
-        return "%d of %d members vote, and have all %d keys" % (len(members), len(self.nodes), len(self.written))
+        self.check_serves()
+        for node in self.members:
+            unexpected = self.check_has_writes(node).keys() - self.written.keys()
+            check(not unexpected, "%s has other keys too: %s" % (node.name, sorted(unexpected)[:3]))
+        return "%d members vote, and have all %d keys" % (len(self.members), len(self.written))

@@ -50,8 +50,8 @@ class Reader:
         printed = self._type(node, step)
         node.is_backing_off = False
         node.run_kubelet()
-        if node.etcd:
-            self.cluster.wait_until("etcd on %s to serve" % node.name, node.client.reads)
+        if node.runs():
+            node.wait_ready()
         return printed
 
     def _type(self, node, step):
