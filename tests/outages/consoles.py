@@ -4,7 +4,7 @@ import dataclasses
 import time
 
 from etcdlab.machines import wait_for
-from faults import JUNK, remove_force_flag
+from faults import junk, remove_force_flag
 
 CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
 
@@ -87,7 +87,9 @@ class Consoles:
                 self.type(machine, machine.supervisor.stop_command())
 
     def free_space(self, machine):
-        self.type(machine, "rm -f " + JUNK)
+        print(f"\n== {machine.name}: the file that fills the disk is deleted")
+        self.record.commands += 1
+        junk(machine).unlink(missing_ok=True)
         self.let_settle("freeing space on " + machine.name)
 
     def remove_force_flag(self, machine):

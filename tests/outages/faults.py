@@ -10,7 +10,6 @@ from etcdlab import LabError, folder
 from etcdlab.machines import SUBNET, wait_for
 from plans import PARTITIONS
 
-JUNK = "/var/lib/junk"  # the file that fills a disk
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
 FORCE = "--force-new-cluster"
 
@@ -19,13 +18,18 @@ def remove_force_flag(machine):
     machine.supervisor.set_flags([flag for flag in machine.supervisor.flags if flag != FORCE])
 
 
+def junk(machine):
+    """Returns the path of the file that fills the machine's disk."""
+    return machine.supervisor.disk() / "junk"
+
+
 def _fill_disk(machine):
     for spare_segment in machine.data.glob("member/wal/*.tmp"):
         spare_segment.unlink()
     disk = os.statvfs(machine.data)
-    with open(machine.path(JUNK), "ab") as junk:
+    with open(junk(machine), "ab") as file:
         if disk.f_bavail:
-            os.posix_fallocate(junk.fileno(), junk.tell(), disk.f_bavail * disk.f_frsize)
+            os.posix_fallocate(file.fileno(), file.tell(), disk.f_bavail * disk.f_frsize)
 
 
 def _change_members(leader, method, body):
@@ -90,7 +94,8 @@ class Faults:
             return not all(leader.client.accepts("filler", filler) for _ in range(500))
         if name == "removed":
             ids = {member.get("name"): member["ID"] for member in leader.client.member_list()}
-            return _change_members(leader, "remove", {"ID": ids.get(machine.name, "0")})
+            member_id = ids.get(machine.supervisor.member_name, "0")
+            return _change_members(leader, "remove", {"ID": member_id})
         self._added += 1
         url = f"{self._rack.scheme}://{SUBNET}.{100 + self._added}:2380"
         body = {"peerURLs": [url], "isLearner": name == "learner-added"}
@@ -121,14 +126,13 @@ class Faults:
         match name:
             case "gone":
                 self._gone.add(machine)
-                machine.wipe()
+                junk(machine).unlink(missing_ok=True)
+                supervisor.reinstall()
                 machine.open_firewall()
-                machine.path(JUNK).unlink(missing_ok=True)
-                machine.path(supervisor.log).unlink(missing_ok=True)
             case "emptied":
-                machine.wipe()
+                supervisor.empty()
             case "wiped":
-                machine.wipe()
+                supervisor.empty()
                 supervisor.set_wanted(False)
             case "stopped":
                 supervisor.set_wanted(False)
@@ -137,6 +141,7 @@ class Faults:
             case "rollback":
                 machine.wipe()
                 folder.copy_folder(founding.earlier_copy(machine), machine.data / "member")
+                machine.adopt_data()
             case "restored":
                 founding.restore(founding.earlier_copy(machine) / "snap/db", machine, [machine])
             case "forced":

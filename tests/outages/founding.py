@@ -28,11 +28,13 @@ def restore(database, machine, members):
     restored = machine.data / "restored"
     shell('GOLANG_PROTOBUF_REGISTRATION_CONFLICT=ignore "$@"',
           versions.snapshot_tool(machine.rack.version), "snapshot", "restore", database,
-          "--skip-hash-check", "--data-dir", restored, "--name", machine.name,
+          "--skip-hash-check", "--data-dir", restored,
+          "--name", machine.supervisor.member_name,
           "--initial-advertise-peer-urls", machine.peer_url,
           "--initial-cluster", initial_cluster(members))
     (restored / "member").rename(machine.data / "member")
     restored.rmdir()
+    machine.adopt_data()
 
 
 def _make_leader(machine):
@@ -80,7 +82,7 @@ def _join(machine, members):
 
 def _start_members(plan, rack, clients):
     machines, first = rack.machines, rack.machines[0]
-    founders = [first] if plan.kind == "kubeadm" else machines
+    founders = [first] if first.supervisor.grows else machines
     grows = len(founders) < len(machines)
     if plan.history == "short":
         _start_from_a_snapshot(founders, clients)
@@ -98,12 +100,13 @@ def _start_members(plan, rack, clients):
         first.power_off()
         first.power_on()
         require("the restart without the flag", lambda: first.client.accepts("probe"))
+    for machine in machines:
+        machine.supervisor.take_over()
 
 
 def _save_backup(machine):
-    status, output = machine.run_etcdctl(f"--endpoints={machine.url} snapshot save saved.db")
+    status, output = machine.run_etcdctl("snapshot", "save", backup_file(machine.rack))
     check(status == 0, "the backup failed: " + output)
-    shutil.move(machine.path("/root/saved.db"), backup_file(machine.rack))
 
 
 def found_cluster(plan, rack, clients, chance):

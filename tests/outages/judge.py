@@ -29,18 +29,22 @@ class Watch:
         return clusters > 0
 
 
+def _hash_of(machine):
+    _, output = machine.run_etcdctl("endpoint", "hashkv")
+    return next((line.split(", ")[1] for line in output.splitlines() if line.startswith("http")),
+                None)
+
+
 def _is_whole(rack):
     machines, first = rack.machines, rack.machines[0]
     if not all(machine.client.accepts("probe") for machine in machines):
         return False
     voters = [member.get("name", "") if not member.get("isLearner") else ""
               for member in first.client.member_list()]
-    if sorted(voters) != [machine.name for machine in machines]:
+    if sorted(voters) != [machine.supervisor.member_name for machine in machines]:
         return False
-    endpoints = ",".join(machine.url for machine in machines)
-    status, output = first.run_etcdctl(f"--endpoints={endpoints} endpoint hashkv")
-    hashes = {line.split(", ")[1] for line in output.splitlines() if line.startswith("http")}
-    return status == 0 and len(hashes) == 1
+    hashes = set(map(_hash_of, machines))
+    return len(hashes) == 1 and None not in hashes
 
 
 def becomes_whole(rack):

@@ -10,12 +10,13 @@ import judge
 import plans
 from clients import Clients
 from consoles import Consoles
-from etcdlab import LabError, versions
+from etcdlab import LabError, platforms, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Kubelet, Systemd
 from faults import Faults
 from person import Operator
 
+SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
@@ -63,7 +64,8 @@ def _play_on(rack, plan, chance):
         _print_last_log_lines(rack)
     served = judge.read_served(rack, expects_leader=converged)
     return {"faults": struck, "converged": converged, "second_cluster": watch.second_cluster,
-            "most_clusters": watch.most_clusters, **dataclasses.asdict(record),
+            "most_clusters": watch.most_clusters, "longest_stall": round(rack.longest_stall, 1),
+            **dataclasses.asdict(record),
             **judge.judge_loss(arrival, clients, record, served)}
 
 
@@ -71,7 +73,7 @@ def play(text, seed, program, directory):
     """Prints the transcript of a round, and returns its result. `directory` is a mount point."""
     plan, start = plans.parse(text), time.monotonic()
     version = versions.newest(plan.series)
-    supervisor = Kubelet if plan.kind == "kubeadm" else Systemd
+    supervisor = SUPERVISORS[plan.kind]
     print(f"== seed {seed}, etcd {version}: {text}")
     try:
         with Rack(directory, program, version, plan.size, supervisor) as rack:

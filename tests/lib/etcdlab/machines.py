@@ -1,8 +1,8 @@
 """Machines m1, m2 and so on, with real etcd, which etcd-rescue recognizes as nodes.
 
-Each machine has its own network, mounts, processes, host name and disk. A Rack connects the
+Each machine has its own network, root directory, processes, host name and disk. A Rack connects the
 machines to one switch, from which nothing else can be reached. Their supervisor is simulated
-(supervisors.py).
+(supervisors.py, platforms/).
 
     with Rack(directory, program, version, 3, Systemd) as rack:
         for machine in rack.machines:
@@ -12,19 +12,22 @@ machines to one switch, from which nothing else can be reached. Their supervisor
 """
 
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import ssl
 import subprocess
 import threading
 import time
+import traceback
 
 from . import LabError, Skipped, check, network, versions
 from .gateway import Gateway
-from .supervisors import DATA, PKI, RENEWED_CERTIFICATE, Kubelet
 
 SUBNET = "10.77.0"
+TICK_SECONDS = 0.08
 COMMAND_SECONDS = 150
 
 ENVIRONMENT = {
@@ -38,13 +41,19 @@ ENVIRONMENT = {
 
 # The first process of a machine. The machine's other processes die with it.
 BOOT = """cd "$1"; hostname "$2"; ip link set lo up
-for own in etc usr/local/bin var/lib var/log run root; do
-  mount --no-canonicalize --rbind $own /$own
-done
-[ ! -e /usr/bin/systemctl ] || mount --bind /usr/local/bin/systemctl /usr/bin/systemctl
-cd /; umount --lazy "$3"
-for hidden in /tmp /home; do [ ! -d $hidden ] || mount -t tmpfs hidden $hidden; done
+mount --rbind . .; cd "$1"
+mount --rbind usr/local mnt; mount --bind -o ro /usr usr; mount --move mnt usr/local
+mount --rbind /dev dev; mount -t proc proc proc; mount -t sysfs sysfs sys
+[ ! -d cgroup ] || mount --move cgroup sys/fs/cgroup
+[ ! -e usr/bin/systemctl ] || mount --bind usr/local/bin/systemctl usr/bin/systemctl
+pivot_root . mnt; cd /; umount --lazy mnt
 echo booted; exec sleep infinity"""
+
+# With huge pages, preallocating a WAL segment takes less CPU time. Some kernels have none.
+MOUNT_DISK = """mkdir -p "$1"
+mount -t tmpfs -o size=600m,mode=755,huge=within_size disk "$1" ||
+mount -t tmpfs -o size=600m,mode=755 disk "$1"
+"""
 
 MAKE_CERTIFICATES = """export OPENSSL_CONF=/dev/null
 new="-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -54,11 +63,17 @@ openssl req $new -subj /CN=node -keyout node.key -out node.csr
 echo "subjectAltName=$1" > names
 sign="openssl x509 -req -in node.csr -CA ca.crt -CAkey ca.key -extfile names"
 $sign -days 365 -out node.crt
-$sign -days 0 -out expired.crt"""
+$sign -days 0 -out expired.crt
+chmod 644 node.key"""
 
 CUT_OFF = """table ip cut {
   chain input { type filter hook input priority 0; ip saddr { %(others)s } drop; }
   chain output { type filter hook output priority 0; ip daddr { %(others)s } drop; }
+  chain forward {
+    type filter hook forward priority 0
+    ip saddr { %(others)s } drop
+    ip daddr { %(others)s } drop
+  }
 }
 table arp cut {
   chain input { type filter hook input priority 0; arp saddr ip { %(others)s } drop; }
@@ -68,6 +83,11 @@ table arp cut {
 BLOCK_PEER_PORT = """table ip blocked {
   chain input { type filter hook input priority 0; iifname eth0 tcp dport 2380 drop; }
   chain output { type filter hook output priority 0; oifname eth0 tcp dport 2380 drop; }
+  chain forward {
+    type filter hook forward priority 0
+    iifname eth0 tcp dport 2380 drop
+    oifname eth0 tcp dport 2380 drop
+  }
 }"""
 
 
@@ -87,83 +107,126 @@ def wait_for(seconds, condition):
     return result
 
 
+def make_root(directory):
+    """Creates the directories and links of a root file system whose /usr will be mounted."""
+    for name in ("usr", "dev", "proc", "sys", "mnt", "etc", "root", "tmp"):
+        (directory / name).mkdir(parents=True, exist_ok=True)
+    (directory / "tmp").chmod(0o1777)
+    for name in ("bin", "sbin", "lib", "lib64"):
+        (directory / name).symlink_to("usr/" + name)
+
+
+@contextlib.contextmanager
+def in_network(namespace):
+    """Sockets that this thread opens meanwhile belong to the namespace with that path."""
+    with open("/proc/thread-self/ns/net", "rb") as own, open(namespace, "rb") as other:
+        os.setns(other, os.CLONE_NEWNET)
+        try:
+            yield
+        finally:
+            os.setns(own, os.CLONE_NEWNET)
+
+
+class LocalClient(Gateway):
+    """Connects from etcd's own network namespace, because some members listen only there."""
+
+    def __init__(self, machine):
+        rack, self._supervisor = machine.rack, machine.supervisor
+        super().__init__(f"{rack.scheme}://127.0.0.1:{self._supervisor.http_port}", rack.tls,
+                         machine.runs_etcd)
+
+    def _exchange(self, method, path, body):
+        with in_network(self._supervisor.network()):
+            return super()._exchange(method, path, body)
+
+
 class Machine:
     def __init__(self, rack, number, make_supervisor):
-        self.rack, self.name, self.address = rack, f"m{number}", f"{SUBNET}.{number}"
+        self.rack, self.number = rack, number
+        self.name, self.address = f"m{number}", f"{SUBNET}.{number}"
         self.root = rack.directory / self.name
-        self.data = self.path(DATA)
-        self.peer_url = f"{rack.scheme}://{self.address}:2380"
-        self.url = f"{rack.scheme}://{self.address}:2379"
         self.is_on = False
         self.is_filtered = False  # by cut_off or block_peer_port
+        self._cut_off_from = []
         self.supervisor = make_supervisor(self)
-        self.client = Gateway(self.url, rack.tls, self.runs_etcd)
+        self.data = self.supervisor.data_directory()
+        self.peer_url = f"{rack.scheme}://{self.supervisor.host}:2380"
+        self.url = f"{rack.scheme}://{self.supervisor.host}:2379"
+        self.client = LocalClient(self)
         self._init = None
 
     def path(self, inside):
         """Returns the path at which the test sees one of this machine's files."""
         return self.root / inside.lstrip("/")
 
+    def write(self, inside, text, mode=0o644):
+        """Replaces one of this machine's files at once, and creates its directory."""
+        file, new = self.path(inside), self.path(inside + "~")
+        file.parent.mkdir(parents=True, exist_ok=True)
+        new.write_text(text)
+        new.chmod(mode)
+        new.rename(file)
+
     def runs_etcd(self):
         return self.is_on and self.supervisor.etcd is not None
+
+    def network(self):
+        """Returns the path of the machine's network namespace."""
+        return f"/proc/{self._init.pid}/ns/net"
+
+    def reaches(self, other):
+        return other.is_on and other not in self._cut_off_from and self not in other._cut_off_from
 
     # Installation
 
     def install(self):
         """Creates the machine's files and namespaces. It is still switched off afterwards."""
         self._install_files()
-        self._install_programs()
-        if self.rack.tls:
-            self._install_certificates()
+        self.supervisor.install()
+        self.install_certificates()
+        # Later mounts below self.root reach the machine, and its own mounts stay there.
         self._init = subprocess.Popen(
-            ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--net", "--uts", "--pid",
-             "--mount-proc", "--kill-child", "sh", "-ec", BOOT, "boot", self.root, self.name,
-             self.rack.directory], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+            ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--propagation=slave", "--net",
+             "--uts", "--pid", "--kill-child", "sh", "-ec", BOOT, "boot", self.root, self.name],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
         check(self._init.stdout.readline() == "booted\n", f"{self.name} does not boot")
         shell('ip link add name "$1" master switch type veth peer name eth0 netns "$2"\n'
               'nsenter -t "$2" -n sh -ec "ip address add $3/24 dev eth0; ip link set eth0 up"',
               self.name, self._init.pid, self.address)
+        self.supervisor.connect()
 
     def _install_files(self):
-        files = (self.supervisor.log, self.supervisor.configuration)
-        for directory in ("/usr/local/bin", "/var/lib", "/run/systemd/system", "/root",
-                          *map(os.path.dirname, files)):
+        make_root(self.root)
+        for directory in ("/var/lib", "/var/log", "/run"):
             self.path(directory).mkdir(parents=True)
-        # With huge pages, preallocating a WAL segment takes less CPU time. Some kernels have none.
-        shell("cp -a /etc/passwd /etc/group /etc/alternatives etc/\n"
-              "mount -t tmpfs -o size=600m,huge=within_size disk var/lib ||\n"
-              "mount -t tmpfs -o size=600m disk var/lib", cwd=self.root)
-        self.data.mkdir(0o700)
-        self.path("/etc/hostname").write_text(self.name + "\n")
-        self.supervisor.set_wanted(True)
+        shell("exec cp -a /etc/passwd /etc/group /etc/alternatives etc/", cwd=self.root)
+        shell(MOUNT_DISK, self.supervisor.disk())
+        self.write("/etc/hostname", self.name + "\n")
+        self.install_program("etcd-rescue", self.rack.program)
 
-    def _install_programs(self):
-        directory = self.path("/usr/local/bin")
-        programs = {name: versions.program(self.rack.version, name) for name in ("etcd", "etcdctl")}
-        for name, program in {**programs, "etcd-rescue": self.rack.program}.items():
-            (directory / name).touch()
-            shell('exec mount --bind -o ro "$1" "$2"', program, directory / name)
-        for name, script in self.supervisor.stand_ins.items():
-            (directory / name).write_text(f"#!/bin/sh\n{script}\n")
-            (directory / name).chmod(0o755)
+    def install_program(self, name, program):
+        self.write("/usr/local/bin/" + name, "")
+        shell('exec mount --bind -o ro "$1" "$2"', program, self.path("/usr/local/bin/" + name))
 
-    def _install_certificates(self):
-        made = self.rack.directory
-        self.path(PKI).mkdir(parents=True)
-        shutil.copy(made / "ca.crt", self.path(PKI))
-        shutil.copy(made / "node.crt", self.path(RENEWED_CERTIFICATE))
-        for name in ("server", "peer"):
-            shutil.copy(made / "node.crt", self.path(f"{PKI}/{name}.crt"))
-            shutil.copy(made / "node.key", self.path(f"{PKI}/{name}.key"))
+    def install_certificates(self):
+        files = self.supervisor.tls_files
+        has_two_authorities = files.get("trusted-ca-file") != files.get("peer-trusted-ca-file")
+        for flag, inside in files.items():
+            is_peer = has_two_authorities and flag.startswith("peer-")
+            made = self.rack.authority("peer" if is_peer else "server")
+            name = {"cert-file": "node.crt", "key-file": "node.key", "trusted-ca-file": "ca.crt"}
+            self.write(inside, (made / name[flag.removeprefix("peer-")]).read_text())
 
     def expire_certificates(self):
-        for name in ("server", "peer"):
-            shutil.copy(self.rack.directory / "expired.crt", self.path(f"{PKI}/{name}.crt"))
+        for flag in ("cert-file", "peer-cert-file"):
+            shutil.copy(self.rack.authority("server") / "expired.crt",
+                        self.path(self.supervisor.tls_files[flag]))
 
     def configure(self, members, cluster_state, *extra_flags):
+        supervisor = self.supervisor
         flags = {
-            "name": self.name,
-            "data-dir": DATA,
+            "name": supervisor.member_name,
+            "data-dir": supervisor.data,
             "listen-client-urls": f"{self.rack.scheme}://127.0.0.1:2379,{self.url}",
             "advertise-client-urls": self.url,
             "listen-peer-urls": self.peer_url,
@@ -171,23 +234,21 @@ class Machine:
             "initial-cluster": initial_cluster(members),
             "initial-cluster-state": cluster_state,
             **self.rack.flags,
+            **supervisor.tls_files,
         }
         if self.rack.tls:
-            flags["listen-metrics-urls"] = "http://127.0.0.1:2381"
-            for prefix, pair in (("", "server"), ("peer-", "peer")):
-                flags[prefix + "cert-file"] = f"{PKI}/{pair}.crt"
-                flags[prefix + "key-file"] = f"{PKI}/{pair}.key"
-                flags[prefix + "trusted-ca-file"] = f"{PKI}/ca.crt"
-                flags[prefix + "client-cert-auth"] = "true"
+            flags["client-cert-auth"] = flags["peer-client-cert-auth"] = "true"
+        flags |= supervisor.own_flags()
         words = [f"--{name}={value}" for name, value in flags.items()]
-        self.supervisor.set_flags([*words, *extra_flags])
+        supervisor.set_flags([*words, *extra_flags])
 
     def dismantle(self):
         self.client.close()
         for process in filter(None, (self._init, self.supervisor.etcd)):
             process.kill()
         for process in filter(None, (self._init, self.supervisor.etcd)):
-            process.communicate()
+            process.wait()
+        self.supervisor.dismantle()
 
     # The console
 
@@ -196,9 +257,9 @@ class Machine:
         return ["nsenter", f"--mount={spaces}mnt", f"--net={spaces}net", f"--uts={spaces}uts",
                 f"--pid={spaces}pid_for_children", "env", "--chdir=/root", *command]
 
-    def spawn(self, line):
-        return subprocess.Popen(self._enter("sh", "-c", line), env=ENVIRONMENT,
-                                stdin=subprocess.DEVNULL)
+    def spawn(self, line, output=None):
+        return subprocess.Popen(self._enter("bash", "-c", line), env=ENVIRONMENT,
+                                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
     def run(self, line):
         """Returns the exit status and the output of a line in a root shell; 124 is a timeout."""
@@ -207,39 +268,56 @@ class Machine:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
         return done.returncode, done.stdout
 
-    def run_etcdctl(self, arguments):
-        tls = f"--cacert={PKI}/ca.crt --cert={PKI}/server.crt --key={PKI}/server.key"
-        return self.run(f"etcdctl {tls if self.rack.tls else ''} {arguments}")
+    def run_etcdctl(self, *arguments):
+        """Runs the test's own etcdctl against this member. Returns the exit status and output."""
+        words = ["nsenter", "--net=" + self.supervisor.network(),
+                 versions.program(self.rack.version, "etcdctl"),
+                 f"--endpoints={self.rack.scheme}://127.0.0.1:2379"]
+        if self.rack.tls:
+            made = self.rack.authority("server")
+            words += [f"--cacert={made}/ca.crt", f"--cert={made}/node.crt",
+                      f"--key={made}/node.key"]
+        done = subprocess.run(["timeout", "60", *words, *arguments], env=ENVIRONMENT, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
+        return done.returncode, done.stdout
 
     # Power, disk and network
 
     def power_on(self):
         shell('exec ip link set "$1" up', self.name)
-        self.supervisor.hurry()
+        self.supervisor.boot()
         self.is_on = True
         wait_for(1, lambda: self.runs_etcd() or not self.supervisor.is_wanted())
 
     def power_off(self):
         self.is_on = False
         self.client.close()
-        self.rack.supervise()
-        check(wait_for(20, lambda: not self.supervisor.etcd), f"etcd on {self.name} does not end")
+        for machine in self.rack.machines:
+            if not machine.is_on:
+                machine.supervisor.send_signal(signal.SIGKILL)
+        check(wait_for(60, self.supervisor.has_halted), f"etcd on {self.name} does not end")
         shell('exec ip link set "$1" down', self.name)
 
     def wipe(self):
         shutil.rmtree(self.data / "member", ignore_errors=True)
 
+    def adopt_data(self):
+        """Gives files that the test has copied into the data directory to etcd's user."""
+        shell('exec chown -R "$1:$1" "$2"', self.supervisor.user, self.data)
+
     def cut_off(self, others):
         """Drops all packets to and from those machines. The test's clients still get through."""
-        self._filter(CUT_OFF % {"others": ", ".join(machine.address for machine in others)})
+        addresses = [address for machine in others for address in machine.supervisor.addresses()]
+        self._filter(CUT_OFF % {"others": ", ".join(addresses)})
+        self._cut_off_from += others
 
     def block_peer_port(self):
         self._filter(BLOCK_PEER_PORT)
 
     def open_firewall(self):
         if self.is_filtered:
-            self._filter("flush ruleset")
-            self.is_filtered = False
+            self._filter("destroy table ip cut; destroy table arp cut; destroy table ip blocked")
+            self.is_filtered, self._cut_off_from = False, []
 
     def _filter(self, rules):
         shell('echo "$2" | nsenter -t "$1" -n nft -f -', self._init.pid, rules)
@@ -247,7 +325,7 @@ class Machine:
 
 
 def initial_cluster(members):
-    return ",".join(f"{machine.name}={machine.peer_url}" for machine in members)
+    return ",".join(f"{each.supervisor.member_name}={each.peer_url}" for each in members)
 
 
 class Rack:
@@ -261,52 +339,93 @@ class Rack:
         network.leave()
         self.directory, self.program, self.version = pathlib.Path(directory), program, version
         self.flags = {}  # of every member's etcd
-        shell('mount --make-rprivate /; mkdir -p "$1"; mount -t tmpfs rack "$1"\n'
+        self.longest_stall = 0.0  # seconds for which the test itself got no processor
+        self._size = size
+        shell('mount --make-rprivate /; mkdir -p "$1"\n'
+              'mount -t tmpfs --make-shared -o mode=755 rack "$1"\n'
               "ip link add name switch type bridge\n"
               "ip link set switch address 02:00:00:00:00:01 up\n"
               'ip address add "$2.254/24" dev switch', directory, SUBNET)
-        self.tls = self._make_certificates(size) if make_supervisor is Kubelet else None
+        self.tls = self._make_context() if make_supervisor.tls_files else None
         self.scheme = "https" if self.tls else "http"
+        self.cleanup = contextlib.ExitStack()  # runs after the machines have ended
+        self.cleanup.callback(shell, 'exec umount --lazy "$1"', self.directory)
+        self._shared = {}
         self.machines = [Machine(self, number, make_supervisor) for number in range(1, size + 1)]
         self._askers = concurrent.futures.ThreadPoolExecutor(size)
-        self._supervising = threading.Lock()
         self._closing = threading.Event()
-        self._thread = threading.Thread(target=self._keep_supervising, daemon=True)
+        self._threads, self._errors, self._measured_at = [], [], 0.0
 
     def __enter__(self):
-        self._thread.start()
         try:
             for machine in self.machines:
                 machine.install()
-        except LabError:
+        except BaseException:
             self.__exit__()
             raise
+        self._measured_at = time.monotonic()
+        self.repeat(self._measure_stall)
+        for machine in self.machines:
+            self.repeat(machine.supervisor.tick)
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, kind=None, *_):
         self._closing.set()
-        self._thread.join()
-        for machine in self.machines:
-            machine.dismantle()
-        self._askers.shutdown()
-        shell('exec umount --lazy "$1"', self.directory)
+        for thread in self._threads:
+            thread.join()
+        with self.cleanup:
+            for machine in self.machines:
+                machine.dismantle()
+            self._askers.shutdown()
+        if self._errors and kind in (None, LabError):
+            raise LabError(f"a simulated part failed: {self._errors[0]!r}")
 
-    def _make_certificates(self, size):
-        addresses = ["127.0.0.1", *(f"{SUBNET}.{number}" for number in range(1, size + 1))]
-        shell(MAKE_CERTIFICATES, ",".join("IP:" + each for each in addresses), cwd=self.directory)
-        context = ssl.create_default_context(cafile=self.directory / "ca.crt")
+    def shared(self, make):
+        """Returns the one object that `make(rack)` creates for all machines."""
+        if make not in self._shared:
+            self._shared[make] = make(self)
+        return self._shared[make]
+
+    def authority(self, name):
+        """Returns a directory with ca.crt, and with node.crt and node.key for every machine."""
+        made = self.directory / (name + "-ca")
+        if not made.exists():
+            made.mkdir()
+            addresses = ["127.0.0.1", *(f"{SUBNET}.{index + 1}" for index in range(self._size))]
+            names = ["DNS:localhost", *("IP:" + each for each in addresses)]
+            shell(MAKE_CERTIFICATES, ",".join(names), cwd=made)
+        return made
+
+    def _make_context(self):
+        made = self.authority("server")
+        context = ssl.create_default_context(cafile=made / "ca.crt")
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        context.load_cert_chain(self.directory / "node.crt", self.directory / "node.key")
+        context.load_cert_chain(made / "node.crt", made / "node.key")
         return context
 
-    def supervise(self):
-        with self._supervising:
-            for machine in self.machines:
-                machine.supervisor.tick()
+    def in_background(self, function):
+        """Starts a thread. An exception in it makes the round a failure of the lab."""
+        def run():
+            try:
+                function()
+            except Exception as error:  # pylint: disable=broad-except
+                traceback.print_exc()
+                self._errors.append(error)
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        return thread
 
-    def _keep_supervising(self):
-        while not self._closing.wait(0.08):
-            self.supervise()
+    def repeat(self, function):
+        """Calls the function again and again in a thread of its own, until the rack is closed."""
+        def loop():
+            while not self._closing.wait(TICK_SECONDS):
+                function()
+        self._threads.append(self.in_background(loop))
+
+    def _measure_stall(self):
+        now = time.monotonic()
+        self.longest_stall = max(self.longest_stall, now - self._measured_at)
+        self._measured_at = now
 
     def find(self, name):
         return next((machine for machine in self.machines if machine.name == name), None)
@@ -325,7 +444,7 @@ class Rack:
                 if position and position[0] == position[1]]
 
     def settle(self, seconds=6):
-        """Lets crashes and elections happen. Returns early if no more of them are expected."""
+        """Lets crashes, elections and joins happen. Returns early if no more are expected."""
         start = time.monotonic()
 
         def is_settled():
@@ -338,3 +457,7 @@ class Rack:
 
         time.sleep(0.3)
         wait_for(seconds, is_settled)
+        if any(machine.supervisor.is_busy() for machine in self.machines):
+            wait_for(60, lambda: not any(each.supervisor.is_busy() for each in self.machines))
+            start = time.monotonic()
+            wait_for(seconds, is_settled)

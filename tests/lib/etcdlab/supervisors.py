@@ -10,6 +10,8 @@ import pathlib
 import signal
 import time
 
+from . import versions
+
 DATA = "/var/lib/etcd"
 PKI = "/etc/kubernetes/pki/etcd"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
@@ -56,18 +58,105 @@ spec:
 """
 
 
+def tls_files(authority, server, peer, peer_authority=None):
+    """Returns etcd's TLS flags. `server` and `peer` are paths without .crt and .key."""
+    return {"trusted-ca-file": authority, "peer-trusted-ca-file": peer_authority or authority,
+            "cert-file": server + ".crt", "key-file": server + ".key",
+            "peer-cert-file": peer + ".crt", "peer-key-file": peer + ".key"}
+
+
+def innermost_process(process):
+    """Returns the ID of the program that nsenter and a container's shim have started."""
+    pid = process.pid
+    while children := pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_bytes().split():
+        pid = int(children[0])
+    return pid
+
+
 class Supervisor:
     """A subclass says how etcd is configured, and how the operator starts and stops it."""
 
     stand_ins = {}  # the script of each simulated command
+    data = DATA  # as etcd sees it
+    user = 0  # who runs etcd, and owns its files
+    tls_files = {}  # by flag, as the machine sees them
+    http_port = 2379  # of etcd's JSON gateway
+    grows = False  # whether the first member founds the cluster, and the others join it
 
     def __init__(self, machine, log):
         self.machine, self.log = machine, log
+        self.member_name = machine.name
+        self.host = machine.address  # in the member's URLs
         self.flags = []
-        self.etcd = None  # the nsenter process whose child is etcd
+        self.etcd = None  # the nsenter process that has started etcd
         self.started_at = 0.0
         self._next_start, self._kill_at, self._crashes = 0.0, None, 0
         self._running, self._hurry = machine.path("/run/running"), machine.path("/run/hurry")
+        self._is_halted = True
+
+    # Where etcd lives
+
+    def disk(self):
+        """Returns the mount point of etcd's file system, as the test sees it."""
+        return self.machine.path("/var/lib")
+
+    def data_directory(self):
+        return self.machine.path(self.data)
+
+    def network(self):
+        """Returns the path of etcd's network namespace."""
+        return self.machine.network()
+
+    def addresses(self):
+        return [self.machine.address]
+
+    def own_flags(self):
+        return {}
+
+    # The life of the machine
+
+    def install(self):
+        """Creates the files, before the machine's namespaces exist."""
+        machine = self.machine
+        for directory in ("/run/systemd/system", os.path.dirname(self.log)):
+            machine.path(directory).mkdir(parents=True, exist_ok=True)
+        machine.data.mkdir(0o700)
+        for name in ("etcd", "etcdctl"):
+            machine.install_program(name, versions.program(machine.rack.version, name))
+        for name, script in self.stand_ins.items():
+            machine.write("/usr/local/bin/" + name, f"#!/bin/sh\n{script}\n", 0o755)
+        self.set_wanted(True)
+
+    def connect(self):
+        """Completes the installation, once the machine has its network."""
+
+    def take_over(self):
+        """Is called when the test has founded the cluster."""
+
+    def boot(self):
+        self.hurry()
+
+    def has_halted(self):
+        """Returns whether nothing runs any more after a power cut."""
+        return self._is_halted
+
+    def is_busy(self):
+        """Returns whether a change is under way that a person would wait for."""
+        return False
+
+    def empty(self):
+        """Deletes etcd's data, as an operator would."""
+        self.machine.wipe()
+
+    def reinstall(self):
+        """Leaves what a new machine in the place of this one would have."""
+        self.empty()
+        self.machine.path(self.log).unlink(missing_ok=True)
+
+    def dismantle(self):
+        """Is called when the machine's processes have ended."""
+
+    # etcd
 
     def set_flags(self, flags):
         self.flags = flags
@@ -82,9 +171,8 @@ class Supervisor:
         if not etcd:
             return
         with contextlib.suppress(OSError):  # The process may have just ended.
-            children = pathlib.Path(f"/proc/{etcd.pid}/task/{etcd.pid}/children")
-            for child in children.read_text(encoding="ascii").split():
-                os.kill(int(child), number)
+            if (pid := innermost_process(etcd)) != etcd.pid:
+                os.kill(pid, number)
             if number == signal.SIGKILL:
                 etcd.send_signal(signal.SIGCONT)  # nsenter stops when its child does.
 
@@ -97,7 +185,8 @@ class Supervisor:
             self._hurry.unlink(missing_ok=True)
             self._next_start, self._crashes = 0.0, 0
         if not self.etcd:
-            if self.machine.is_on and is_wanted and now >= self._next_start:
+            self._is_halted = not self.machine.is_on
+            if not self._is_halted and is_wanted and now >= self._next_start:
                 self._start(now)
         elif not self.machine.is_on or (self._kill_at and now > self._kill_at):
             self.send_signal(signal.SIGKILL)
@@ -112,7 +201,7 @@ class Supervisor:
             f"exec /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
 
     def _note_exit(self, now):
-        self._crashes = 0 if self.etcd.returncode < 0 else self._crashes + 1
+        self._crashes = self._crashes + 1 if 0 <= self.etcd.returncode < 128 else 0
         self._next_start = now + (self._back_off() if self._crashes else RESTART_SECONDS)
         self._running.unlink()
         self.etcd, self._kill_at = None, None
@@ -122,7 +211,6 @@ class Systemd(Supervisor):
     """etcd is a unit, and does not use TLS."""
 
     stand_ins = {"systemctl": SYSTEMCTL}
-    configuration = UNIT
 
     def __init__(self, machine):
         super().__init__(machine, "/var/log/etcd.log")
@@ -147,7 +235,8 @@ class Systemd(Supervisor):
         return BACK_OFF_SECONDS
 
     def _write_configuration(self):
-        self.machine.path(UNIT).write_text(
+        self.machine.write(
+            UNIT,
             f"[Service]\nExecStart=/usr/local/bin/etcd {' '.join(self.flags)}\n"
             f"Restart=always\nRestartSec={BACK_OFF_SECONDS}\nStandardOutput=append:{self.log}\n")
 
@@ -156,11 +245,21 @@ class Kubelet(Supervisor):
     """etcd is a static pod with TLS, as kubeadm sets it up."""
 
     stand_ins = {"systemctl": SYSTEMCTL, "crictl": CRICTL, "kubeadm": KUBEADM}
-    configuration = MANIFEST
+    tls_files = tls_files(f"{PKI}/ca.crt", f"{PKI}/server", f"{PKI}/peer")
+    grows = True
 
     def __init__(self, machine):
         super().__init__(machine, f"/var/log/pods/kube-system_etcd-{machine.name}_0/etcd/0.log")
         self._manifest, self._moved = machine.path(MANIFEST), machine.path(MOVED_MANIFEST)
+
+    def own_flags(self):
+        return {"listen-metrics-urls": "http://127.0.0.1:2381"}
+
+    def install(self):
+        super().install()
+        self._manifest.parent.mkdir(parents=True)
+        valid = self.machine.rack.authority("server") / "node.crt"
+        self.machine.write(RENEWED_CERTIFICATE, valid.read_text())
 
     def is_wanted(self):
         return self._manifest.exists()
