@@ -3,10 +3,13 @@
 import re
 
 WIDTH = 80  # at which the program wraps sentences
-COMMAND = re.compile(r"(etcd-rescue|etcdctl|crictl|systemctl|kubeadm|mv|du|tail)[ (]")
-LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no)?) {2,}(.*)")
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc|talosctl"
+            r"|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
+COMMAND = re.compile(PROGRAMS + "[ (]")
+LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?) {2,}(.*)")
 NUMBER = re.compile(r"\d+\. +")
-PLACE = re.compile(r"(?:here|on (?P<machine>\S+)): +")
+PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
+                   r"|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
 
 

@@ -1,12 +1,15 @@
 """The operator's hands: typing on the machines' consoles, and the record of what was typed."""
 
 import dataclasses
+import re
 import time
 
 from etcdlab.machines import wait_for
 from faults import junk, remove_force_flag
 
 CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
+# How image/guides/nodes.md runs the program on Talos.
+TALOS_LAUNCHER = "talosctl -n {} debug IMAGE --args /etcd-rescue"
 
 
 @dataclasses.dataclass
@@ -30,23 +33,32 @@ class Consoles:
         self.rack, self.record = rack, Record()
         self.tried_to_start = set()
         self.newcomer = None  # the machine that has returned last, until it is a member again
+        self.last_output = ""  # of the last command that printed something
         self._watch = watch
-        self._function = ""  # the definition of a shell function for etcdctl
+        self._functions = {}  # the definition of a shell function for etcdctl, by machine
         self.serves = watch.look()
 
     def type(self, machine, command):
         """Returns the exit status and the output."""
         self.record.commands += 1
         start = time.monotonic()
-        status, output = machine.run(self._function + command)
+        if not machine.supervisor.has_shell:
+            command = _through_talosctl(machine, command)
+        status, output = machine.run(self._functions.get(machine, "") + command)
+        self.last_output = output or self.last_output
         shown = "(JSON)\n" if "--json" in command and ">" not in command else output
         seconds = time.monotonic() - start
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
         return status, output
 
-    def define_function(self, definition):
+    def define_function(self, machine, definition):
+        self.by_hand(machine, definition)
+        self._functions[machine] = definition + "; "
+
+    def by_hand(self, machine, description):
+        """Records an action that is no command line."""
         self.record.commands += 1
-        self._function = definition + "; "
+        print(f"\n== {machine.name}: {description}")
 
     def let_settle(self, advised_action=""):
         """Follows every action that may have changed something."""
@@ -83,18 +95,25 @@ class Consoles:
 
     def stop_etcd(self, machines):
         for machine in machines:
-            if machine.is_on and machine.supervisor.is_wanted():
+            if machine.is_on and machine.supervisor.can_stop and machine.supervisor.is_wanted():
                 self.type(machine, machine.supervisor.stop_command())
 
+    def restart_etcd(self, machines):
+        """Where etcd cannot be stopped, the command that starts it also restarts it."""
+        self.stop_etcd(machines)
+        for machine in machines:
+            if machine.is_on and not machine.supervisor.can_stop and _works(machine):
+                self.type(machine, machine.supervisor.start_command())
+                self.let_settle("restarting etcd on " + machine.name)
+        self.start_etcd(machines)
+
     def free_space(self, machine):
-        print(f"\n== {machine.name}: the file that fills the disk is deleted")
-        self.record.commands += 1
+        self.by_hand(machine, "the file that fills the disk is deleted")
         junk(machine).unlink(missing_ok=True)
         self.let_settle("freeing space on " + machine.name)
 
     def remove_force_flag(self, machine):
-        print(f"\n== {machine.name}: the flag --force-new-cluster is removed")
-        self.record.commands += 1
+        self.by_hand(machine, "the flag --force-new-cluster is removed")
         remove_force_flag(machine)
 
     def wait(self, machine):
@@ -115,6 +134,14 @@ class Consoles:
         wait_for(8, lambda: all(_has_leader(each) for each in filtered if each.runs_etcd()))
         self.let_settle("repairing the network")
         return True
+
+
+def _through_talosctl(machine, command):
+    """compare only reads the workstation's files. The other commands have to run on the node."""
+    found = re.fullmatch(r"etcd-rescue (?!compare)(.*?)( > \S+)?", command)
+    if not found:
+        return command
+    return ",".join([TALOS_LAUNCHER.format(machine.address), *found[1].split()]) + (found[2] or "")
 
 
 def _works(machine):

@@ -8,6 +8,7 @@ import time
 import founding
 import judge
 import plans
+import results
 from clients import Clients
 from consoles import Consoles
 from etcdlab import LabError, platforms, versions
@@ -18,6 +19,7 @@ from person import Operator
 
 SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
+LONGEST_STALL = 2  # seconds; etcd-rescue waits that long for a member
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
@@ -84,10 +86,20 @@ def play(text, seed, program, directory):
 
 
 def play_until_built(text, seed, program, directory):
-    """Repeats a round in which the lab failed, which says nothing about etcd-rescue."""
+    """Repeats a round that says nothing about etcd-rescue.
+
+    That is one in which the lab failed, or a bad one in which the whole machine stalled. A stall
+    makes healthy members look hung. The last attempt always counts.
+    """
+    discarded = []
     for _ in range(ATTEMPTS):
-        result = play(text, seed, program, directory)
-        if "broken" not in result:
+        result = {**play(text, seed, program, directory), "discarded": list(discarded)}
+        verdict = results.verdict(result)
+        if "broken" in result:
+            print("== the lab failed: " + result["broken"])
+        elif verdict != results.GOOD and result["longest_stall"] > LONGEST_STALL:
+            print(f"== the machine stalled for {result['longest_stall']} s: {verdict}")
+            discarded.append(verdict)
+        else:
             break
-        print("== the lab failed: " + result["broken"])
     return result

@@ -9,7 +9,9 @@ import re
 
 from answers import HEADLINE, Answer, bare, verb_of
 from consoles import keeps_running
+from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
+from procedures import NO_ETCDCTL
 from steps import CHECK_NETWORK, Steps
 
 UNREACHABLE = re.compile(r"cannot be reached|cannot reach|unreachable|not reachable")
@@ -107,11 +109,13 @@ class Operator:
                 return True
         elif found := re.match(r"if (.*) lost for good, stop etcd on (.*) and recover", note):
             tried = self._consoles.tried_to_start
-            if all(not each.is_on or each in tried for each in named(found[1])):
+            # On a platform, the operator does not know the data directory, and follows `next`.
+            if (not isinstance(machine.supervisor, Platform)
+                    and all(not each.is_on or each in tried for each in named(found[1]))):
                 self._recover_the_best(machine, named(found[2]))
                 return True
-        elif note.startswith(("first ", "stop etcd first")):
-            self._steps.do(machine, note)
+        elif note.startswith(("first ", "stop etcd first")) or bare(note).startswith(NO_ETCDCTL):
+            self._steps.do(machine, bare(note))
         return False
 
     def _try_to_start(self, here, machines):

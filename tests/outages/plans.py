@@ -16,6 +16,25 @@ WEIGHTS = {
 NEED_PEERS = {"gone", "asleep", "emptied", "rollback", "removed", "power-cut", "forced", "restored",
               *PARTITIONS}
 
+FIRST_PLATFORM_SEED = 2_000_000  # Lower seeds draw kubeadm and systemd.
+BY_HAND = {"forced", "restored"}  # These need control of etcd's command line.
+NO_STOP = {"stopped", "all-lost"}  # These need a way to keep one etcd stopped.
+Platform = collections.namedtuple("Platform", "weight series impossible")
+# A chart adds only voters, and a distribution only learners. No platform here lets certificates
+# stay expired across a restart.
+CHART = Platform(1, ["3.4", "3.5"], {*BY_HAND, *NO_STOP, "learner-added"})
+DISTRIBUTION = Platform(2, ["3.5", "3.6"], {*BY_HAND, "voter-added"})
+PLATFORMS = {
+    "docker": Platform(2, ["3.4", "3.5", "3.6", "3.7"], set()),
+    "chart": CHART,
+    "upgraded-chart": CHART,
+    "k3s": DISTRIBUTION,
+    "rke2": DISTRIBUTION,
+    "k0s": DISTRIBUTION,
+    "talos": DISTRIBUTION._replace(impossible={*DISTRIBUTION.impossible, *NO_STOP, "disk-full"}),
+    "openshift": DISTRIBUTION,
+}
+
 Fault = collections.namedtuple("Fault", "name member")
 
 
@@ -52,6 +71,8 @@ def describe(event):
 
 
 def _is_possible(name, kind, size, history):
+    if kind in PLATFORMS and name in PLATFORMS[kind].impossible:
+        return False
     if name == "expired":
         return kind == "kubeadm"
     if name == "snap-missing":
@@ -76,11 +97,18 @@ def _draw_event(chance, name, members):
     return [Fault(name, chosen)]
 
 
+def _draw_kind_and_series(chance, seed):
+    if seed < FIRST_PLATFORM_SEED:
+        return (chance.choice(["kubeadm", "kubeadm", "new", "existing"]),
+                chance.choice(["3.4", "3.5", "3.6", "3.7"]))
+    kind, = chance.choices(list(PLATFORMS), [each.weight for each in PLATFORMS.values()])
+    return kind, chance.choice(PLATFORMS[kind].series)
+
+
 def draw(seed):
     """Returns the text of a plan with one to three events."""
     chance = random.Random(seed)
-    kind = chance.choice(["kubeadm", "kubeadm", "new", "existing"])
-    series = chance.choice(["3.4", "3.5", "3.6", "3.7"])
+    kind, series = _draw_kind_and_series(chance, seed)
     size = chance.choices([1, 3, 5], [1, 7, 2])[0]
     history = chance.choice(["full", "snap", "short"])
     has_deletions, has_backup = chance.random() < 0.6, chance.random() < 0.5

@@ -2,6 +2,8 @@
 
 import statistics
 
+from etcdlab.platforms.stand_ins import NOT_SIMULATED
+
 GOOD = "good"
 WRONG_LOSSES = ("needless", "stated too late", "unstated")
 
@@ -10,6 +12,8 @@ def verdict(result):
     """Returns GOOD, "FAULT: ..." if the advice was wrong, or "BROKEN: ..." if the lab failed."""
     if "broken" in result:
         return "BROKEN: " + " ".join(result["broken"].split())
+    if unknown := [each for each in result["failed"] if NOT_SIMULATED in each]:
+        return "BROKEN: " + unknown[0]
     faults = []
     if result["loss"] in WRONG_LOSSES:
         faults.append(f"{result['lost']} of {result['of']} keys are wrong ({result['loss']} loss)")
@@ -48,18 +52,27 @@ def _row(cells):
     return "| " + " | ".join(map(str, cells)) + " |"
 
 
-def table(results):
-    """Returns a Markdown table by the number of faults, and a line for each bad round."""
-    judged = [each for each in results if each.get("faults") and each["loss"] != "no data left"]
-    heads = ["faults", *COLUMNS, "commands if converged (median, most)"]
+def _table_by(head, group_of, judged):
+    heads = [head, *COLUMNS, "commands if converged (median, most)"]
     lines = [_row(heads), "|---" * len(heads) + "|"]
-    for faults in [*sorted({each["faults"] for each in judged}), "all"]:
-        rows = [each for each in judged if faults in ("all", each["faults"])]
+    for group in [*sorted(set(map(group_of, judged))), "all"]:
+        rows = [each for each in judged if group in ("all", group_of(each))]
         commands = [each["commands"] for each in rows if each["converged"]] or [0]
         counts = [sum(map(applies, rows)) for applies in COLUMNS.values()]
-        lines.append(_row([faults, *counts, f"{statistics.median(commands):g}, {max(commands)}"]))
-    lines += ["", f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
-                  "no fault took effect, or no data was left."]
+        lines.append(_row([group, *counts, f"{statistics.median(commands):g}, {max(commands)}"]))
+    return [*lines, ""]
+
+
+def table(results):
+    """Returns Markdown tables by faults and by kind of node, and a line for each bad round."""
+    judged = [each for each in results if not verdict(each).startswith("BROKEN")
+              and each["faults"] and each["loss"] != "no data left"]
+    lines = _table_by("faults", lambda result: result["faults"], judged)
+    lines += _table_by("kind", lambda result: result["plan"].split()[0], judged)
+    lines += [f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
+              "no fault took effect, or no data was left.",
+              "Repeated after a stall of the test's machine: "
+              f"{sum(bool(each.get('discarded')) for each in results)} rounds."]
     for result in sorted(results, key=lambda result: result["seed"]):
         if verdict(result) != GOOD:
             lines.append(f"{result['seed']} [{result['plan']}] {verdict(result)}")

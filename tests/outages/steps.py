@@ -4,8 +4,8 @@ import itertools
 import re
 import shutil
 
-from answers import COMMAND, PLACE, Answer, bare, is_placed, verb_of, without_number
-from etcdlab.supervisors import MANIFEST
+from answers import COMMAND, PLACE, PROGRAMS, Answer, bare, is_placed, verb_of, without_number
+from procedures import Procedures
 
 MAX_DEPTH = 5  # of commands that were printed by printed commands
 # These replace the ten minutes that a person would wait.
@@ -13,7 +13,11 @@ REJOIN_SECONDS, ETCDCTL_SECONDS = 25, 10
 REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 BACKUP = "/root/backup.db"
 
-STOP_COMMANDS = ("systemctl stop etcd", f"mv {MANIFEST} /root/")
+STOP_COMMAND = re.compile(r"systemctl stop etcd|mv /etc/kubernetes/manifests/\S+ /root/")
+START_OR_STOP = re.compile(
+    rf"\b(?:start|stop) (?:etcd|it)[^:;]*: ({PROGRAMS} .*?)(?:$|[;,] (?!{PROGRAMS}))")
+BRING_BACK = re.compile(r"bring (.*) back\b.*:")
+THE_SAME = "then do the same with "
 ACCEPTS_LOSS = re.compile(r"--accept-(loss|cut-tail)\b")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
@@ -43,8 +47,16 @@ def _is_not_apply(item):
     return verb_of(bare(item)) != "apply"
 
 
+def _for_another(step, first, other):
+    """Returns the step with the names of the other machine in place of the first one's."""
+    for old, new in ((first.supervisor.member_name, other.supervisor.member_name),
+                     (first.name, other.name), (first.address, other.address)):
+        step = re.sub(rf"\b{re.escape(old)}\b", new, step)
+    return step
+
+
 def _only_reads(command):
-    return verb_of(command) in ("plan", "compare") or command.startswith(("du ", "tail "))
+    return verb_of(command) in ("plan", "compare") or command.startswith(("du ", "tail ", "cat "))
 
 
 class Steps:
@@ -54,11 +66,17 @@ class Steps:
         self._backup = backup
         self._saved = {}  # the machine that has each file to be compared; None if it is gone
         self._depth = 0
+        self._procedures = Procedures(consoles, self.paste)
         self.sent_to = None  # the machine on which the operator was told to run diagnose
 
     def named(self, text):
-        return [machine for machine in self._rack.machines
-                if re.search(rf"\b({machine.name}|{re.escape(machine.address)})\b", text)]
+        """Returns the machines that the text names, in its order."""
+        def position(machine):
+            words = (machine.name, machine.address, machine.supervisor.member_name)
+            found = re.search(rf"\b({'|'.join(map(re.escape, words))})\b", text)
+            return found.start() if found else None
+        return sorted((each for each in self._rack.machines if position(each) is not None),
+                      key=position)
 
     # Whole answers
 
@@ -75,7 +93,10 @@ class Steps:
             else:
                 # --yes would answer the same question at the prompt of apply.
                 items = answer["if no"] or list(itertools.takewhile(_is_not_apply, items))
-        return answer["first"] + items
+        # The caution above `first` limits it to machines that are still running.
+        first = [item for item in answer["first"]
+                 if not item.startswith("ssh ") or any(each.is_on for each in self.named(item))]
+        return first + items
 
     def _reply(self, machine, question):
         """The operator knows which machines are gone, and nothing else."""
@@ -89,10 +110,20 @@ class Steps:
 
     def carry_out(self, machine, items, is_plan=False):
         """`is_plan` says that the items are the whole way to a healthy cluster."""
-        for item, following in zip(items, [*items[1:], ""]):
+        subject = machine
+        for index, (item, following) in enumerate(zip(items, [*items[1:], ""])):
+            if BRING_BACK.fullmatch(without_number(item)) and not verb_of(bare(following)):
+                procedure = list(itertools.takewhile(
+                    lambda each: each == without_number(each), items[index + 1:]))
+                self._bring_back(machine, item, procedure)
+                self.carry_out(machine, items[index + 1 + len(procedure):], is_plan)
+                return
             if item.endswith(":") and is_placed(following):
                 self._read_heading(machine, item)
+                # In a plan, the place of this heading says whose member is replaced.
+                subject = next(iter(self.named(item)), subject) if is_placed(item) else subject
                 continue
+            self._procedures.subject = subject
             place, text = self._place(machine, without_number(item), is_plan)
             if not place:
                 continue
@@ -101,9 +132,28 @@ class Steps:
             elif not self.paste(place, text, is_in_plan=True):
                 return
 
+    def _bring_back(self, machine, heading, items):
+        """Carries out a platform's steps for the first member, and repeats them for the others."""
+        steps = [item for item in items if not item.startswith(THE_SAME)]
+        repeated = self.named(" ".join(item for item in items if item.startswith(THE_SAME)))
+        candidates = [each for each in self.named(heading) if each not in repeated]
+        for subject in candidates + repeated:
+            self._consoles.bring_back([subject])
+            if not subject.is_on:
+                continue
+            for step in steps:
+                self._procedures.subject = subject
+                place, text = self._place(machine, _for_another(step, candidates[0], subject), False)
+                if place:
+                    self.do(place, text)
+
     def _place(self, machine, item, is_plan):
         """Returns the item's machine, or None if that is gone, and the rest of the item."""
         placed = PLACE.match(item)
+        if placed and placed["there"]:
+            return self._procedures.subject, bare(item)
+        if placed and placed["healthy"]:
+            return self._procedures.healthy_member() or machine, bare(item)
         if not placed or not placed["machine"]:
             return machine, bare(item)
         there, text = next(iter(self.named(placed["machine"])), None), bare(item)
@@ -126,10 +176,13 @@ class Steps:
 
     def do(self, machine, text):
         consoles = self._consoles
-        if text in STOP_COMMANDS:
+        text = self._procedures.fill_in(text)
+        if STOP_COMMAND.fullmatch(text):
             consoles.stop_etcd([machine])
         elif COMMAND.match(text):
             self.paste(machine, text)
+        elif self._procedures.do(machine, text):
+            pass
         elif CHECK_NETWORK.search(text):
             consoles.repair_network()
             self._do_by_hand(machine, text)
@@ -143,16 +196,14 @@ class Steps:
         if found := re.fullmatch(r"on each control plane node: (.*)", text):
             for each in self._rack.switched_on():
                 self.paste(each, found[1])
-        elif found := re.search(
-                r"\b(?:start|stop) (?:etcd|it)[^:;]*: ((?:systemctl|mv) .*?)(?:$|[;,] )", text):
+        elif found := START_OR_STOP.search(text):
             self.do(machine, found[1])
         elif found := re.match(r"start etcd on (.*)", text):
             consoles.start_etcd(self.named(found[1]))
         elif found := re.search(r"restart etcd on ([^;]*)|restart it$", text):
             whom = found[1] or ""
             machines = self._rack.machines if whom.startswith("every member") else self.named(whom)
-            consoles.stop_etcd(machines or [machine])
-            consoles.start_etcd(machines or [machine])
+            consoles.restart_etcd(machines or [machine])
         elif text.startswith("copy the files"):
             self._copy_saved_files(machine)
         elif re.match(r"free (up|some) space", text):
@@ -180,7 +231,7 @@ class Steps:
     def paste(self, machine, command, is_in_plan=False):
         """Types a command and follows its output. Returns whether it, or its override, worked."""
         if command.startswith("etcdctl()"):
-            self._consoles.define_function(command)
+            self._consoles.define_function(machine, command)
         elif saved := SAVED_FILE.search(command):
             self._save(machine, command, saved[1])
         elif verb_of(command) == "diagnose":
@@ -201,7 +252,8 @@ class Steps:
     def _fill_in(self, machine, command):
         if "BACKUP" in command:
             shutil.copy(self._backup, machine.path(BACKUP))
-            command = command.replace("BACKUP", BACKUP)
+            root = "" if machine.supervisor.has_shell else "/host"
+            command = command.replace("BACKUP", root + BACKUP)
         if verb_of(command) == "compare":
             missing = {name for name, source in self._saved.items() if source is None}
             command = " ".join(word for word in command.split() if word not in missing)

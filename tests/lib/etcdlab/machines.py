@@ -154,6 +154,7 @@ class Machine:
         self.url = f"{rack.scheme}://{self.supervisor.host}:2379"
         self.client = LocalClient(self)
         self._init = None
+        self._supervising = threading.Lock()
 
     def path(self, inside):
         """Returns the path at which the test sees one of this machine's files."""
@@ -169,6 +170,10 @@ class Machine:
 
     def runs_etcd(self):
         return self.is_on and self.supervisor.etcd is not None
+
+    def supervise(self):
+        with self._supervising:
+            self.supervisor.tick()
 
     def network(self):
         """Returns the path of the machine's network namespace."""
@@ -295,6 +300,7 @@ class Machine:
         for machine in self.rack.machines:
             if not machine.is_on:
                 machine.supervisor.send_signal(signal.SIGKILL)
+        self.supervise()
         check(wait_for(60, self.supervisor.has_halted), f"etcd on {self.name} does not end")
         shell('exec ip link set "$1" down', self.name)
 
@@ -366,7 +372,7 @@ class Rack:
         self._measured_at = time.monotonic()
         self.repeat(self._measure_stall)
         for machine in self.machines:
-            self.repeat(machine.supervisor.tick)
+            self.repeat(machine.supervise)
         return self
 
     def __exit__(self, kind=None, *_):
@@ -426,6 +432,10 @@ class Rack:
         now = time.monotonic()
         self.longest_stall = max(self.longest_stall, now - self._measured_at)
         self._measured_at = now
+
+    def supervise(self):
+        for machine in self.machines:
+            machine.supervise()
 
     def find(self, name):
         return next((machine for machine in self.machines if machine.name == name), None)

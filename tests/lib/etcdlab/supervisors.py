@@ -81,6 +81,8 @@ class Supervisor:
     user = 0  # who runs etcd, and owns its files
     tls_files = {}  # by flag, as the machine sees them
     http_port = 2379  # of etcd's JSON gateway
+    can_stop = True  # whether the operator can stop this member's etcd by itself
+    has_shell = True
     grows = False  # whether the first member founds the cluster, and the others join it
 
     def __init__(self, machine, log):
@@ -88,11 +90,11 @@ class Supervisor:
         self.member_name = machine.name
         self.host = machine.address  # in the member's URLs
         self.flags = []
+        self.launcher = ""  # a command that becomes etcd, such as `strace -D`
         self.etcd = None  # the nsenter process that has started etcd
         self.started_at = 0.0
         self._next_start, self._kill_at, self._crashes = 0.0, None, 0
         self._running, self._hurry = machine.path("/run/running"), machine.path("/run/hurry")
-        self._is_halted = True
 
     # Where etcd lives
 
@@ -138,7 +140,7 @@ class Supervisor:
 
     def has_halted(self):
         """Returns whether nothing runs any more after a power cut."""
-        return self._is_halted
+        return not self.etcd
 
     def is_busy(self):
         """Returns whether a change is under way that a person would wait for."""
@@ -185,8 +187,7 @@ class Supervisor:
             self._hurry.unlink(missing_ok=True)
             self._next_start, self._crashes = 0.0, 0
         if not self.etcd:
-            self._is_halted = not self.machine.is_on
-            if not self._is_halted and is_wanted and now >= self._next_start:
+            if self.machine.is_on and is_wanted and now >= self._next_start:
                 self._start(now)
         elif not self.machine.is_on or (self._kill_at and now > self._kill_at):
             self.send_signal(signal.SIGKILL)
@@ -198,7 +199,7 @@ class Supervisor:
         self._running.touch()
         self.started_at = now
         self.etcd = self.machine.spawn(
-            f"exec /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
+            f"exec {self.launcher} /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
 
     def _note_exit(self, now):
         self._crashes = self._crashes + 1 if 0 <= self.etcd.returncode < 128 else 0

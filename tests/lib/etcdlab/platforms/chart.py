@@ -35,6 +35,7 @@ class Pod:
 class Chart(Platform):
     data = VOLUME + "/data"
     user = 1001
+    can_stop = False
     cluster_state = "new"  # until the first `helm upgrade`
 
     def __init__(self, machine):
@@ -112,9 +113,6 @@ class Chart(Platform):
 
     def start_command(self):
         return "kubectl delete pod " + self.member_name
-
-    def stop_command(self):
-        return "kubectl scale statefulset etcd --replicas=0"
 
     def is_ready(self):
         return Cluster(self.machine).has_quorum()

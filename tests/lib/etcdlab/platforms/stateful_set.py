@@ -55,6 +55,8 @@ class StatefulSet:
         match plain:
             case ["scale", "statefulset", _]:
                 return self._scale(self._first, int(options["--replicas"]))
+            case ["get", "statefulset", _] if options.get("-o") == "jsonpath={.spec.replicas}":
+                return str(self._replicas)
             case ["patch", "statefulset", _]:
                 return self._patch(json.loads(options["-p"])["spec"])
             case ["set", "env", "statefulset", _, *assignments]:

@@ -14,6 +14,7 @@ class Talos(Platform):
     user = 60
     tls_files = tls_files(SECRETS + "/ca.crt", SECRETS + "/server", SECRETS + "/peer")
     http_port = 2383
+    can_stop = has_shell = False
     grows = True
 
     def __init__(self, machine):
@@ -33,9 +34,6 @@ class Talos(Platform):
 
     def start_command(self):
         return f"talosctl -n {self.machine.address} reboot"
-
-    def stop_command(self):
-        return f"talosctl -n {self.machine.address} shutdown"
 
     def _prepare(self, settings):
         if any(self.machine.data.iterdir()):

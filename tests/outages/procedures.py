@@ -1,0 +1,80 @@
+"""The steps with which a platform replaces a member, as the operator carries them out."""
+
+import re
+
+from etcdlab.platforms.membership import Cluster
+
+SET_SERVER = re.compile(
+    r"in (\S+), set `token` to the token printed above and `server` to (\S+)")
+SAVE_TOKEN = re.compile(r"save the printed token in a file named (\w+)")
+PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
+IF_STILL_LISTED = re.compile(r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
+IF_LOST = re.compile(r"if the machine is lost: (.*)")
+NO_ETCDCTL = "etcdctl is not on this host: install it"
+DOES_NOT_APPLY = re.compile(
+    r"without the Machine API|if etcd has its own volume|start etcd: nothing to do"
+    r"|stop etcd: .*or let etcd-rescue apply kill etcd")
+
+
+class Procedures:
+    def __init__(self, consoles, paste):
+        """`paste(machine, command)` types a command."""
+        self._consoles, self._rack, self._paste = consoles, consoles.rack, paste
+        self.subject = None  # the machine whose member is being replaced
+        self._were_lost = set(consoles.gone())
+
+    def healthy_member(self):
+        """Returns the other machine on which Kubernetes responds and lists the most nodes."""
+        others = [each for each in self._rack.switched_on() if each is not self.subject]
+        serving = filter(Cluster.has_quorum, map(Cluster, others))
+        best = max(serving, key=lambda each: len(each.client.member_list()), default=None)
+        return best and best.machine
+
+    def fill_in(self, text):
+        """Replaces the placeholders whose meaning the step's context gives."""
+        if "HEALTHY-MEMBER" in text and (healthy := self.healthy_member()):
+            text = text.replace("HEALTHY-MEMBER", healthy.address)
+        if self.subject:
+            text = re.sub(r"\b(MACHINE|NODE)\b", self.subject.name, text)
+            text = re.sub(r"\bADDRESS\b", self.subject.address, text)
+        return PREVIOUS_FLAGS.sub("", text)
+
+    def do(self, machine, text):
+        """Returns whether the sentence was understood."""
+        consoles = self._consoles
+        if found := SET_SERVER.match(text):
+            self._set_server(machine, found[1], found[2])
+        elif found := SAVE_TOKEN.match(text):
+            consoles.by_hand(machine, "the token is saved")
+            machine.write("/root/" + found[1], consoles.last_output)
+            consoles.repair_network()
+        elif found := IF_STILL_LISTED.match(text):
+            self._remove_if_listed(machine, found[1], found[2])
+        elif found := IF_LOST.match(text):
+            if self.subject in self._were_lost:
+                self._paste(machine, found[1])
+        elif text.startswith(NO_ETCDCTL):
+            consoles.by_hand(machine, "etcdctl is installed")
+            machine.supervisor.install_etcdctl()
+        elif text.startswith("boot the machine"):
+            consoles.wait(machine)
+        elif text.startswith("scale up by one pod"):
+            _, replicas = consoles.type(
+                machine, "kubectl get statefulset etcd -o jsonpath={.spec.replicas}")
+            self._paste(machine, f"kubectl scale statefulset etcd --replicas={int(replicas) + 1}")
+        else:
+            return bool(DOES_NOT_APPLY.match(text))
+        return True
+
+    def _set_server(self, machine, file, server):
+        self._consoles.by_hand(machine, f"{file} gets the token, and the server {server}")
+        kept = [line for line in machine.path(file).read_text().splitlines()
+                if not line.startswith(("server:", "token:"))]
+        lines = ["server: " + server, "token: " + self._consoles.last_output.strip(), *kept]
+        machine.write(file, "\n".join(lines) + "\n")
+
+    def _remove_if_listed(self, machine, talosctl, removal):
+        _, members = self._consoles.type(machine, talosctl + " members")
+        for row in map(str.split, members.splitlines()):
+            if self.subject.peer_url in row:
+                self._paste(machine, f"{talosctl} {removal.replace('MEMBER-ID', row[1])}")
