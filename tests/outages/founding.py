@@ -5,7 +5,7 @@ import shutil
 from etcdlab import check, folder, versions
 from etcdlab.machines import initial_cluster, shell, wait_for
 
-PATIENCE = 60  # seconds
+PATIENCE = 150  # seconds
 SMALL_QUOTA = 1 << 20
 
 

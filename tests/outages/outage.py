@@ -47,7 +47,11 @@ def _print_last_log_lines(rack):
 
 def _play_on(rack, plan, chance):
     clients = Clients(rack, chance, plan.has_deletions)
-    founding.found_cluster(plan, rack, clients, chance)
+    try:
+        founding.found_cluster(plan, rack, clients, chance)
+    except LabError:
+        _print_last_log_lines(rack)
+        raise
     struck = _inject_events(plan, rack, clients, chance)
     backup = founding.backup_file(rack) if plan.has_backup else None
     arrival = judge.record_arrival(rack, clients, backup)

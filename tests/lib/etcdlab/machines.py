@@ -45,7 +45,9 @@ mount --rbind . .; cd "$1"
 mount --rbind usr/local mnt; mount --bind -o ro /usr usr; mount --move mnt usr/local
 mount --rbind /dev dev; mount -t proc proc proc; mount -t sysfs sysfs sys
 [ ! -d cgroup ] || mount --move cgroup sys/fs/cgroup
-[ ! -e usr/bin/systemctl ] || mount --bind usr/local/bin/systemctl usr/bin/systemctl
+if [ -e usr/bin/systemctl ] && [ -e usr/local/bin/systemctl ]; then
+  mount --bind usr/local/bin/systemctl usr/bin/systemctl
+fi
 pivot_root . mnt; cd /; umount --lazy mnt
 echo booted; exec sleep infinity"""
 
