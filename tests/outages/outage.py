@@ -19,7 +19,7 @@ from person import Operator
 
 SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
-LONGEST_STALL = 2  # seconds; etcd-rescue waits that long for a member
+MOST_SLOWDOWN = 20  # At about 40, healthy members no longer respond within etcd-rescue's 2 s.
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
@@ -70,9 +70,14 @@ def _play_on(rack, plan, chance):
         _print_last_log_lines(rack)
     served = judge.read_served(rack, expects_leader=converged)
     return {"faults": struck, "converged": converged, "second_cluster": watch.second_cluster,
-            "most_clusters": watch.most_clusters, "longest_stall": round(rack.longest_stall, 1),
-            **dataclasses.asdict(record),
+            "most_clusters": watch.most_clusters, **dataclasses.asdict(record),
             **judge.judge_loss(arrival, clients, record, served)}
+
+
+def _scheduled():
+    """Returns for how long this thread has run, and has waited for a processor."""
+    with open("/proc/thread-self/schedstat", encoding="ascii") as file:
+        return [int(word) for word in file.read().split()[:2]]
 
 
 def play(text, seed, program, directory):
@@ -81,19 +86,22 @@ def play(text, seed, program, directory):
     version = versions.newest(plan.series)
     supervisor = SUPERVISORS[plan.kind]
     print(f"== seed {seed}, etcd {version}: {text}")
+    before = _scheduled()
     try:
         with Rack(directory, program, version, plan.size, supervisor) as rack:
             result = _play_on(rack, plan, random.Random(seed))
     except LabError as error:
         result = {"broken": str(error)}
-    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start), **result}
+    ran, waited = (now - then for now, then in zip(_scheduled(), before))
+    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start),
+            "slowdown": round(1 + waited / max(ran, 1)), **result}
 
 
 def play_until_built(text, seed, program, directory):
     """Repeats a round that says nothing about etcd-rescue.
 
-    That is one in which the lab failed, or a bad one in which the whole machine stalled. A stall
-    makes healthy members look hung. The last attempt always counts.
+    That is one in which the lab failed, or a bad one on an overloaded machine, where healthy
+    members look hung. The last attempt always counts.
     """
     discarded = []
     for _ in range(ATTEMPTS):
@@ -101,8 +109,8 @@ def play_until_built(text, seed, program, directory):
         verdict = results.verdict(result)
         if "broken" in result:
             print("== the lab failed: " + result["broken"])
-        elif verdict != results.GOOD and result["longest_stall"] > LONGEST_STALL:
-            print(f"== the machine stalled for {result['longest_stall']} s: {verdict}")
+        elif verdict != results.GOOD and result["slowdown"] > MOST_SLOWDOWN:
+            print(f"== the machine was {result['slowdown']} times slower than idle: {verdict}")
             discarded.append(verdict)
         else:
             break

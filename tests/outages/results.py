@@ -71,7 +71,7 @@ def table(results):
     lines += _table_by("kind", lambda result: result["plan"].split()[0], judged)
     lines += [f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
               "no fault took effect, or no data was left.",
-              "Repeated after a stall of the test's machine: "
+              "Repeated because the test's machine was overloaded: "
               f"{sum(bool(each.get('discarded')) for each in results)} rounds."]
     for result in sorted(results, key=lambda result: result["seed"]):
         if verdict(result) != GOOD:

@@ -266,7 +266,7 @@ class Machine:
 
     def spawn(self, line, output=None):
         return subprocess.Popen(self._enter("bash", "-c", line), env=ENVIRONMENT,
-                                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                                stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
 
     def run(self, line):
         """Returns the exit status and the output of a line in a root shell; 124 is a timeout."""
@@ -347,7 +347,6 @@ class Rack:
         network.leave()
         self.directory, self.program, self.version = pathlib.Path(directory), program, version
         self.flags = {}  # of every member's etcd
-        self.longest_stall = 0.0  # seconds for which the test itself got no processor
         self._size = size
         shell('mount --make-rprivate /; mkdir -p "$1"\n'
               'mount -t tmpfs --make-shared -o mode=755 rack "$1"\n'
@@ -362,7 +361,7 @@ class Rack:
         self.machines = [Machine(self, number, make_supervisor) for number in range(1, size + 1)]
         self._askers = concurrent.futures.ThreadPoolExecutor(size)
         self._closing = threading.Event()
-        self._threads, self._errors, self._measured_at = [], [], 0.0
+        self._threads, self._errors = [], []
 
     def __enter__(self):
         try:
@@ -371,8 +370,6 @@ class Rack:
         except BaseException:
             self.__exit__()
             raise
-        self._measured_at = time.monotonic()
-        self.repeat(self._measure_stall)
         for machine in self.machines:
             self.repeat(machine.supervise)
         return self
@@ -429,11 +426,6 @@ class Rack:
             while not self._closing.wait(TICK_SECONDS):
                 function()
         self._threads.append(self.in_background(loop))
-
-    def _measure_stall(self):
-        now = time.monotonic()
-        self.longest_stall = max(self.longest_stall, now - self._measured_at)
-        self._measured_at = now
 
     def supervise(self):
         for machine in self.machines:

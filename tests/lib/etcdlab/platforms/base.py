@@ -54,7 +54,7 @@ class Platform(Supervisor):
         self._is_learner = False
         self._joining_since, self._next_look = None, 0.0
         self._stand_ins = self._copier = None
-        self._sidecars = {}
+        self._sidecars, self._next_sidecar = {}, {}
 
     def settings(self):
         pairs = (flag.removeprefix("--").partition("=") for flag in self.flags)
@@ -201,7 +201,9 @@ class Platform(Supervisor):
                     if (pid := innermost_process(process)) != process.pid:
                         os.kill(pid, signal.SIGKILL)
         for name in wanted.keys() - self._sidecars.keys():
-            self._sidecars[name] = self.machine.spawn(wanted[name](), subprocess.DEVNULL)
+            if time.monotonic() > self._next_sidecar.get(name, 0):
+                self._next_sidecar[name] = time.monotonic() + BACK_OFF_SECONDS
+                self._sidecars[name] = self.machine.spawn(wanted[name](), subprocess.DEVNULL)
 
     # Joining
 
