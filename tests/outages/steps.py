@@ -110,22 +110,24 @@ class Steps:
 
     def carry_out(self, machine, items, is_plan=False):
         """`is_plan` says that the items are the whole way to a healthy cluster."""
-        subject = machine
         for index, (item, following) in enumerate(zip(items, [*items[1:], ""])):
+            if index == 0 or item != without_number(item):
+                subject = machine  # whose member is being replaced
             if BRING_BACK.fullmatch(without_number(item)) and not verb_of(bare(following)):
                 procedure = list(itertools.takewhile(
                     lambda each: each == without_number(each), items[index + 1:]))
                 self._bring_back(machine, item, procedure)
                 self.carry_out(machine, items[index + 1 + len(procedure):], is_plan)
                 return
+            if bare(item).startswith("replace this member through"):
+                subject = next(iter(self.named(item)), machine)
+                continue
             if item.endswith(":") and is_placed(following):
                 self._read_heading(machine, item)
-                # In a plan, the place of this heading says whose member is replaced.
-                subject = next(iter(self.named(item)), subject) if is_placed(item) else subject
                 continue
             self._procedures.subject = subject
             place, text = self._place(machine, without_number(item), is_plan)
-            if not place:
+            if not place or not subject.is_on:
                 continue
             if not is_plan or verb_of(text) != "apply":
                 self.do(place, text)

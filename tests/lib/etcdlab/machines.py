@@ -61,7 +61,7 @@ MAKE_CERTIFICATES = """export OPENSSL_CONF=/dev/null
 new="-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 openssl req -x509 $new -days 365 -subj /CN=ca -addext basicConstraints=critical,CA:true \\
   -keyout ca.key -out ca.crt
-openssl req $new -subj /CN=node -keyout node.key -out node.csr
+openssl req $new -subj /O=node -keyout node.key -out node.csr
 echo "subjectAltName=$1" > names
 sign="openssl x509 -req -in node.csr -CA ca.crt -CAkey ca.key -extfile names"
 $sign -days 365 -out node.crt
