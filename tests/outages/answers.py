@@ -3,6 +3,7 @@
 import re
 
 WIDTH = 80  # at which the program wraps sentences
+INDENT = 10  # the width of the labels' column
 PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc|talosctl"
             r"|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
@@ -39,6 +40,9 @@ def _continues(item, previous_line, text):
     if previous_line.endswith(":") or COMMAND.match(bare(item)):
         return False
     if NUMBER.match(text) or PLACE.match(text):
+        return False
+    # Only a single long word makes a wrapped line longer than the width.
+    if len(previous_line) > WIDTH and len(previous_line[INDENT:].split()) > 1:
         return False
     return len(previous_line) + 1 + len(text.split()[0]) > WIDTH
 

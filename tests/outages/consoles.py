@@ -68,14 +68,14 @@ class Consoles:
     def gone(self):
         return [machine for machine in self.rack.machines if not machine.is_on]
 
-    def bring_back(self, candidates):
+    def bring_back(self, candidates, starts_etcd=True):
         """Once etcd serves, lost machines return one at a time, with an empty disk."""
         gone = [machine for machine in self.gone() if machine in candidates]
         if not gone or not self.serves or self.newcomer:
             return
         self.newcomer = gone[0]
         print(f"\n== {self.newcomer.name} returns as an empty machine")
-        self.newcomer.supervisor.set_wanted(True)
+        self.newcomer.supervisor.set_wanted(starts_etcd)
         self.newcomer.power_on()
         # No advice caused what the machine does by itself, but the advice has to cure it.
         self.let_settle()

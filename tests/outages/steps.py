@@ -139,8 +139,9 @@ class Steps:
         steps = [item for item in items if not item.startswith(THE_SAME)]
         repeated = self.named(" ".join(item for item in items if item.startswith(THE_SAME)))
         candidates = [each for each in self.named(heading) if each not in repeated]
+        has_start = any(re.match(r"there: .*\bstart\b", step) for step in steps)
         for subject in candidates + repeated:
-            self._consoles.bring_back([subject])
+            self._consoles.bring_back([subject], starts_etcd=not has_start)
             if not subject.is_on:
                 continue
             for step in steps:
