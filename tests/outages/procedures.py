@@ -13,6 +13,7 @@ IF_LOST = re.compile(r"if the machine is lost: (.*)")
 NO_ETCDCTL = "etcdctl is not on this host: install it"
 DOES_NOT_APPLY = re.compile(
     r"without the Machine API|if etcd has its own volume|start etcd: nothing to do"
+    r"|if it reports that the peer is not found"
     r"|stop etcd: .*or let etcd-rescue apply kill etcd")
 
 

@@ -66,6 +66,7 @@ class Steps:
         self._backup = backup
         self._saved = {}  # the machine that has each file to be compared; None if it is gone
         self._depth = 0
+        self._foresees_missing_peer = False  # by a remark in the current steps
         self._procedures = Procedures(consoles, self.paste)
         self.sent_to = None  # the machine on which the operator was told to run diagnose
 
@@ -110,6 +111,8 @@ class Steps:
 
     def carry_out(self, machine, items, is_plan=False):
         """`is_plan` says that the items are the whole way to a healthy cluster."""
+        if items:
+            self._foresees_missing_peer = any("the peer is not found" in item for item in items)
         for index, (item, following) in enumerate(zip(items, [*items[1:], ""])):
             if index == 0 or item != without_number(item):
                 subject = machine  # whose member is being replaced
@@ -271,7 +274,8 @@ class Steps:
         self._record_effect(machine, command, status, output)
         has_way_on = any(map(verb_of, items)) or (
             verb == "compare" and (answer["next"] or answer["override"]))
-        if status != 0 and not has_way_on:
+        is_foreseen = "peer not found" in output and self._foresees_missing_peer
+        if status != 0 and not has_way_on and not is_foreseen:
             self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
         if not _only_reads(command) and not (verb and status in REFUSED):
             self._consoles.let_settle(f"{machine.name}# {command}")

@@ -11,7 +11,7 @@ from . import cluster_dns, logs
 from .base import Platform, Waiting, as_variables
 from .containers import LAB, Container, identifier, make_network, pod_group
 from .membership import Cluster, hex_id
-from .stand_ins import Failure
+from .stand_ins import Failure, NotSimulated, split_options
 from .stateful_set import DOMAIN, StatefulSet
 
 VOLUME = "/bitnami/etcd"
@@ -47,6 +47,7 @@ class Chart(Platform):
         self.pod, self.has_claim, self._is_claim_deleted = None, True, False
         self._volume_name = f"pvc-{uuid.uuid4()}"
         self._must_store_id = False
+        self._runs_kubelet = True
         self._set = None
 
     def disk(self):
@@ -69,7 +70,7 @@ class Chart(Platform):
 
     def _commands(self):
         self._set = self.rack.shared(StatefulSet)
-        return {"kubectl": self._set.kubectl, "systemctl": self._systemctl}
+        return {"kubectl": self._set.kubectl, "systemctl": self._systemctl, "crictl": self._crictl}
 
     def _install_files(self):
         machine = self.machine
@@ -105,14 +106,24 @@ class Chart(Platform):
     # The pod
 
     def is_wanted(self):
+        return self._has_pod() and self._is_wanted
+
+    def _has_pod(self):
         pod = self.pod
         return bool(pod) and not pod.is_deleted
 
-    def set_wanted(self, is_wanted):
-        """Only the StatefulSet decides that."""
+    def boot(self):
+        self._is_wanted = self._runs_kubelet = True
+        super().boot()
 
     def start_command(self):
+        if not self._runs_kubelet:
+            return "systemctl restart kubelet"
         return "kubectl delete pod " + self.member_name
+
+    def _start(self, now):
+        if self._runs_kubelet:
+            super()._start(now)
 
     def is_ready(self):
         return Cluster(self.machine).has_quorum()
@@ -182,7 +193,7 @@ class Chart(Platform):
                                   {"/pause": LAB + "/pause", "/etc/resolv.conf": pod.resolv_conf()},
                                   network=NETWORK, user=65535)
             return container.command(self.machine, ["/pause", "infinity"])
-        return {pod.uid: sandbox} if self.is_wanted() else {}
+        return {pod.uid: sandbox} if self._has_pod() else {}
 
     def _container(self, settings):
         pod = self.pod
@@ -210,7 +221,34 @@ class Chart(Platform):
         return logs.cri(line)
 
     def _say(self, level, message):
-        self._append(logs.cri(f"Error: {message}" if level == "fatal" else f"etcd INFO  ==> {message}"))
+        self._append(logs.cri(("Error: " if level == "fatal" else "etcd INFO  ==> ") + message))
+
+    # Stand-ins
+
+    def _systemctl(self, words):
+        match words:
+            case ["stop", "kubelet"]:
+                self._runs_kubelet = False
+            case ["start" | "restart", "kubelet"]:
+                self._runs_kubelet = True
+                self.start()
+            case _:
+                return super()._systemctl(words)
+        return None
+
+    def _crictl(self, words):
+        plain, options = split_options(words, ["--label"])
+        match plain:
+            case ["ps"] if options.keys() == {"-q", "--label"}:
+                is_meant = self.pod and options["--label"] == "io.kubernetes.pod.uid=" + self.pod.uid
+                return "etcd" if is_meant and self.etcd else ""
+            case ["stop"]:
+                raise Failure("ID cannot be empty")
+            case ["stop", "etcd"]:
+                self.stop()
+                self.set_wanted(self._runs_kubelet)
+                return "etcd"
+        raise NotSimulated
 
     # The start script
 
@@ -222,9 +260,8 @@ class Chart(Platform):
         return active[0] if len(active) >= (size + 1) // 2 else None
 
     def _prepare(self, settings):
-        variables = self.pod.variables
-        settings = {name: variables.get(next(iter(as_variables({name: ""}))), value) for name, value
-                    in (settings | {"initial-cluster-state": self.cluster_state}).items()}
+        settings["initial-cluster-state"] = self.pod.variables.get("ETCD_INITIAL_CLUSTER_STATE",
+                                                                   self.cluster_state)
         if len(self.rack.machines) == 1:
             return settings | {"initial-cluster-state": "new"}
         data = self.machine.data
