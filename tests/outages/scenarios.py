@@ -80,4 +80,18 @@ SCENARIOS = {
         "existing 3.6 3 full backup wiped:m1+stopped:m2+gone:m3 visit:m1"),
     # The database is rebuilt from the WAL, and deleted keys must stay deleted.
     "deleted-keys-stay-deleted": Scenario("existing 3.5 1 full deletions db-missing:m1"),
+    # The members advertise the addresses of their hosts, which their containers do not have.
+    "docker-corrupt": Scenario("docker 3.5 3 full page:m2 visit:m2"),
+    # On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.
+    "chart-corrupt": Scenario("chart 3.5 3 full page:m2 visit:m2"),
+    # The list of members was in the directory that has been emptied.
+    "k3s-emptied": Scenario("k3s 3.6 3 full emptied:m2 visit:m2"),
+    # The first server must join the others, although its configuration names no server.
+    "rke2-first-server-corrupt": Scenario("rke2 3.5 3 full page:m1 visit:m1"),
+    # The members serve clients only on their loopback addresses.
+    "k0s-corrupt": Scenario("k0s 3.6 3 full page:m2 visit:m2"),
+    # Every step has to work without a shell and without etcdctl.
+    "talos-corrupt": Scenario("talos 3.6 3 full page:m2 visit:m2"),
+    # A proxy named etcd keeps running beside the member that has no data.
+    "openshift-emptied": Scenario("openshift 3.5 3 full emptied:m2 visit:m2"),
 }
