@@ -8,15 +8,18 @@ import time
 import founding
 import judge
 import plans
+import results
 from clients import Clients
 from consoles import Consoles
-from etcdlab import LabError, versions
+from etcdlab import LabError, platforms, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Kubelet, Systemd
 from faults import Faults
 from person import Operator
 
+SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
+MOST_SLOWDOWN = 20  # At about 40, healthy members no longer respond within etcd-rescue's 2 s.
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
@@ -44,7 +47,11 @@ def _print_last_log_lines(rack):
 
 def _play_on(rack, plan, chance):
     clients = Clients(rack, chance, plan.has_deletions)
-    founding.found_cluster(plan, rack, clients, chance)
+    try:
+        founding.found_cluster(plan, rack, clients, chance)
+    except LabError:
+        _print_last_log_lines(rack)
+        raise
     struck = _inject_events(plan, rack, clients, chance)
     backup = founding.backup_file(rack) if plan.has_backup else None
     arrival = judge.record_arrival(rack, clients, backup)
@@ -67,25 +74,44 @@ def _play_on(rack, plan, chance):
             **judge.judge_loss(arrival, clients, record, served)}
 
 
+def _scheduled():
+    """Returns for how long this thread has run, and has waited for a processor."""
+    with open("/proc/thread-self/schedstat", encoding="ascii") as file:
+        return [int(word) for word in file.read().split()[:2]]
+
+
 def play(text, seed, program, directory):
     """Prints the transcript of a round, and returns its result. `directory` is a mount point."""
     plan, start = plans.parse(text), time.monotonic()
     version = versions.newest(plan.series)
-    supervisor = Kubelet if plan.kind == "kubeadm" else Systemd
+    supervisor = SUPERVISORS[plan.kind]
     print(f"== seed {seed}, etcd {version}: {text}")
+    before = _scheduled()
     try:
         with Rack(directory, program, version, plan.size, supervisor) as rack:
             result = _play_on(rack, plan, random.Random(seed))
     except LabError as error:
         result = {"broken": str(error)}
-    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start), **result}
+    ran, waited = (now - then for now, then in zip(_scheduled(), before))
+    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start),
+            "slowdown": round(1 + waited / max(ran, 1)), **result}
 
 
 def play_until_built(text, seed, program, directory):
-    """Repeats a round in which the lab failed, which says nothing about etcd-rescue."""
+    """Repeats a round that says nothing about etcd-rescue.
+
+    That is one in which the lab failed, or a bad one on an overloaded machine, where healthy
+    members look hung. The last attempt always counts.
+    """
+    discarded = []
     for _ in range(ATTEMPTS):
-        result = play(text, seed, program, directory)
-        if "broken" not in result:
+        result = {**play(text, seed, program, directory), "discarded": list(discarded)}
+        verdict = results.verdict(result)
+        if "broken" in result:
+            print("== the lab failed: " + result["broken"])
+        elif verdict != results.GOOD and result["slowdown"] > MOST_SLOWDOWN:
+            print(f"== the machine was {result['slowdown']} times slower than idle: {verdict}")
+            discarded.append(verdict)
+        else:
             break
-        print("== the lab failed: " + result["broken"])
     return result
