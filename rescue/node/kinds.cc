@@ -414,7 +414,7 @@ std::vector<NodeKind> MakeKinds() {
                                  "kubectl set env statefulset/etcd "
                                  "ETCD_INITIAL_CLUSTER_STATE=existing"),
                        Command("kubectl delete pvc data-NAME"),
-                       Sentence("scale up by one pod (if NAME exists, delete it instead), and wait "
+                       Sentence("scale up by one pod (or delete pod NAME if it exists), and wait "
                                 "until it has joined")},
             .undone_by =
                 "if disaster recovery is enabled, the chart's start script deletes the data "

@@ -31,7 +31,7 @@ TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
   }
   CHECK(rejoining == std::set<std::string_view>{
                          "bare", "bitnami", "container", "debian", "etcd-member", "etcdadm",
-                         "kubeadm", "kubespray", "kubespray-events", "minikube", "openrc", "plain",
+                         "kubeadm", "kubespray", "kubespray-events", "microk8s", "minikube", "openrc", "plain",
                          "rpm", "service", "statefulset", "statefulset-volume"});
 }
 

@@ -80,6 +80,10 @@ SCENARIOS = {
         "existing 3.6 3 full backup wiped:m1+stopped:m2+gone:m3 visit:m1"),
     # The database is rebuilt from the WAL, and deleted keys must stay deleted.
     "deleted-keys-stay-deleted": Scenario("existing 3.5 1 full deletions db-missing:m1"),
+    # Expired certificates must be renewed before the damaged members are compared.
+    "expired-and-damaged": Scenario(
+        "kubeadm 3.5 3 short deletions expired:m1+expired:m2+expired:m3 "
+        "wal-tail:m1+db-truncated:m2+wal-torn:m3 stopped:m1"),
     # The members advertise the addresses of their hosts, which their containers do not have.
     "docker-corrupt": Scenario("docker 3.5 3 full page:m2 visit:m2"),
     # On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.
