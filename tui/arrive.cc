@@ -183,6 +183,11 @@ Effects Arrive(Model& model, Finished finished) {
   model.pin_tries = finished.pin_tries;
   switch (model.work.kind) {
     case TaskKind::kFind:
+      if (!finished.status && finished.status.error().code == "machine-not-ready") {
+        Effects again = Scan(model);
+        model.work.what = "The machine has not finished booting yet. The log has its messages.";
+        return again;
+      }
       ArriveAtDisks(model, std::move(finished));
       return {};
     case TaskKind::kExamine:

@@ -95,7 +95,7 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
         ErrorKind::kOther, "machine-not-ready",
         fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",
                     task.after),
-        "check the boot messages in the log, then scan again");
+        "check the boot messages in the log");
   }
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
   finished_.devices = ListBlockDevices();

@@ -100,6 +100,16 @@ TEST_CASE("ADiskThatIsAttachedLaterAppearsByItself") {
   CHECK(std::holds_alternative<FindTask>(std::get<StartTask>(effects.front()).task));
 }
 
+TEST_CASE("TheScanOutlastsASlowBoot") {
+  Story story;
+  story.Begin();
+  story.FailNext({ErrorKind::kOther, "machine-not-ready", "cannot scan for disks"});
+  story.Work();
+  CHECK(Says(story.model, "not finished booting"));
+  story.Work();
+  CHECK(FocusedChoice(story.model) == "Continue");
+}
+
 TEST_CASE("ChoosingTheOlderDiskStatesTheLossAndNeedsAnotherWord") {
   Story story({"older", "newer"});
   ToSituation(story);

@@ -291,7 +291,10 @@ class Wizard {
     if (model_.devices && model_.now / 1000 != before / 1000) LookForDevices();
     Handle(Tick(model_));
     if (waited && NextTick(model_) == 0) Changed(true);
-    if (model_.work.running && model_.now / 1000 != before / 1000) Changed(false);
+    // The end of the boot has a lower priority than we have, and a scan waits for it. On a slow
+    // machine, drawing a clock would keep it from ever finishing.
+    const bool is_scanning = model_.work.running && model_.work.kind == TaskKind::kFind;
+    if (model_.work.running && !is_scanning && model_.now / 1000 != before / 1000) Changed(false);
     for (std::size_t i = 0; i < slots_.size(); ++i) {
       Slot& slot = slots_[i];
       HearKeys(i);
@@ -302,7 +305,8 @@ class Wizard {
       } else if (slot.console->CheckSize()) {
         slot.console->FitFace();
         Redraw(slot);
-      } else if (!owner_ && !slot.changed && model_.now >= slot.shown_at + kRepeatMilliseconds) {
+      } else if (!owner_ && !is_scanning && !slot.changed &&
+                 model_.now >= slot.shown_at + kRepeatMilliseconds) {
         GreetNewcomer(slot, /*asks_size=*/true);
       }
     }

@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 
 from etcdlab import LabError, check  # noqa: E402
 
-PATIENCE = 70          # seconds to what must come, on a busy machine, also inside a guest
+PATIENCE = 300          # seconds to what must come, on a busy machine, also inside a guest
 LONGEST_SOCKET_FOLDER = 80   # a socket's whole name has room for 107 bytes
 # tmux has nothing to wait on: its picture is looked at, less and less often. Each look takes processes, which under
 # User-Mode Linux cost more than what is waited for.
