@@ -149,6 +149,7 @@ std::vector<Line> BootLines(const session::Outcome& outcome) {
   const report::BootSafety& boot = outcome.disk->boot;
   if (boot.answer == Answer::kYes) return {Text("safe to boot: yes", Style::kGood)};
   std::vector<Line> lines;
+  lines.reserve(boot.because.size());
   for (const std::string& reason : boot.because) {
     lines.push_back(
         Text(fmt::format("NOT SAFE TO BOOT from {}: {}", outcome.disk->found.path, reason),

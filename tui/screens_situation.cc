@@ -26,7 +26,7 @@ std::string DescribeState(const Model& model, std::size_t position) {
     return "cluster " + Hex16(one.summary.cluster_id).substr(0, 8);
   }
   if (!std::ranges::contains(assessment.cluster, position)) return "another cluster";
-  const std::string state = one.summary.removed          ? "removed"
+  const char* const state = one.summary.removed          ? "removed"
                             : one.summary.damage.empty() ? "intact"
                                                          : "corrupt";
   if (position == assessment.chosen || !model.chosen().has_data()) return state;
