@@ -4,10 +4,13 @@ import os
 import shutil
 import signal
 
-from lab import EtcdClient, Member, check, wait_until
+from etcdlab import check, folder
+from etcdlab.client import EtcdClient
+from etcdlab.waiting import wait_until
+from history_scenes import remove
+from lab import LabMember
 from node_scenes import fill_database, zero_leaf
 from scene import expect, follow, paste, scene, since
-from etcdlab import folder
 
 MAKE_CERTIFICATES = """cd %s; export OPENSSL_CONF=/dev/null
 new() { name=$1; shift; openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name -keyout $name.key "$@"; }
@@ -23,50 +26,46 @@ sign -CA other.crt -CAkey other.key -out foreign.crt
 
 @scene("member-rolled-back", "member-emptied", "member-removed", "cluster-id-mismatch", "database-corrupt")
 def one_of_three_is_broken(lab):
-    member, leader, _ = lab.cluster(3)
-    member.stop()
+    member, leader, _ = lab.start(3)
+
+    def check_rejoin_cures(code):
+        follow(lab, expect(lab, code, "rejoin", others_lead=True))
+        member.stop()
+
+    # This comes first: etcd says "already bootstrapped" only while the member has its first ID.
+    member.kill()
+    shutil.rmtree(member.data)
+    member.crash()
+    check_rejoin_cures("member-emptied")
+
     folder.copy_folder(member.data, lab.path("older"))
     member.restart()
     lab.write("second", 10)
     member.stop()
-    folder.copy_folder(member.data, lab.path("newest"))
-
-    def replace_data(source=None):
-        member.kill()
-        shutil.rmtree(member.data)
-        if source:
-            folder.copy_folder(lab.path(source), member.data)
-
-    replace_data("older")
+    shutil.rmtree(member.data)
+    os.rename(lab.path("older"), member.data)
     member.crash()
-    expect(lab, "member-rolled-back", "rejoin", others_lead=True)
+    check_rejoin_cures("member-rolled-back")
 
-    replace_data("newest")
     zero_leaf(lab, member)
     member.crash()
-    expect(lab, "database-corrupt", "rejoin", others_lead=True)
+    check_rejoin_cures("database-corrupt")
 
-    replace_data()
-    member.crash()
-    expect(lab, "member-emptied", "rejoin", others_lead=True)
-
-    replace_data()
+    shutil.rmtree(member.data)
     member.flags["initial-cluster"] = "m1=" + member.peer_url
     member.restart()
     member.flags.clear()
     member.restart()
-    expect(lab, "cluster-id-mismatch", "rejoin", others_lead=True)
+    check_rejoin_cures("cluster-id-mismatch")
 
-    replace_data("newest")
-    old_id = next(int(listed["id"], 16) for listed in leader.client.members()[1] if listed["name"] == "m1")
-    wait_until("the removal", lambda: leader.client.call("/v3/cluster/member/remove", {"ID": str(old_id)}))
+    remove(leader, "m1")
     member.crash()
-    follow(lab, expect(lab, "member-removed", "rejoin", others_lead=True))
+    check_rejoin_cures("member-removed")
 
 
 @scene("healthy", "member-down", "no-leader", "quorum-lost", only=since("3.5"))
 def members_fail_one_by_one(lab):
-    member, second, third = lab.cluster(3)
+    member, second, third = lab.start(3)
     expect(lab, "healthy", "none")
     refused = lab.rescue.run("plan", member.data)
     check(refused.status == 7 and refused.stdout.startswith("The cluster is healthy") and not refused.stderr, refused.describe())
@@ -82,7 +81,7 @@ def members_fail_one_by_one(lab):
     second.kill()
     expect(lab, "no-leader")
 
-    third.server.process.send_signal(signal.SIGSTOP)
+    third.etcd.process.send_signal(signal.SIGSTOP)
     expect(lab, "quorum-lost", names="no response within")
     third.kill()
     del lab.members[1:]
@@ -93,23 +92,22 @@ def members_fail_one_by_one(lab):
 def added_member_never_starts(lab):
     """The database is full as well, and one command cures both."""
     lab.flags["quota-backend-bytes"] = 2 << 20
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     fill_database(member)
-    wait_until("the addition", lambda: member.client.member_add(Member(lab, 2).peer_url))
+    wait_until("the addition", lambda: member.client.member_add(LabMember(lab, 2).peer_url))
     follow(lab, expect(lab, "member-never-started", "apply", names="--compact"))
 
 
 @scene("quota-exceeded", "corrupt-alarm")
 def alarms(lab):
     lab.flags.update({"quota-backend-bytes": 2 << 20, "bcrypt-cost": 4})
-    member, leader, _ = lab.cluster(3)
+    member, leader, _ = lab.start(3)
     fill_database(member)
     lab.try_write()
     expect(lab, "quota-exceeded", others_lead=True, names="history")
 
     # With authentication, each printed command asks for the password.
-    lab.shell("etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable")
-    EtcdClient.user = ("root", "secret")
+    lab.enable_authentication("secret")
     wait_until("authentication", lambda: "--user root" in lab.rescue.run("diagnose", member.data).stdout)
     cause = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]["causes"][0]
     paste(lab, {"next": cause["next"].replace("--user root", "--user root:secret")})
@@ -118,8 +116,6 @@ def alarms(lab):
     check(not member.client.alarms(), "the alarm is back, so a member was not defragmented")
     lab.shell("etcdctl --user root:secret auth disable")
     EtcdClient.user = None
-    for each in lab.members:
-        each.client.token = None
     # A new member would reach the small quota again.
     lab.flags["quota-backend-bytes"] = 64 << 20
 
@@ -135,7 +131,7 @@ def certificates(lab):
     lab.peer_scheme = "https"
     lab.flags = {"peer-cert-file": lab.path("pki", "peer.crt"), "peer-key-file": lab.path("pki", "peer.key"),
                  "peer-trusted-ca-file": lab.path("pki", "ca.crt"), "peer-client-cert-auth": "true"}
-    member, other = lab.cluster(2)
+    member, other = lab.start(2)
     expect(lab, "healthy", "none")
 
     # etcd keeps its open connections, but would not start again.

@@ -3,10 +3,10 @@
 import os
 import shutil
 
-from lab import check, wait_until
+from etcdlab import check, folder
+from etcdlab.waiting import wait_until
 from node_scenes import overwrite
 from scene import expect, follow, scene, since
-from etcdlab import folder
 
 
 def remove(leader, name):
@@ -16,7 +16,7 @@ def remove(leader, name):
 
 @scene("members-diverged", "cloned-member", "cluster-split", only=since("3.5"))
 def histories_differ(lab):
-    member, _, third = lab.cluster(3)
+    member, _, third = lab.start(3)
     member.stop()
     overwrite(member.file("snap/db"), lab.written[b"/first/20"], lambda _, at: (at, b"x"))
     member.restart()
@@ -27,22 +27,22 @@ def histories_differ(lab):
     follow(lab, diagnosis["causes"][0])
 
     member.stop()
-    os.rename(member.data, lab.path("own"))
+    shutil.rmtree(member.data)
     third.stop()
     folder.copy_folder(third.data, member.data)
     third.restart()
-    expect(lab, "cloned-member", "rejoin", others_lead=True, names="must not be started")
+    cause = expect(lab, "cloned-member", "rejoin", others_lead=True, names="must not be started")
+    follow(lab, cause, may_start=lambda: not os.path.exists(member.file("snap")))
 
-    shutil.rmtree(member.data)
-    os.rename(lab.path("own"), member.data)
+    member.stop()
     forced = lab.rescue.run("apply", member.data, "--yes", "--accept", "members-answer", "--bump-revision", "0")
     check(forced.status == 0, forced.describe())
-    expect(lab, "cluster-split", "rejoin", others_lead=True)
+    follow(lab, expect(lab, "cluster-split", "rejoin", others_lead=True))
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))
 def learner_is_listed_as_voter(lab):
-    member, leader, _ = lab.cluster(3)
+    member, leader, _ = lab.start(3)
     member.kill()
     remove(leader, "m1")
     shutil.rmtree(member.data)

@@ -4,30 +4,12 @@ import os
 import re
 import shutil
 import subprocess
-import sys
-import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "lib"))
-
-from etcdlab import LabError, check, process, tier, versions  # noqa: E402
-from etcdlab.client import EtcdClient, EtcdError  # noqa: E402
-from etcdlab.rescue import Rescue  # noqa: E402
+from etcdlab import process, versions
+from etcdlab.cluster import Cluster, Member
+from etcdlab.rescue import Rescue
 
 UNIT = "/etc/systemd/system/etcd.service"
-PATIENCE = 60  # seconds
-
-
-def wait_until(what, condition):
-    """Returns the first true result. Errors of etcd and of connections count as false."""
-    deadline, last = time.monotonic() + PATIENCE, ""
-    while time.monotonic() < deadline:
-        try:
-            if result := condition():
-                return result
-        except (OSError, EtcdError) as error:
-            last = ": %s" % error
-        time.sleep(0.1)
-    raise LabError("timed out waiting for %s%s" % (what, last))
 
 
 def write_file(path, text):
@@ -36,35 +18,23 @@ def write_file(path, text):
         file.write(text)
 
 
-class Member:
-    def __init__(self, lab, number):
-        self.lab, self.name, self.host = lab, "m%d" % number, "127.0.0.%d" % number
-        self.data, self.log = lab.path(self.name, "etcd"), lab.path(self.name + ".log")
-        self.url = "http://%s:2379" % self.host
-        self.client = EtcdClient(self.url, timeout=5)
-        self.flags = {}  # that differ from the cluster's
-        self.user = ""   # of the unit
-        self.server = None
-        os.makedirs(lab.path(self.name), exist_ok=True)
+class LabMember(Member):
+    """Member N has the address 127.0.0.N, and etcd's usual ports."""
 
-    @property
-    def peer_url(self):
-        return "%s://%s:2380" % (self.lab.peer_scheme, self.host)
+    def __init__(self, lab, number):
+        self.host = "127.0.0.%d" % number
+        super().__init__(lab, number)
+        self.user = ""  # of the unit
+        os.makedirs(self.root, exist_ok=True)
+
+    def choose_urls(self):
+        return "%s://%s:2380" % (self.cluster.peer_scheme, self.host), "http://%s:2379" % self.host
 
     def file(self, name):
         return os.path.join(self.data, "member", name)
 
-    def command(self):
-        flags = {
-            "name": self.name, "data-dir": self.data, "listen-client-urls": self.url,
-            "advertise-client-urls": self.url, "listen-peer-urls": self.peer_url,
-            "initial-advertise-peer-urls": self.peer_url, "strict-reconfig-check": "false",
-            "initial-cluster": ",".join("%s=%s" % (m.name, m.peer_url) for m in self.lab.members),
-            **self.lab.flags, **self.flags}
-        return [versions.program(self.lab.version, "etcd"), *("--%s=%s" % flag for flag in flags.items())]
-
     def start(self):
-        command = self.command()
+        command = [self.cluster.binary, *self.arguments()]
         if self.name == "m1":
             write_file(UNIT, "[Service]\nUser=%s\nExecStart=%s\nRestart=always\nStandardOutput=append:%s\n"
                        % (self.user, " ".join(command), self.log))
@@ -73,14 +43,7 @@ class Member:
         else:
             # With a mount namespace of its own, it does not count as this node's etcd.
             command = ["unshare", "--mount", *command]
-        self.server = process.Etcd(command[0], command[1:], self.log)
-        self.server.start()
-
-    def runs(self):
-        return self.server is not None and self.server.process.poll() is None
-
-    def wait_ready(self):
-        self.server.wait_ready(PATIENCE, EtcdClient.reads)
+        self.launch(command)
 
     def restart(self):
         self.kill()
@@ -90,33 +53,39 @@ class Member:
     def crash(self):
         """Starts etcd, which must exit by itself."""
         self.start()
-        wait_until("%s to exit" % self.name, lambda: not self.runs())
-
-    def kill(self):
-        self.client.close()
-        if self.server:
-            self.server.kill()
+        self.cluster.wait("%s to exit" % self.name, lambda: not self.runs())
 
     def stop(self):
         """Kills etcd with everything committed to its database."""
-        wait_until("a commit", lambda: self.client.call("/v3/maintenance/hash", {}))
+        self.commit()
         self.kill()
 
-    def id(self):
-        return wait_until("a status", self.client.status)["header"]["member_id"]
 
+class Lab(Cluster):
+    member_class = LabMember
+    first_number = 1
+    patience = 60
 
-class Lab(tier.Bench):
-    def __init__(self, options, name, seed):
-        super().__init__(options, name, seed)
+    def __init__(self, bench, version):
+        super().__init__(bench.work, None)
+        self.version, self.peer_scheme = version, "http"
+        self.program, self.path, self.random = bench.program, bench.path, bench.random
         self.rescue = Rescue(self.program, self.path("etcd-rescue.log"))
-        self.version, self.flags, self.peer_scheme = "", {}, "http"
-        self.members, self.written = [], {}
         self.client_output = ""
         self.shown = set()  # the causes that were checked
         self._log_start = 0
+        self._become_node()
 
-    def become_node(self):
+    @property
+    def version(self):
+        """The version of etcd that is started next."""
+        return os.path.basename(os.path.dirname(self.binary))
+
+    @version.setter
+    def version(self, version):
+        self.binary = versions.program(version, "etcd")
+
+    def _become_node(self):
         """Gives this process an /etc, a /var/lib and a /var/log of its own."""
         os.unshare(os.CLONE_NEWNS)
         subprocess.run(["mount", "--make-rprivate", "/"], check=True)
@@ -127,45 +96,17 @@ class Lab(tier.Bench):
         for directory in ("/var/lib", "/var/log"):
             subprocess.run(["mount", "-t", "tmpfs", "node", directory], check=True)
 
-    def cluster(self, size):
+    def start(self, size):
         """Starts the members and writes some keys. Of several members, m2 is the leader."""
-        self.members = self.members or [Member(self, number) for number in range(1, size + 1)]
-        for member in self.members:
-            member.start()
-        for member in self.members:
-            member.wait_ready()
-        wait_until("the cluster version", self.members[0].client.knows_version)
+        super().start(size)
         if size > 1:
             self.make_leader(self.members[1])
         self.write("first", 40)
         return self.members
 
-    def make_leader(self, leader):
-        def transfer():
-            current = leader.client.status().get("leader")
-            for member in self.members:
-                if member is not leader and member.runs() and member.id() == current:
-                    member.client.call("/v3/maintenance/transfer-leadership", {"targetID": leader.id()})
-            return current == leader.id()
-        wait_until("the transfer of leadership", transfer)
-
-    def write(self, prefix, count):
-        client = next(member for member in self.members if member.runs()).client
-        for number in range(count):
-            key, value = b"/%s/%d" % (prefix.encode(), number), self.random.randbytes(200).hex().encode()
-            wait_until("a write", lambda key=key, value=value: client.put(key, value))
-            self.written[key] = value
-
-    def check_serves(self):
-        """Every member is a voter, accepts writes, and has every acknowledged key."""
-        for member in self.members:
-            member.wait_ready()
-            wait_until("a write", lambda member=member: member.client.put(b"probe", b"1"))
-            keys = wait_until("a read", member.client.range_all)[1]
-            lost = [key for key, value in self.written.items() if keys.get(key, {}).get("value") != value]
-            check(not lost, "%s lacks %d keys" % (member.name, len(lost)))
-        listed = self.members[0].client.members()[1]
-        check([m["learner"] for m in listed] == [False] * len(self.members), "the members are %s" % listed)
+    def make_record(self, prefix, number):
+        key, _ = super().make_record(prefix, number)
+        return key, self.random.randbytes(200).hex().encode()
 
     def shell(self, script, text=""):
         """Runs commands with this version's etcdctl, and remembers what they print."""
@@ -193,4 +134,4 @@ class Lab(tier.Bench):
             self._log_start = os.path.getsize(self.members[0].log)
 
     def wait_for_output(self, pattern):
-        return wait_until("the message " + pattern, lambda: re.search(pattern, self.printed()))[0]
+        return self.wait("the message " + pattern, lambda: re.search(pattern, self.printed()))[0]

@@ -10,9 +10,11 @@ import signal
 import sqlite3
 import subprocess
 
-from lab import UNIT, EtcdError, Member, check, versions, wait_until, write_file
+from etcdlab import check, folder, versions
+from etcdlab.client import EtcdError
+from etcdlab.waiting import wait_until
+from lab import UNIT, write_file
 from scene import expect, follow, paste, scene, since
-from etcdlab import folder
 
 PAGE_SIZE = 4096
 
@@ -46,15 +48,15 @@ def fill_database(member):
 
 @scene("healthy", "no-answer", "files-deleted", "stopped", "undetermined", "other-directory", "no-data")
 def running_and_stopped(lab):
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     expect(lab, "healthy", "none")
     refused = lab.rescue.run("plan", member.data)
     check("healthy" in refused.stdout and "error" not in refused.stderr, refused.describe())
 
-    member.server.process.send_signal(signal.SIGSTOP)
+    member.etcd.process.send_signal(signal.SIGSTOP)
     lab.try_write()
     expect(lab, "no-answer", names="no response within")
-    member.server.process.send_signal(signal.SIGCONT)
+    member.etcd.process.send_signal(signal.SIGCONT)
 
     member.stop()
     lab.try_write()
@@ -78,7 +80,7 @@ def running_and_stopped(lab):
 
 @scene("data-locked", "data-unreadable", "unknown", "address-changed", "unfinished-repair", only=since("3.5"))
 def obstacles(lab):
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     member.stop()
 
     with subprocess.Popen(["flock", "--no-fork", member.file("snap/db"), "sleep", "300"]) as holder:
@@ -118,7 +120,7 @@ def obstacles(lab):
 @scene("database-corrupt", "database-behind-snapshot", "wal-corrupt")
 def corruption(lab):
     lab.flags["snapshot-count"] = 25
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     member.stop()
     shutil.copy(member.file("snap/db"), lab.path("old.db"))
     member.restart()
@@ -145,10 +147,10 @@ def corruption(lab):
 
 @scene("disk-full", "quota-exceeded")
 def out_of_space(lab):
-    member = Member(lab, 1)
-    lab.members, lab.flags["quota-backend-bytes"] = [member], 2 << 20
+    member, = lab.create_members(1)
+    lab.flags["quota-backend-bytes"] = 2 << 20
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=140m", "small", lab.path("m1")], check=True)
-    lab.cluster(1)
+    lab.start(1)
     member.stop()
     filler = lab.path("m1", "other.log")
     for leftover in glob.glob(member.file("wal/*.tmp")):
@@ -172,7 +174,7 @@ def out_of_space(lab):
 
 @scene("wrong-version", only=since("3.5"))
 def older_etcd(lab):
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     member.stop()
     newer, lab.version = lab.version, versions.beside(lab.version, -1)[-1]
     member.crash()
@@ -181,15 +183,15 @@ def older_etcd(lab):
 
 @scene("no-volume", "sqlite", only=lambda version: version == versions.newest("3.5"))
 def data_is_elsewhere(lab):
-    member = Member(lab, 1)
-    lab.members, member.data = [member], "/var/lib/etcd-new"
-    lab.cluster(1)
+    member, = lab.create_members(1)
+    member.data = "/var/lib/etcd-new"
+    lab.start(1)
     member.stop()
     shutil.rmtree(member.data)  # as the removal of its container does
     os.remove(UNIT)
     manifest = "/etc/kubernetes/manifests/etcd.yaml"
     write_file(manifest, json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd"}, "spec": {
-        "containers": [{"name": "etcd", "image": "etcd:" + lab.version, "command": ["etcd", *member.command()[1:]],
+        "containers": [{"name": "etcd", "image": "etcd:" + lab.version, "command": ["etcd", *member.arguments()],
                         "volumeMounts": [{"name": "data", "mountPath": "/var/lib/etcd"}]}],
         "volumes": [{"name": "data", "hostPath": {"path": "/var/lib/etcd"}}]}}))
     expect(lab, "no-volume", names=manifest)

@@ -3,7 +3,8 @@
 import os
 import shutil
 
-from lab import Member, check, versions, write_file
+from etcdlab import check, versions
+from lab import write_file
 from node_scenes import zero_leaf
 from scene import scene
 
@@ -15,7 +16,7 @@ def diagnosis_of(lab, *arguments):
 
 @scene(only=lambda version: version == versions.newest("3.6"))
 def two_etcds_on_a_node(lab):
-    lab.cluster(1)
+    lab.start(1)
     events = "/var/lib/etcd-events"
     write_file("/etc/systemd/system/etcd-events.service",
                f"[Service]\nExecStart=/usr/bin/etcd --name=events --data-dir={events} "
@@ -33,10 +34,9 @@ def two_etcds_on_a_node(lab):
 @scene(only=lambda version: version in (versions.newest("3.4"), versions.newest("3.6")))
 def only_client_ports_are_reachable(lab):
     """The members' peer URLs are sockets, so this machine does not have the member's address."""
-    member, leader, _ = lab.members = [Member(lab, number) for number in (1, 2, 3)]
     os.chdir(lab.path())
     lab.peer_scheme = "unix"
-    lab.cluster(3)
+    member, leader, _ = lab.start(3)
     member.stop()
     shutil.rmtree("/etc/systemd")
     zero_leaf(lab, member)

@@ -7,10 +7,14 @@ import re
 import shlex
 import subprocess
 
-from lab import check, tier, versions
-from etcdlab import folder
+from etcdlab import check, folder, tier, versions
+from lab import Lab
 
 PAGE = os.path.join(tier.REPOSITORY, "rescue", "manual", "troubleshooting.md")
+REFUSED = 7  # an exit status
+# The error codes with which each cure says that it is the wrong one.
+REFUSALS = {"apply": ("members-answer", "in-use"),
+            "rejoin": ("no-cluster", "no-leader", "no-quorum", "only-member")}
 
 Scene = collections.namedtuple("Scene", "name play codes versions")
 
@@ -26,10 +30,9 @@ def since(series):
     return lambda version: int(version.split(".")[1]) >= int(series.split(".")[1])
 
 
-def run_scene(lab, scene, version):  # pylint: disable=redefined-outer-name
+def run_scene(bench, scene, version):  # pylint: disable=redefined-outer-name
     read_table()  # The node hides /var/lib, where the clone may be.
-    lab.become_node()
-    lab.version = version
+    lab = Lab(bench, version)
     scene.play(lab)
     check(lab.shown >= set(scene.codes), "declared, but not shown: %s" % sorted(set(scene.codes) - lab.shown))
     return ", ".join(sorted(lab.shown))
@@ -64,9 +67,28 @@ def _check_text(done, is_healthy):
     check(not re.search(r"[\x00-\x09\x0b-\x1f\x7f]", done.stdout), "control characters: %r" % done.stdout)
 
 
+def _check_refuses(lab, command, directory):
+    """The command is refused for safety, and changes no file, member list or process."""
+    def state():
+        local = lab.members[0]
+        is_at_rest = os.path.isdir(directory) and not local.runs()
+        return (is_at_rest and folder.fingerprint(directory), [each.runs() for each in lab.members],
+                [lab.wait("the member list", each.client.members)
+                 for each in lab.members[:2] if each.runs()])  # m3 may be frozen
+
+    before = state()
+    done = lab.rescue.run(command, directory, "--yes", "--json")
+    check(done.status == REFUSED, "the wrong cure is not refused: " + done.describe())
+    code = done.json()["error"]["code"]
+    print("%s refuses: %s" % (command, code))
+    check(code in REFUSALS[command], "refused for another reason: " + done.describe())
+    check(state() == before, "%s was refused, but has changed something" % command)
+
+
 def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=False, is_silent=False):
     """Checks that all commands name this cause, and returns it as --json has it.
 
+    `apply` must refuse while the others lead, and `rejoin` when there is no cluster to join.
     `names` must appear in the text. `is_silent` is for a state in which etcd has printed nothing.
     """
     messages = read_table()[code]
@@ -93,12 +115,16 @@ def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=Fa
         done = lab.rescue.run(command, directory)
         check("etcd-rescue apply" not in done.stdout + done.stderr, "the others have a leader: " + done.describe())
         check(cause["summary"] in " ".join((done.stdout + done.stderr).split()), "the cause is not shown: " + done.describe())
+    if others_lead:
+        _check_refuses(lab, "apply", directory)
+    if cure == "apply" or code in ("no-leader", "quorum-lost"):
+        _check_refuses(lab, "rejoin", directory)
     lab.shown.add(code)
     lab.forget_output()
     return cause
 
 
-def follow(lab, cause):
+def follow(lab, cause, may_start=lambda: True):
     """Runs the cure as printed, restarts m1 as a supervisor would, and checks the cluster."""
     program, *words = shlex.split(cause["next"])
     check(program == "etcd-rescue", "not a command: " + cause["next"])
@@ -109,7 +135,7 @@ def follow(lab, cause):
             try:
                 cure.wait(1)
             except subprocess.TimeoutExpired:
-                if is_supervised and not local.runs():
+                if is_supervised and not local.runs() and may_start():
                     local.start()
     check(cure.returncode == 0, "%s exited with %d" % (cause["next"], cure.returncode))
     if not local.runs():

@@ -7,7 +7,9 @@ import socket
 import subprocess
 import time
 
-from lab import UNIT, Member, check, versions, wait_until, write_file
+from etcdlab import check, versions
+from etcdlab.waiting import wait_until
+from lab import UNIT, write_file
 from scene import expect, scene, since
 
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
@@ -19,7 +21,7 @@ def is_newest_3_5(version):
 
 @scene("unknown-flag", "address-in-use", "crash-loop")
 def exits_at_start(lab):
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     member.stop()
 
     member.flags["enable-v1"] = "true"
@@ -40,9 +42,9 @@ def exits_at_start(lab):
 
 @scene("disk-stalls", only=since("3.5"))
 def disk_stalls(lab):
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     with subprocess.Popen(["strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e",
-                           "inject=fdatasync:delay_enter=6s", "-p", str(member.server.process.pid)]) as tracer:
+                           "inject=fdatasync:delay_enter=6s", "-p", str(member.etcd.process.pid)]) as tracer:
         try:
             wait_until("a slow sync", lambda: lab.try_write() or "slow fdatasync" in lab.printed())
         finally:
@@ -55,11 +57,11 @@ def name_is_gone(lab):
     hosts = "127.0.0.1 localhost\n"
     write_file("/etc/nsswitch.conf", "hosts: files\n")
     write_file("/etc/hosts", hosts + "127.0.0.2 m2.example.test\n")
-    member, other = lab.members = [Member(lab, 1), Member(lab, 2)]
+    member, other = lab.create_members(2)
     named = "http://m2.example.test:2380"
     lab.flags["initial-cluster"] = f"m1={member.peer_url},m2={named}"
     other.flags["initial-advertise-peer-urls"] = named
-    lab.cluster(2)
+    lab.start(2)
     write_file("/etc/hosts", hosts)
     member.restart()
     cause = expect(lab, "peers-unresolved", names="m2.example.test")
@@ -68,15 +70,15 @@ def name_is_gone(lab):
 
 @scene("pod-not-started", "no-etcd", only=is_newest_3_5)
 def nothing_starts_etcd(lab):
-    member = Member(lab, 1)
-    lab.members, member.data = [member], "/var/lib/etcd"
-    lab.cluster(1)
+    member, = lab.create_members(1)
+    member.data = "/var/lib/etcd"
+    lab.start(1)
     member.stop()
     os.remove(UNIT)
     volume = {"name": "data", "hostPath": {"path": member.data}}
     write_file(MANIFEST, json.dumps({"kind": "Pod", "metadata": {"name": "etcd"}, "spec": {
         "containers": [{"name": "etcd", "image": "etcd:" + lab.version,
-                        "command": ["etcd", *member.command()[1:]],
+                        "command": ["etcd", *member.arguments()],
                         "volumeMounts": [{"name": "data", "mountPath": member.data}]}],
         "volumes": [volume]}}))
     expect(lab, "stopped", names="wait for etcd", is_silent=True)

@@ -8,7 +8,9 @@ import os
 import statistics
 import time
 
-from lab import EtcdClient, EtcdError, check
+from etcdlab import check
+from etcdlab.client import EtcdClient, EtcdError
+from lab import Lab
 
 RUNS = 500
 RUNS_AT_ONCE = 4
@@ -33,10 +35,9 @@ def spin():
         pass
 
 
-def run(lab, version):
-    lab.become_node()
-    lab.version = version
-    members = lab.cluster(3)
+def run(bench, version):
+    lab = Lab(bench, version)
+    members = lab.start(3)
     count = multiprocessing.Value("Q")
     load = [multiprocessing.Process(target=write_forever, args=(members[number % 3].url, number, count), daemon=True)
             for number in range(WRITERS)]

@@ -4,9 +4,10 @@ import re
 import shutil
 import urllib.request
 
-from lab import Member, check, versions, wait_until
+from etcdlab import check, folder, versions
+from etcdlab.waiting import wait_until
+from lab import LabMember
 from scene import expect, follow, scene
-from etcdlab import folder
 
 
 def is_35(version):
@@ -21,7 +22,7 @@ def is_early_35(version):
 @scene("v2-data", only=is_35)
 def v2_keys(lab):
     lab.flags = {"enable-v2": "true", "snapshot-count": 10}
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     with urllib.request.urlopen(urllib.request.Request(member.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
         lab.write("second", 30)
     expect(lab, "v2-data", names="would fail", is_silent=True)
@@ -33,9 +34,9 @@ def v2_keys(lab):
 
 @scene("stale-learners", only=is_early_35)
 def promoted_learners(lab):
-    first, = lab.cluster(1)
+    first, = lab.start(1)
     for number in (2, 3):
-        joiner = Member(lab, number)
+        joiner = LabMember(lab, number)
         added = wait_until("the addition", lambda joiner=joiner: first.client.member_add(joiner.peer_url, learner=True))
         lab.members.append(joiner)
         joiner.flags["initial-cluster-state"] = "existing"
@@ -59,7 +60,7 @@ def promoted_learners(lab):
 def members_left_by_a_restore(lab):
     """etcdctl 3.4 leaves the old members in the database that it restores."""
     early_35, lab.version = lab.version, versions.newest("3.4")
-    member, = lab.cluster(1)
+    member, = lab.start(1)
     lab.shell("etcdctl snapshot save " + lab.path("saved.db"))
     member.kill()
     shutil.rmtree(member.data)
