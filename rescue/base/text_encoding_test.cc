@@ -36,17 +36,21 @@ TEST_CASE("TextIsTheSameWhateverSavedIt") {
 
 TEST_CASE("UnfinishedUtf16IsDecodedAsFarAsItGoes") {
   const std::string whole = "\xFF\xFE" + kUtf16;
+  // What each further UTF-16 unit adds. A final CR is a line end, and the LF after it adds nothing.
+  const std::vector<std::string> added = {"{", "\"", "a", "\"", ":", " ",  "\"", "é",
+                                          "€", "",   "𝄞", "\"", "}", "\n", ""};
   constexpr std::size_t kInsideSurrogatePair = 22;
-  for (std::size_t size = 2; size <= whole.size(); size += 2) {
+  std::string expected;
+  std::size_t size = 2;
+  CHECK(PlainText(whole.substr(0, size)).empty());
+  for (const std::string& character : added) {
+    expected += character;
+    size += 2;
     CAPTURE(size);
     const std::string plain = PlainText(whole.substr(0, size));
-    if (size == kInsideSurrogatePair) {
-      CHECK(plain.starts_with("{\"a\": \"é€"));
-    } else {
-      CHECK(kText.starts_with(plain));
-      CHECK(plain.size() + 1 >= (size - 2) / 2);  // CR LF becomes one character
-    }
+    CHECK((size == kInsideSurrogatePair ? plain.substr(0, expected.size()) : plain) == expected);
   }
+  CHECK(size == whole.size());
   // An odd number of bytes is not UTF-16, and stays as it is.
   CHECK(PlainText(whole.substr(0, 5)) == whole.substr(0, 5));
   testing::ForRandomMutations(AsBytes(whole), 1, 2000, [](ByteView text) {
