@@ -3,10 +3,14 @@
 import re
 
 WIDTH = 80  # at which the program wraps sentences
-COMMAND = re.compile(r"(etcd-rescue|etcdctl|crictl|systemctl|kubeadm|mv|du|tail)[ (]")
-LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no)?) {2,}(.*)")
+INDENT = 10  # the width of the labels' column
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc|talosctl"
+            r"|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
+COMMAND = re.compile(PROGRAMS + "[ (]")
+LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?) {2,}(.*)")
 NUMBER = re.compile(r"\d+\. +")
-PLACE = re.compile(r"(?:here|on (?P<machine>\S+)): +")
+PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
+                   r"|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
 
 
@@ -36,6 +40,9 @@ def _continues(item, previous_line, text):
     if previous_line.endswith(":") or COMMAND.match(bare(item)):
         return False
     if NUMBER.match(text) or PLACE.match(text):
+        return False
+    # Only a single long word makes a wrapped line longer than the width.
+    if len(previous_line) > WIDTH and len(previous_line[INDENT:].split()) > 1:
         return False
     return len(previous_line) + 1 + len(text.split()[0]) > WIDTH
 

@@ -1,0 +1,1 @@
+rescue_library(check DEPENDS lib_session)

@@ -1,1 +1,0 @@
-rescue_library(diagnose DEPENDS lib_session)
