@@ -83,23 +83,16 @@ def _join(machine, members):
 def _start_members(plan, rack, clients):
     machines, first = rack.machines, rack.machines[0]
     founders = [first] if first.supervisor.grows else machines
-    grows = len(founders) < len(machines)
     if plan.history == "short":
         _start_from_a_snapshot(founders, clients)
     for machine in founders:
-        # Without the flag, etcd would wait 5 s before each new member.
-        machine.configure(founders, "new", *(["--strict-reconfig-check=false"] if grows else []))
+        machine.configure(founders, "new")
         machine.power_on()
     for count in range(len(founders), len(machines)):
         _join(machines[count], machines[:count + 1])
     require("all members", lambda: all(each.client.accepts("probe") for each in machines))
     for machine in founders:
         machine.configure(founders, "existing" if plan.kind == "existing" else "new")
-    if grows:
-        _make_leader(machines[1])
-        first.power_off()
-        first.power_on()
-        require("the restart without the flag", lambda: first.client.accepts("probe"))
     for machine in machines:
         machine.supervisor.take_over()
 
