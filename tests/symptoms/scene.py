@@ -67,8 +67,8 @@ def _check_text(done, is_healthy):
     check(not re.search(r"[\x00-\x09\x0b-\x1f\x7f]", done.stdout), "control characters: %r" % done.stdout)
 
 
-def _check_refuses(lab, command, directory):
-    """The command is refused for safety, and changes no file, member list or process."""
+def _check_refuses(lab, command, directory, has_nothing_to_do=False):
+    """The command refuses for safety, and changes no file, member list or process."""
     def state():
         local = lab.members[0]
         is_at_rest = os.path.isdir(directory) and not local.runs()
@@ -78,11 +78,14 @@ def _check_refuses(lab, command, directory):
 
     before = state()
     done = lab.rescue.run(command, directory, "--yes", "--json")
-    check(done.status == REFUSED, "the wrong cure is not refused: " + done.describe())
-    code = done.json()["error"]["code"]
-    print("%s refuses: %s" % (command, code))
-    check(code in REFUSALS[command], "refused for another reason: " + done.describe())
-    check(state() == before, "%s was refused, but has changed something" % command)
+    if has_nothing_to_do:
+        check(done.status == 0 and done.json()["plan"]["nothing_to_do"], done.describe())
+    else:
+        check(done.status == REFUSED, "the wrong cure is not refused: " + done.describe())
+        code = done.json()["error"]["code"]
+        print("%s refuses: %s" % (command, code))
+        check(code in REFUSALS[command], "refused for another reason: " + done.describe())
+    check(state() == before, "%s has changed something" % command)
 
 
 def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=False, is_silent=False):
@@ -116,7 +119,8 @@ def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=Fa
         check("etcd-rescue apply" not in done.stdout + done.stderr, "the others have a leader: " + done.describe())
         check(cause["summary"] in " ".join((done.stdout + done.stderr).split()), "the cause is not shown: " + done.describe())
     if others_lead:
-        _check_refuses(lab, "apply", directory)
+        # A cluster splits through an earlier `apply`, whose result needs no further change.
+        _check_refuses(lab, "apply", directory, has_nothing_to_do=code == "cluster-split")
     if cure == "apply" or code in ("no-leader", "quorum-lost"):
         _check_refuses(lab, "rejoin", directory)
     lab.shown.add(code)
