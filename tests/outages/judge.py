@@ -132,7 +132,11 @@ def judge_loss(arrival, clients, record, served):
     """Compares what etcd serves with what the operator found. README.md defines the results."""
     recoverable = _recoverable(arrival, record)
     if served is None:
-        return {"loss": "nothing served" if recoverable else "no data left", "lost": 0}
+        # A WAL that does not reach back to the first key is useless without a database.
+        is_usable = any(disk.has_database or clients.acknowledged[0].trace in disk.traces
+                        for disk in arrival.disks.values())
+        is_lost = not recoverable or not (is_usable or arrival.backup or arrival.serves)
+        return {"loss": "no data left" if is_lost else "nothing served", "lost": 0}
     expected = {change.key: change for change in clients.acknowledged
                 if change.trace in recoverable or change.serial > arrival.serial}.values()
     lost = _find_lost(expected, clients.attempted, served)

@@ -2,7 +2,7 @@
 
 import re
 
-from etcdlab.platforms.membership import Cluster
+from etcdlab.platforms.membership import MemberApi
 
 SET_SERVER = re.compile(
     r"in (\S+), set `token` to the token printed above and `server` to (\S+)")
@@ -27,7 +27,7 @@ class Procedures:
     def healthy_member(self):
         """Returns the other machine on which Kubernetes responds and lists the most nodes."""
         others = [each for each in self._rack.switched_on() if each is not self.subject]
-        serving = filter(Cluster.has_quorum, map(Cluster, others))
+        serving = filter(MemberApi.has_quorum, map(MemberApi, others))
         best = max(serving, key=lambda each: len(each.client.member_list()), default=None)
         return best and best.machine
 

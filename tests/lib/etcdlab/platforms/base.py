@@ -12,7 +12,7 @@ from ..machines import wait_for
 from ..supervisors import BACK_OFF_SECONDS, RESTART_SECONDS, Supervisor, innermost_process
 from . import logs
 from .containers import ControlGroups
-from .membership import Cluster
+from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, StandIns, split_options
 
 JOIN_SECONDS = 15  # for which a person would wait for a member that is joining
@@ -218,12 +218,12 @@ class Platform(Supervisor):
     def _manage(self):
         """Does what the platform does beside starting etcd. It is called twice a second."""
         if self._is_learner and self.etcd:
-            if cluster := Cluster.find(self.machine, self.others()):
+            if cluster := MemberApi.find(self.machine, self.others()):
                 member = cluster.member_at(self.machine.peer_url)
                 if member and member.get("isLearner"):
                     cluster.promote(member)
                 self._is_learner = False
-        elif self._joining_since and self.etcd and Cluster(self.machine).has_quorum():
+        elif self._joining_since and self.etcd and MemberApi(self.machine).has_quorum():
             self._joining_since = None
 
     # The log

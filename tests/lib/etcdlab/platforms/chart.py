@@ -2,6 +2,7 @@
 
 import dataclasses
 import os
+import re
 import shutil
 import uuid
 
@@ -10,7 +11,7 @@ from ..machines import SUBNET, shell, wait_for
 from . import cluster_dns, logs
 from .base import Platform, Waiting, as_variables
 from .containers import LAB, Container, identifier, make_network, pod_group
-from .membership import Cluster, hex_id
+from .membership import MemberApi, hex_id
 from .stand_ins import Failure, NotSimulated, split_options
 from .stateful_set import DOMAIN, StatefulSet
 
@@ -126,7 +127,7 @@ class Chart(Platform):
             super()._start(now)
 
     def is_ready(self):
-        return Cluster(self.machine).has_quorum()
+        return MemberApi(self.machine).has_quorum()
 
     def is_in_step(self):
         """Returns whether the pod is as the StatefulSet wants it, or the worker cannot act."""
@@ -237,10 +238,15 @@ class Chart(Platform):
         return None
 
     def _crictl(self, words):
-        plain, options = split_options(words, ["--label"])
+        if words[:1] == ["exec"]:
+            if words[1:2] != ["etcd"] or not self.etcd:
+                raise Failure("container not found")
+            return self.run_in_pod(words[2:])
+        plain, options = split_options(words, ["--label", "--name"])
         match plain:
-            case ["ps"] if options.keys() == {"-q", "--label"}:
-                is_meant = self.pod and options["--label"] == "io.kubernetes.pod.uid=" + self.pod.uid
+            case ["ps"] if options.keys() - {"--name"} == {"-q", "--label"}:
+                is_meant = (self.pod and re.search(options.get("--name", ""), "etcd")
+                            and options["--label"] == "io.kubernetes.pod.uid=" + self.pod.uid)
                 return "etcd" if is_meant and self.etcd else ""
             case ["stop"]:
                 raise Failure("ID cannot be empty")
@@ -256,7 +262,7 @@ class Chart(Platform):
         """The script counts the pods, and asks as many of them by number, from 0 on."""
         size = self._set.published()
         asked = [each for each in self.rack.machines[:size] if each is not self.machine]
-        active = list(filter(None, (Cluster.find(self.machine, [each]) for each in asked)))
+        active = list(filter(None, (MemberApi.find(self.machine, [each]) for each in asked)))
         return active[0] if len(active) >= (size + 1) // 2 else None
 
     def _prepare(self, settings):
@@ -296,7 +302,7 @@ class Chart(Platform):
         return settings | {"initial-cluster-state": "existing"}
 
     def _store_id(self):
-        member_id = Cluster(self.machine).client.member_id()
+        member_id = MemberApi(self.machine).client.member_id()
         if member_id:
             stored = self.machine.data / "member_id"
             stored.write_text(f"{int(member_id):x}\n")

@@ -10,7 +10,7 @@ from ..supervisors import tls_files
 from . import logs
 from .base import Platform, Waiting, as_words, without
 from .containers import as_user, join_group
-from .membership import Cluster
+from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, split_options
 
 HOME = "/var/lib/k0s"
@@ -74,7 +74,7 @@ class K0s(Platform):
         token = self.machine.path(self._token_file).read_text().strip()
         issuers = [each for each in self.others() if token == TOKEN_PREFIX + each.name]
         try:
-            cluster = Cluster.find(self.machine, issuers)
+            cluster = MemberApi.find(self.machine, issuers)
             if not cluster:
                 raise Failure("connection refused")
             self._add_self(cluster)
@@ -121,7 +121,7 @@ class K0s(Platform):
         raise NotSimulated
 
     def _serving(self):
-        cluster = Cluster(self.machine)
+        cluster = MemberApi(self.machine)
         if not cluster.has_quorum():
             raise Failure("context deadline exceeded")
         return cluster

@@ -10,7 +10,7 @@ from .stand_ins import Failure
 REMOVAL_SECONDS = 20  # etcd may reject a change until its members have been connected for 5 s.
 
 
-class Cluster:
+class MemberApi:
     """A cluster, as one of its members presents it. Each thread needs an object of its own."""
 
     def __init__(self, machine):

@@ -9,7 +9,7 @@ from ..supervisors import tls_files
 from . import logs, static_pods
 from .base import Platform, as_variables, as_words, without
 from .containers import Container, identifier, pod_group
-from .membership import Cluster
+from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, split_options
 
 MANIFEST = "/etc/kubernetes/manifests/etcd-pod.yaml"
@@ -123,7 +123,7 @@ class OpenShift(Platform):
         machine = self.machine
         has_data = (machine.data / "member/snap").exists()
         settings |= {"initial-cluster": "", "initial-cluster-state": "existing"}
-        cluster = Cluster.find(machine, self.others())
+        cluster = MemberApi.find(machine, self.others())
         if not cluster:
             if not has_data:
                 raise Failure("failed to create etcd client: context deadline exceeded")
@@ -166,8 +166,8 @@ class OpenShift(Platform):
         if plain[:2] != ["delete", "machine"] or len(plain) != 3:
             raise NotSimulated
         # oc talks to the load balancer, which passes it to any API server that works.
-        clusters = (Cluster(each) for each in self.rack.switched_on())
-        cluster = max(filter(Cluster.has_quorum, clusters), default=None,
+        clusters = (MemberApi(each) for each in self.rack.switched_on())
+        cluster = max(filter(MemberApi.has_quorum, clusters), default=None,
                       key=lambda each: len(each.members()))
         if not cluster:
             raise Failure("The connection to the server was refused")
@@ -181,7 +181,7 @@ class OpenShift(Platform):
         """The operator removes the member, and a new machine gets the old name and address."""
         self.stop()
         cluster = wait_for(10, lambda: max(
-            filter(Cluster.has_quorum, map(Cluster, self.others())), default=None,
+            filter(MemberApi.has_quorum, map(MemberApi, self.others())), default=None,
             key=lambda each: len(each.members())))
         if cluster and (member := cluster.member_at(self.machine.peer_url)):
             cluster.remove_patiently(member)

@@ -12,7 +12,7 @@ from ..supervisors import tls_files
 from . import logs, static_pods
 from .base import INITIAL_FLAGS, Platform, Waiting, without
 from .containers import Container, identifier, join_group, pod_group
-from .membership import Cluster
+from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, split_options
 
 TOKEN = "K10lab::server:not-a-secret"
@@ -88,13 +88,13 @@ class Server(Platform):
         self.machine.path(self._journal).unlink(missing_ok=True)
 
     def _register(self):
-        client = Cluster(self.machine).client
+        client = MemberApi(self.machine).client
         return (client.accepts(NODES + self.machine.name, self.member_name)
                 and client.accepts(BOOTSTRAP_KEY, "encrypted"))
 
     def _manage(self):
         super()._manage()
-        if not self._is_registered and self.etcd and Cluster(self.machine).has_quorum():
+        if not self._is_registered and self.etcd and MemberApi(self.machine).has_quorum():
             self._is_registered = self._register()
 
     def is_busy(self):
@@ -137,7 +137,7 @@ class Server(Platform):
     def _join(self):
         url = self._configured("server")
         servers = [each for each in self.others() if url == f"https://{each.address}:{self.port}"]
-        cluster = Cluster.find(self.machine, servers)
+        cluster = MemberApi.find(self.machine, servers)
         if not cluster or self._configured("token") != TOKEN:
             raise Failure(f'failed to validate token: failed to get CA certs: Get "{url}/cacerts"')
         for member in cluster.members():
@@ -168,7 +168,7 @@ class Server(Platform):
         plain, options = split_options(words, ["--kubeconfig"])
         if plain[:2] != ["delete", "node"]:
             raise NotSimulated
-        cluster = Cluster(self.machine)
+        cluster = MemberApi(self.machine)
         for node in plain[2:]:
             records = cluster.read(NODES + node)
             if records is None:

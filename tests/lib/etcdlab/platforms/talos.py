@@ -3,7 +3,7 @@
 from ..supervisors import tls_files
 from .base import Platform, Waiting, as_words, without
 from .containers import Container
-from .membership import Cluster, hex_id
+from .membership import MemberApi, hex_id
 from .stand_ins import Failure, NotSimulated, split_options
 
 SECRETS = "/system/secrets/etcd"
@@ -39,7 +39,7 @@ class Talos(Platform):
         if any(self.machine.data.iterdir()):
             return without(settings, ("initial-cluster", "initial-cluster-state"))
         try:
-            cluster = Cluster.find(self.machine, self.others())
+            cluster = MemberApi.find(self.machine, self.others())
             if not cluster:
                 raise Failure("no control plane node has a leader")
             self._begin_joining()
@@ -108,7 +108,7 @@ class Talos(Platform):
         self.start()
 
     def _etcd(self, words):
-        cluster = Cluster(self.machine)
+        cluster = MemberApi(self.machine)
         match words:
             case ["members"]:
                 rows = [f"{self.machine.address} {hex_id(each)} {each.get('name', '')} "
