@@ -43,6 +43,13 @@ RESCUES = [
     (ONLY_THE_WAL_TAIL, EMPTY, RESTORED, OLD_KEYS, "consented"),
 ]
 
+# Nothing serves, and there is no backup. Each row has the only disk, and the loss.
+OUTAGES = [
+    (ONLY_THE_WAL_TAIL, "no data left"),
+    (Disk(set("1234"), False), "nothing served"),
+    (Disk(set("34"), True), "nothing served"),
+]
+
 
 def run(_bench):
     clients = types.SimpleNamespace(attempted=CHANGES, acknowledged=CHANGES)
@@ -50,4 +57,8 @@ def run(_bench):
         arrival = Arrival({"m1": first, "m2": second}, BACKUP, len(CHANGES), serves=False)
         loss = judge_loss(arrival, clients, record, served)["loss"]
         check(loss == expected, f"rescue {number}: the loss is {loss}, not {expected}")
-    return f"{len(RESCUES)} rescues"
+    for number, (disk, expected) in enumerate(OUTAGES, 1):
+        arrival = Arrival({"m1": disk}, set(), len(CHANGES), serves=False)
+        loss = judge_loss(arrival, clients, Record(), None)["loss"]
+        check(loss == expected, f"outage {number}: the loss is {loss}, not {expected}")
+    return f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one"
