@@ -23,13 +23,17 @@ LEASE, LEASE_TTL = 4711, 315360000
 USER = ("root", "secret")
 QUOTA = 3 << 20
 PAGE = 4096
-# They vote on a busy machine: not as quickly as members that lead alone. Etcd would let nobody join for some seconds after each start.
-FLAGS = ("--heartbeat-interval=50", "--election-timeout=500", "--strict-reconfig-check=false")
+# They vote on a busy machine: not as quickly as members that lead alone.
+FLAGS = ("--heartbeat-interval=50", "--election-timeout=500")
 CAMPAIGNS = re.compile(r"became (pre-)?candidate")
 
 
 class Impossible(Exception):
     """This event can't happen to this cluster."""
+
+
+class Fault(Exception):
+    """etcd-rescue has failed, or etcd has failed on data that etcd-rescue wrote."""
 
 
 class Node:
@@ -141,6 +145,7 @@ class Past:
         self.urls, self.folders, self.full, self.told = [], 0, False, []
         self.unused = None  # a member without clients
         self.reset_at = 0   # the log entry from which a member led alone that had been behind
+        self.was_rescued = False  # From then on, a failure of etcd is a Fault.
         EtcdClient.user = None
         folder.remove_folder(bench.path("past"))
         os.mkdir(bench.path("past"))
@@ -434,7 +439,8 @@ class Past:
         """All others were lost, and this program helped."""
         done = self.bench.rescue.run("apply", node.data_dir, "--yes", *wishes)
         if done.status:
-            raise AssertionError(done.describe())  # this is no way for etcd to fail
+            raise Fault(done.describe())
+        self.was_rescued = True
         self.nodes, self.version = [node], node.version
         node.start().ready()
         self.grow()

@@ -1,7 +1,7 @@
 """Histories full of writes that etcd refused, then damage to the backend: the log has these requests, too, and none of them may come back.
 
 One history is judged as it is, and once after each damage. Where the plan says that nothing is lost, real etcd must serve every key as it was, with
-its revisions, now and some way back. A loss that is announced is no fault.
+its revisions, now and some way back. Where it announces a loss, no more keys may be wrong than it says.
 """
 
 import contextlib
@@ -14,6 +14,7 @@ from etcdlab import folder, model
 from etcdlab.bolt import Backend
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of, unb64
 from etcdlab.join import repeat
+from etcdlab.stated_loss import StatedLoss
 from verdict import WAYS
 
 STEPS = 250
@@ -163,16 +164,16 @@ def damage(path, draw):
     return "%s at %d" % (kind, first)
 
 
-def says_nothing_is_lost(bench, data_dir):
-    """Rescues it as the plan advises; false where a loss was announced."""
+def rescue(bench, data_dir):
+    """Rescues it as the plan advises. Returns the stated loss, or None if no way is offered."""
     wishes = []
     while (done := bench.rescue.run("apply", data_dir, "--yes", "--json", *wishes)).status:
         check(0 < done.status < 100, "crashed: " + done.describe())
         way = next((match[1].split() for match in (way.search(done.stderr) for way in WAYS) if match), None)
-        if not way or way == wishes or "--accept-loss" in way:
-            return False
+        if not way or way == wishes:
+            return None
         wishes = way
-    return all(text.startswith("nothing") for text in done.json()["plan"]["lost"])
+    return StatedLoss(done.json()["plan"])
 
 
 def before_the_raise(state):
@@ -199,6 +200,18 @@ def judge(bench, version, data_dir, seen):
         etcd.kill()
 
 
+def judge_loss(bench, version, data_dir, keys, loss):
+    etcd = start(bench, version, "judge", data_dir, process.reserve_ports())
+    try:
+        etcd.wait_ready(60, EtcdClient.reads)
+        found = EtcdClient(etcd.endpoint).range_all()[1]
+    finally:
+        etcd.kill()
+    # Damage can also change a key's name. Such a key is counted under its right name.
+    loss.check_covers({key for key, state in keys.items()
+                       if found.get(key, {}).get("value") != state["value"]})
+
+
 def history(bench, version):
     survivor, seen = lived(bench, version)
     announced = 0
@@ -206,11 +219,14 @@ def history(bench, version):
         data_dir = bench.copy(survivor, "now%d" % number)
         what = damage(os.path.join(data_dir, "member", "snap", "db"), bench.random) if number else "no damage"
         try:
-            if says_nothing_is_lost(bench, data_dir):
+            loss = rescue(bench, data_dir)
+            if loss and not loss.text:
                 judge(bench, version, data_dir, seen)
             else:
                 check(number, "a sound backend is called damaged")
                 announced += 1
+                if loss:
+                    judge_loss(bench, version, data_dir, seen[0], loss)
         except Exception as error:
             raise type(error)("%s: %s" % (what, error)) from error
         folder.remove_folder(os.path.dirname(data_dir))
@@ -241,7 +257,8 @@ def before_the_alarm_ended(bench):
     seen = {0: client.range_all(0)[1]}
     check(seen[0][b"k"]["value"] == b"acknowledged", "the test itself: etcd had no alarm")
     etcd.kill()
-    check(says_nothing_is_lost(bench, bench.path("m0")), "a sound member is called damaged")
+    loss = rescue(bench, bench.path("m0"))
+    check(loss and not loss.text, "a sound member is called damaged")
     judge(bench, version, bench.path("m0"), seen)
     return "what was refused stays refused"
 

@@ -4,7 +4,8 @@ The cluster starts from a snapshot, so its WAL does not reach back to its first 
 plain puts, range deletions, leases and compactions. After each round one member's directory is copied and torn, and real etcd judges
 the rescued copy.
 
-If only the last commit is torn, nothing may be lost. Otherwise etcd has to start, and a loss has to need --accept-loss.
+If only the last commit is torn, nothing may be lost. Otherwise etcd has to start, a loss has to need
+--accept-loss, and no more keys may be wrong than the plan stated.
 """
 
 import contextlib
@@ -17,6 +18,7 @@ import struct
 from bench import check, process, versions
 from etcdlab import folder, model
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
+from etcdlab.stated_loss import StatedLoss
 
 PAGE = 4096
 ROUNDS = 6
@@ -193,7 +195,7 @@ def torn_copy(bench, workload, tear, name):
 
 
 def follow_plan(bench, data_dir):
-    """Runs the command that `plan` prints. Returns its arguments and what the plan printed."""
+    """Runs the command that `plan` prints. Returns its arguments, the plan's text and its loss."""
     plan = bench.rescue.run("plan", data_dir)
     if refusal := re.search(r"^(?:next|override) +etcd-rescue (plan .*)$", plan.stdout + plan.stderr, re.M):
         plan = bench.rescue.run(*shlex.split(refusal[1]))
@@ -201,21 +203,25 @@ def follow_plan(bench, data_dir):
     command = re.search(r"^(?:next|override) +etcd-rescue (apply .*)$", plan.stdout, re.M)
     if not command:
         check("nothing to do" in plan.stdout and not re.search("^lost ", plan.stdout, re.M), plan.stdout)
-        return [], plan.stdout
+        return [], plan.stdout, StatedLoss()
     arguments = shlex.split(command[1])
     if "--accept-loss" in arguments:
         loss = re.search(r"^lost .*(\n {10}.*)*", plan.stdout, re.M)[0]
         check(loss.count("\n") < 3 and re.search("writes?", loss) and re.search("keys?", loss), "not three lines of writes and keys: " + loss)
         refused = bench.rescue.run(*(word for word in arguments if word != "--accept-loss"), "--yes")
         check(refused.status == 6, "applied without --accept-loss: " + refused.describe())
-    applied = bench.rescue.run(*arguments, "--yes")
+    applied = bench.rescue.run(*arguments, "--yes", "--json")
     check(applied.status == 0, applied.describe())
-    return arguments, plan.stdout
+    return arguments, plan.stdout, StatedLoss(applied.json()["plan"])
 
 
 def is_stale_in_the_middle(expected, found):
     """The limit that rescue/manual/strategies.md states: nothing shows a stale page inside a value of several pages."""
     return (expected and found and {**expected, "value": 0} == {**found, "value": 0} and len(expected["value"]) == len(found["value"]) > PAGE)
+
+
+def value_of(keys, key):
+    return keys[key]["value"] if key in keys else None
 
 
 def torn(bench, version, size, tear):
@@ -231,7 +237,7 @@ def torn(bench, version, size, tear):
     for data_dir, (keys, leases) in rounds:
         # A failed case keeps small files only, and a WAL segment is mostly zeros.
         bench.tool("tar", "-C", data_dir, "-cSf", bench.path("torn.tar.zst"), "--zstd", ".")
-        arguments, plan = follow_plan(bench, data_dir)
+        arguments, plan, loss = follow_plan(bench, data_dir)
         etcd = start(bench, version, "m0", data_dir, port)
         etcd.wait_ready(60, EtcdClient.reads)
         client = EtcdClient(etcd.endpoint)
@@ -240,6 +246,7 @@ def torn(bench, version, size, tear):
         wrong = sorted(key for key in keys.keys() | found_keys.keys() if keys.get(key) != found_keys.get(key))
         if "--accept-loss" in arguments:
             check(tear is not tear_last_commit, "%s: one torn commit needs --accept-loss\n%s" % (data_dir, plan))
+            loss.check_covers({key for key in wrong if value_of(keys, key) != value_of(found_keys, key)})
             accepted += 1
         else:
             check(found_id == cluster_id, "%s: the cluster ID changed\n%s" % (data_dir, plan))
@@ -247,13 +254,17 @@ def torn(bench, version, size, tear):
                 wrong = [key for key in wrong if not is_stale_in_the_middle(keys.get(key), found_keys.get(key))]
             check(not wrong and leases == found_leases, "%s: keys %s and leases %s differ\n%s" % (data_dir, wrong[:5], leases ^ found_leases, plan))
         values += len(keys)
-        recovered += sum(found_keys.get(key, {}).get("value") == state["value"] for key, state in keys.items())
+        recovered += sum(value_of(found_keys, key) == state["value"] for key, state in keys.items())
     check(recovered > 0.8 * values, "only %d of %d values were recovered" % (recovered, values))
     return "%s x%d: %d rounds, %d with --accept-loss, %d of %d values" % (version, size, ROUNDS, accepted, recovered, values)
 
 
 def groups():
-    kinds = (("torn-commit", 1, tear_last_commit), ("torn-commit-of-three", 3, tear_last_commit),
-             ("torn-commits", 1, tear_several_commits), ("torn-commits-of-three", 3, tear_several_commits), ("lost-root", 1, lose_root_pages))
-    return [{"%s-%s" % (name, found[-1]): functools.partial(torn, version=found[-1], size=size, tear=tear) for found in versions.by_series().values()}
-            for name, size, tear in kinds]
+    """A run takes each kind of tear once, with one or three members."""
+    def cases(name, size, tear):
+        return {"%s-%s" % (name, found[-1]): functools.partial(torn, version=found[-1], size=size, tear=tear)
+                for found in versions.by_series().values()}
+
+    kinds = {"torn-commit": tear_last_commit, "torn-commits": tear_several_commits}
+    return [*(cases(name, 1, tear) | cases(name + "-of-three", 3, tear) for name, tear in kinds.items()),
+            cases("lost-root", 1, lose_root_pages)]

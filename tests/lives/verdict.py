@@ -15,6 +15,7 @@ from etcdlab import model
 from etcdlab.client import EtcdClient
 from etcdlab.join import repeat
 from etcdlab.judge import Judge
+from etcdlab.stated_loss import StatedLoss
 from etcdlab.wal import Log
 from past import Node
 
@@ -82,6 +83,8 @@ def rescue(bench, survivor, expected, acks):
     judge.guard(examine)
     check(not judge.problems, "; ".join([*judge.problems, judge.facts.get("complaint", "")]))
     said = "; ".join(text for text in plan["lost"] if not text.startswith("nothing") or "acknowledged writes are missing" in text)
+    if "--accept-loss" in wishes:
+        StatedLoss(plan).check_covers(judge.keys_lost_here)
     lost, missing = losses(judge), judge.facts["lost_acknowledged"]
     if lost or wrong:
         check(said, "%d writes are lost, and nothing said so: %s" % (lost, "; ".join(wrong)))

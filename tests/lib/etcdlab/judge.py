@@ -41,6 +41,7 @@ class Judge:
             elsewhere = None if log_of else flag_value(self.flags, "wal-dir")
             self.logged_puts = Log(os.path.join(log_of or data_dir, "member"), elsewhere).puts()
         self.problems, self.facts = [], {}
+        self.keys_lost_here = set()  # wrong keys whose last write had reached this disk
         self.cluster_id, self.member_id = expected["cluster_id"], expected["survivor"]["id"]
         self.serves = EtcdClient.health
         self.is_made_anew = False  # etcd has carried out its whole log again
@@ -111,16 +112,21 @@ class Judge:
         for state in have.values():
             state.update({field: self.before_the_raise(state[field]) for field in ("create_revision", "mod_revision")})
         self.facts.update(revision=revision, raised=now > revision, keys=len(have), lost_acknowledged=0)
-        expected = self.expected
+        expected, never_here = self.expected, set()
         if losses_allowed and self.acks is not None and revision < expected["acked_max_revision"]:
             expected, lost = model.at_revision(expected, self.acks, revision)
             self.facts.update(lost_acknowledged=len(lost), lost_revisions=[lost[0][0], lost[-1][0]])
             self._count_lost_although_logged(lost)
+            last = {key: state for _, changes in lost for key, state in changes}
+            never_here = {key for key, state in last.items()
+                          if not state or (key, state["value_sha256"]) not in self.logged_puts}
         elif revision < expected["acked_max_revision"]:
             self.wrong("the store's revision is %d, but %d was acknowledged" % (revision, expected["acked_max_revision"]))
         same_numbers = below_the_raises if self.is_made_anew else lambda states: states
         found, kept = model.compare(same_numbers(expected), same_numbers(have))
-        self.facts["values_gone"] = model.values_gone(self.expected, have)
+        gone = model.keys_gone(self.expected, have)
+        self.facts["values_gone"] = len(gone)
+        self.keys_lost_here = gone - never_here
         if found and expected is not self.expected:
             self.wrong("what is left is not a prefix of what was acknowledged")
         self.problems += found[:20] + (["... and %d more keys" % (len(found) - 20)] if len(found) > 20 else [])

@@ -194,12 +194,14 @@ def compare(expected, have, ignore=()):
     return problems, kept
 
 
-def values_gone(expected, have):
-    """How many keys have another value than the last acknowledged one, or are there or not against it. Two results are compared by this:
-    the one that ends earlier may be whole up to there, and revisions differ where writes were skipped."""
-    values = [(have.get(unb64(entry["key_b64"])), entry["value_sha256"]) for entry in expected["keys"] if not entry.get("maybe")]
-    return (sum(state is None or not state["value_sha256"].startswith(value) for state, value in values)
-            + sum(unb64(key) in have for key in expected["deleted_keys_b64"]))
+def keys_gone(expected, have):
+    """Returns the keys that have another value than the last acknowledged one, or that exist although
+    they were deleted. Revisions are not compared, because they differ where writes were skipped."""
+    values = {unb64(entry["key_b64"]): entry["value_sha256"] for entry in expected["keys"]
+              if not entry.get("maybe")}
+    changed = {key for key, value in values.items()
+               if key not in have or not have[key]["value_sha256"].startswith(value)}
+    return changed | (have.keys() & map(unb64, expected["deleted_keys_b64"]))
 
 
 def _difference(state, entry):

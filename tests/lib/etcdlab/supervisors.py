@@ -64,6 +64,7 @@ class Supervisor:
     def __init__(self, machine, log):
         self.machine, self.log = machine, log
         self.flags = []
+        self.launcher = ""  # a command that becomes etcd, such as `strace -D`
         self.etcd = None  # the nsenter process whose child is etcd
         self.started_at = 0.0
         self._next_start, self._kill_at, self._crashes = 0.0, None, 0
@@ -109,7 +110,7 @@ class Supervisor:
         self._running.touch()
         self.started_at = now
         self.etcd = self.machine.spawn(
-            f"exec /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
+            f"exec {self.launcher} /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
 
     def _note_exit(self, now):
         self._crashes = 0 if self.etcd.returncode < 0 else self._crashes + 1

@@ -1,0 +1,1 @@
+"""Power cuts on a disk that ignores flushes. README.md describes the model and the verdicts."""
