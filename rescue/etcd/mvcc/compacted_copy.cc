@@ -2,6 +2,7 @@
 
 #include "rescue/base/checksum.h"
 #include "rescue/bolt/check.h"
+#include "rescue/etcd/mvcc/usual_record.h"
 
 namespace rescue::etcd {
 namespace {
@@ -9,13 +10,18 @@ namespace {
 // A record in 64 bits: its position in the bucket (32), the size of its value (31), and whether it
 // is a tombstone (1). These numbers sort by position.
 constexpr std::uint64_t kMaxRecords = 0xFFFF'FFFF;
+constexpr std::uint64_t kRecordsPerBookmark = 2048;
+constexpr std::size_t kPrefetchDistance = 12;
 
 std::uint64_t PackRecord(std::uint64_t position, const KeyRecord& record) {
   return position << 32 | record.raw_value.size() << 1 | (record.tombstone ? 1U : 0U);
 }
 std::uint64_t PositionOf(std::uint64_t packed) { return packed >> 32; }
 std::size_t ValueSizeOf(std::uint64_t packed) { return (packed & 0xFFFF'FFFF) >> 1; }
-std::size_t KeySizeOf(std::uint64_t packed) { return kRevisionSize + (packed & 1); }
+bool IsTombstone(std::uint64_t packed) { return (packed & 1) != 0; }
+std::size_t KeySizeOf(std::uint64_t packed) {
+  return IsTombstone(packed) ? kTombstoneSize : kRevisionSize;
+}
 std::uint64_t StoredSizeOf(std::uint64_t packed) {
   return bolt::kElementSize + KeySizeOf(packed) + ValueSizeOf(packed);
 }
@@ -23,12 +29,14 @@ std::uint64_t StoredSizeOf(std::uint64_t packed) {
 using RecordAction = std::function<Status(ByteView key, ByteView value)>;
 using BucketAction = std::function<Status(const std::string& name, const bolt::Bucket& bucket)>;
 
+std::unexpected<Error> NestedBucket() {
+  return bolt::DamagedPage("the database has a nested bucket, which etcd never creates");
+}
+
 Status VisitRecords(const bolt::Bucket& bucket, const RecordAction& act) {
   Status done;
   RETURN_IF_ERROR(bucket.ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-    Status one =
-        is_bucket ? bolt::DamagedPage("the database has a nested bucket, which etcd never creates")
-                  : act(key, value);
+    Status one = is_bucket ? NestedBucket() : act(key, value);
     if (one) return true;
     done = std::move(one);
     return false;
@@ -53,65 +61,131 @@ std::unexpected<Error> DatabaseChanged() {
       "make sure that no other process writes to the database, then run this command again");
 }
 
-Status VisitLiveRecords(const bolt::Bucket& bucket, const LiveRecords& live,
-                        const RecordAction& act) {
-  auto next = live.kept.begin();
-  std::uint64_t position = 0;
-  RETURN_IF_ERROR(VisitRecords(bucket, [&](ByteView key, ByteView value) -> Status {
-    const bool is_kept = next != live.kept.end() && PositionOf(*next) == position;
-    ++position;
-    if (!is_kept) return {};
-    if (value.size() != ValueSizeOf(*next++)) return DatabaseChanged();
-    return act(key, value);
-  }));
-  if (position != live.records) return DatabaseChanged();
-  return {};
-}
+// Visits the live records, and reads only the stretches between two bookmarks that have any. The
+// last stretch is always read, which shows whether records were added.
+class LiveRecordReader {
+ public:
+  LiveRecordReader(const bolt::Bucket& bucket, const LiveRecords& live)
+      : bucket_(bucket), live_(live), next_(live.kept.begin()) {}
+
+  Status ForEach(const RecordAction& act) {
+    const auto& marks = live_.bookmarks;
+    for (std::size_t stretch = 0; stretch <= marks.size(); ++stretch) {
+      const bool is_last = stretch == marks.size();
+      const std::uint64_t end = is_last ? kMaxRecords : marks[stretch].position;
+      if (!is_last && (next_ == live_.kept.end() || PositionOf(*next_) >= end)) continue;
+      RETURN_IF_ERROR(ReadStretch(stretch == 0 ? nullptr : &marks[stretch - 1], end, act));
+      if (position_ != (is_last ? live_.records : end)) return DatabaseChanged();
+    }
+    return {};
+  }
+
+ private:
+  Status ReadStretch(const LiveRecords::Bookmark* from, std::uint64_t end,
+                     const RecordAction& act) {
+    position_ = from != nullptr ? from->position : 0;
+    const auto start = EncodeRevision(from != nullptr ? from->revision : Revision());
+    Status done;
+    const auto visit = [&](ByteView key, ByteView value, bool is_bucket) {
+      if (next_ != live_.kept.end() && PositionOf(*next_) == position_) {
+        const bool is_same = !is_bucket && value.size() == ValueSizeOf(*next_++);
+        done = is_same ? act(key, value) : DatabaseChanged();
+      }
+      return ++position_ < end && done.has_value();
+    };
+    RETURN_IF_ERROR(bucket_.ForEach(visit, ByteView(start).first(kRevisionSize)));
+    return done;
+  }
+
+  const bolt::Bucket& bucket_;
+  const LiveRecords& live_;
+  std::vector<std::uint64_t>::const_iterator next_;
+  std::uint64_t position_ = 0;
+};
 
 }  // namespace
 
+bool LiveRecordFinder::is_full() const {
+  constexpr std::size_t kMaxPending = KeyTable::kShards * kRecordsPerBatch;
+  return found_.records == kMaxRecords || current_.size() + kMaxPending >= KeyTable::kMaxKeys;
+}
+
 Status LiveRecordFinder::Add(const KeyRecord& record) {
-  if (found_.records == kMaxRecords) return TooManyKeys("find the current revisions");
-  const std::uint64_t packed = PackRecord(found_.records++, record);
+  if (is_full()) return TooManyKeys("find the current revisions");
+  Queue(record);
+  return {};
+}
+
+[[gnu::always_inline]] inline void LiveRecordFinder::Queue(const KeyRecord& record) {
+  const std::uint64_t position = found_.records++;
+  const std::uint64_t packed = PackRecord(position, record);
+  // A revision bump has no key, and its revision may differ from one plan to the next.
+  const bool can_be_found = !record.key.empty() && !record.tombstone;
+  if (can_be_found && position % kRecordsPerBookmark == kRecordsPerBookmark - 1) {
+    found_.bookmarks.push_back({position, record.revision});
+  }
   // Until Finish, `kept` holds only the records that stay without being current.
   if (std::exchange(revision_, record.revision.main) != record.revision.main) found_.kept.clear();
   if (record.key.empty() && previous_ != KeyTable::kNone) found_.kept.push_back(previous_);
   previous_ = packed;
+  if (record.tombstone) found_.kept.push_back(packed);
+  found_.bytes += StoredSizeOf(packed);
 
   PrefixUsage& row = prefixes_.RowOf(AsText(record.key));
-  const std::uint64_t size = StoredSizeOf(packed);
-  found_.bytes += size;
-  std::uint64_t replaced = KeyTable::kNone;
-  if (record.tombstone) {
-    found_.kept.push_back(packed);
-    replaced = current_.Take(record.key);
-    row.history_bytes += size;
-  } else {
-    std::uint64_t* const current = current_.At(record.key);
-    if (current == nullptr) return TooManyKeys("find the current revisions");
-    replaced = std::exchange(*current, packed);
-    ++row.keys;
-    row.live_bytes += size;
+  const KeyTable::Fingerprint key = current_.FingerprintOf(record.key);
+  Batch& batch = pending_[KeyTable::ShardNumberOf(key)];
+  batch.records[batch.size++] = {key, packed, &row};
+  if (batch.size == kRecordsPerBatch) SettleAll(batch);
+}
+
+void LiveRecordFinder::SettleAll(Batch& batch) {
+  const std::size_t size = std::exchange(batch.size, 0);
+  for (std::size_t ahead = 0; ahead < size + kPrefetchDistance; ++ahead) {
+    if (ahead < size) current_.Prefetch(batch.records[ahead].key);
+    if (ahead >= kPrefetchDistance) Settle(batch.records[ahead - kPrefetchDistance]);
   }
-  if (replaced == KeyTable::kNone) return {};
+}
+
+void LiveRecordFinder::Settle(const Pending& record) {
+  PrefixUsage& row = *record.row;
+  std::uint64_t replaced = KeyTable::kNone;
+  if (IsTombstone(record.packed)) {
+    replaced = current_.Take(record.key);
+    row.history_bytes += StoredSizeOf(record.packed);
+  } else {
+    replaced = std::exchange(*current_.At(record.key), record.packed);
+    ++row.keys;
+    row.live_bytes += StoredSizeOf(record.packed);
+  }
+  if (replaced == KeyTable::kNone) return;
   --row.keys;
   row.live_bytes -= StoredSizeOf(replaced);
   row.history_bytes += StoredSizeOf(replaced);
-  return {};
 }
 
 Status LiveRecordFinder::AddAll(const bolt::Database& database) {
-  Status added;
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    Status one = Add(record);
-    if (one) return true;
-    added = std::move(one);
-    return false;
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
+  if (!bucket) return {};
+  Status failure;
+  const auto add_unusual = [this](ByteView key, ByteView value, bool is_bucket) -> Status {
+    if (is_bucket) return NestedBucket();
+    ASSIGN_OR_RETURN(const KeyRecord record, DecodeKeyRecord(key, value));
+    return Add(record);
+  };
+  RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
+    KeyRecord record;
+    if (!is_bucket && !is_full() && DecodeUsualRecord(key, value, record)) {
+      Queue(record);
+      return true;
+    }
+    failure = add_unusual(key, value, is_bucket);
+    return failure.has_value();
   }));
-  return added;
+  return failure;
 }
 
 LiveRecords LiveRecordFinder::Finish() {
+  for (Batch& batch : std::exchange(pending_, {})) SettleAll(batch);
   std::vector<std::uint64_t>& kept = found_.kept;
   current_.MoveTo(kept);
   std::ranges::sort(kept);
@@ -153,7 +227,8 @@ Result<std::uint32_t> WriteCompactedCopy(const bolt::Database& database, const L
   RETURN_IF_ERROR(VisitBuckets(database, [&](const auto& name, const auto& bucket) -> Status {
     checksum = Crc32c(checksum, AsBytes(name));
     RETURN_IF_ERROR(writer.BeginBucket(name, bucket.sequence()));
-    return name == kKeyBucket ? VisitLiveRecords(bucket, live, copy) : VisitRecords(bucket, copy);
+    return name == kKeyBucket ? LiveRecordReader(bucket, live).ForEach(copy)
+                              : VisitRecords(bucket, copy);
   }));
   RETURN_IF_ERROR(writer.Finish());
   return checksum;

@@ -1,7 +1,7 @@
 // A copy of a database without its history: what etcd's compaction at the newest revision, followed
 // by defragmentation, would leave.
 //
-// One pass finds the records to keep, and a second one copies them. Memory grows with the number of
+// One pass finds the records to keep, and a second one reads and copies only those. Memory grows with the number of
 // keys (key_table.h), and not with the history.
 #pragma once
 
@@ -17,6 +17,13 @@ namespace rescue::etcd {
 //  - the tombstones of the newest revision, which a watcher that starts there must still receive;
 //  - the record before a revision bump, which shows where the bump started (Backend::raised_from).
 struct LiveRecords {
+  // A record from which the copy can go on reading, so that it can skip the history before it.
+  struct Bookmark {
+    std::uint64_t position = 0;
+    Revision revision;
+  };
+
+  std::vector<Bookmark> bookmarks;  // ascending
   std::vector<std::uint64_t> kept;  // position and size of each, ascending
   std::uint64_t records = 0;        // kept or not
   std::uint64_t bytes = 0;          // of all records
@@ -31,11 +38,31 @@ class LiveRecordFinder {
 
   // Records must come in the order of their revisions. Error: "too-many-keys" (kRefused).
   Status Add(const KeyRecord& record);
-  // Adds all records of a database. Further errors: those of ForEachKeyRecord.
+  // Adds all records of a database. Further errors: those of reading, and "bad-key-record".
   Status AddAll(const bolt::Database& database);
   LiveRecords Finish();
 
  private:
+  // A record that waits until enough others belong to the same shard of the table.
+  struct Pending {
+    KeyTable::Fingerprint key;
+    std::uint64_t packed = 0;
+    PrefixUsage* row = nullptr;
+  };
+
+  static constexpr std::size_t kRecordsPerBatch = 256;  // 2 MiB for all shards
+  struct Batch {
+    std::array<Pending, kRecordsPerBatch> records{};
+    std::size_t size = 0;
+  };
+
+  bool is_full() const;
+  inline void Queue(const KeyRecord& record);
+  // These make each record the current one of its key.
+  void SettleAll(Batch& batch);
+  void Settle(const Pending& record);
+
+  std::vector<Batch> pending_ = std::vector<Batch>(KeyTable::kShards);
   KeyTable current_;
   PrefixTable prefixes_;
   LiveRecords found_;

@@ -26,11 +26,14 @@ std::string_view RootPrefix(std::string_view key) {
 }
 
 // An API group, and "services", have their resources one level further down.
+bool IsGroup(std::string_view directory) {
+  return directory.contains('.') || directory == "services/";
+}
+
 std::string_view ResourcePrefix(std::string_view key, std::size_t root_size) {
   const std::string_view first = ThroughSlash(key, root_size);
   if (first.empty()) return {};
-  const std::string_view name = first.substr(root_size);
-  if (!name.contains('.') && name != "services/") return first;
+  if (!IsGroup(first.substr(root_size))) return first;
   const std::string_view second = ThroughSlash(key, first.size());
   return second.empty() ? first : second;
 }
@@ -40,6 +43,12 @@ std::string ResourceOf(std::string_view prefix, std::size_t root_size) {
     return object->resource;
   }
   return std::string(prefix.substr(root_size, prefix.size() - root_size - 1));
+}
+
+std::uint8_t HashOfStart(std::string_view key) {
+  std::array<std::uint64_t, 2> start{};
+  if (key.size() >= sizeof(start)) std::memcpy(start.data(), key.data(), sizeof(start));
+  return static_cast<std::uint8_t>((start[0] + start[1]) * 0x9E37'79B9'7F4A'7C15 >> 56);
 }
 
 }  // namespace
@@ -63,38 +72,53 @@ PrefixTable::Root* PrefixTable::RootOf(std::string_view key) {
 }
 
 PrefixUsage& PrefixTable::RowOf(std::string_view key) {
+  PrefixUsage*& recent = recent_[HashOfStart(key)];
+  if (recent != nullptr && key.starts_with(recent->prefix)) return *recent;
   if (key.empty() || !key.starts_with(within_)) return ignored_;
   key = key.substr(0, within_.size() + kMaxPrefixBytes);
   Root* const root = RootOf(key);
   if (root == nullptr) return others_;
   if (!root->is_split) return root->row;
-  const std::size_t root_size = root->row.prefix.size();
+  PrefixUsage& row = RowBelow(*root, key);
+  const std::string_view below = std::string_view(row.prefix).substr(root->row.prefix.size());
+  const bool has_rows_below =
+      below.empty() || (root->is_kubernetes && ThroughSlash(below, 0) == below && IsGroup(below));
+  if (!has_rows_below) recent = &row;
+  return row;
+}
+
+PrefixUsage& PrefixTable::RowBelow(Root& root, std::string_view key) {
+  const std::size_t root_size = root.row.prefix.size();
   const std::string_view prefix =
-      root->is_kubernetes ? ResourcePrefix(key, root_size) : ThroughSlash(key, root_size);
-  auto& children = root->children;
+      root.is_kubernetes ? ResourcePrefix(key, root_size) : ThroughSlash(key, root_size);
+  auto& children = root.children;
   if (const auto known = children.find(prefix); known != children.end()) return known->second;
-  if (prefix.empty() || rows_created_ >= kMaxRows) return root->row;
-  if (children.size() == kMaxChildren && !root->is_kubernetes) {
-    for (const auto& [name, child] : std::exchange(children, {})) {
-      root->row.keys += child.keys;
-      root->row.live_bytes += child.live_bytes;
-      root->row.history_bytes += child.history_bytes;
-    }
-    root->is_split = false;
-    return root->row;
+  if (prefix.empty() || rows_created_ >= kMaxRows) return root.row;
+  if (children.size() == kMaxChildren && !root.is_kubernetes) {
+    root.is_split = false;
+    return root.row;
   }
   ++rows_created_;
   PrefixUsage& child = children[std::string(prefix)];
   child.prefix = prefix;
-  if (root->is_kubernetes) child.resource = ResourceOf(prefix, root_size);
+  if (root.is_kubernetes) child.resource = ResourceOf(prefix, root_size);
   return child;
 }
 
 std::vector<PrefixUsage> PrefixTable::Rows() const {
   std::vector<PrefixUsage> rows;
   for (const auto& [prefix, root] : roots_) {
+    const std::size_t own = rows.size();
     rows.push_back(root.row);
-    for (const auto& [name, child] : root.children) rows.push_back(child);
+    for (const auto& [name, child] : root.children) {
+      if (root.is_split) {
+        rows.push_back(child);
+        continue;
+      }
+      rows[own].keys += child.keys;
+      rows[own].live_bytes += child.live_bytes;
+      rows[own].history_bytes += child.history_bytes;
+    }
   }
   rows.push_back(others_);
   std::erase_if(rows, [](const PrefixUsage& row) { return row.bytes() == 0; });

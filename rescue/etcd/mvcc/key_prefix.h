@@ -28,7 +28,7 @@ class PrefixTable {
   // With `within`, only keys below that prefix count, and they are grouped by their next directory.
   explicit PrefixTable(std::string within = {}) : within_(std::move(within)) {}
 
-  // Returns the row that has counted this key so far. The reference is valid until the next call.
+  // Returns the row in which to count this key. It stays valid as long as the table.
   PrefixUsage& RowOf(std::string_view key);
   // Returns the rows that have any bytes, the largest first.
   std::vector<PrefixUsage> Rows() const;
@@ -38,13 +38,16 @@ class PrefixTable {
     PrefixUsage row;  // the keys that are in no child
     std::map<std::string, PrefixUsage, std::less<>> children;
     bool is_kubernetes = false;
-    bool is_split = false;
+    bool is_split = false;  // If it is not, its children are added to `row` in the end.
   };
 
   Root* RootOf(std::string_view key);
+  PrefixUsage& RowBelow(Root& root, std::string_view key);
 
   std::string within_;
   std::map<std::string, Root, std::less<>> roots_;
+  // Rows that count every key with their prefix, by a hash of a recent key's first bytes.
+  std::vector<PrefixUsage*> recent_ = std::vector<PrefixUsage*>(256);
   std::size_t rows_created_ = 0;
   PrefixUsage others_;
   PrefixUsage ignored_;

@@ -1,6 +1,7 @@
 #include "rescue/etcd/mvcc/key_record.h"
 
 #include "rescue/base/proto.h"
+#include "rescue/etcd/mvcc/usual_record.h"
 
 namespace rescue::etcd {
 namespace {
@@ -27,24 +28,12 @@ Result<std::uint64_t> ReadRevisionOf(const bolt::Bucket& meta, std::string_view 
   return revision->main;
 }
 
-// Behind a number of one to ten bytes; nullptr when it does not end.
-const std::byte* BehindNumber(const std::byte* at, const std::byte* end) {
-  for (int i = 0; i < 10 && at != end; ++i) {
-    if ((*at++ & std::byte{0x80}) == std::byte{0}) return at;
-  }
-  return nullptr;
-}
-
 }  // namespace
 
 Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
   KeyRecord record;
-  const auto revision = DecodeRevision(key);
-  if (!revision) return BadRecord(key, "the record's key is not a valid revision");
-  record.revision = *revision;
-  record.tombstone = key.size() == kTombstoneSize;
-  record.raw_key = key;
-  record.raw_value = value;
+  if (DecodeUsualRecord(key, value, record)) return record;
+  if (!DecodeRevision(key)) return BadRecord(key, "the record's key is not a valid revision");
   const Status read =
       ReadMessage(value, "KeyValue", Field{1, record.key}, Field{2, record.create_revision},
                   Field{3, record.mod_revision}, Field{4, record.version}, Field{5, record.value},
@@ -54,29 +43,8 @@ Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
 }
 
 bool IsReadable(ByteView key, ByteView value) {
-  if (!DecodeRevision(key)) return false;
-  const std::byte* at = value.data();
-  const std::byte* const end = at + value.size();
-  // Field numbers and types as etcd writes them; anything else is rare.
-  while (at != end) {
-    const auto tag = std::to_integer<unsigned>(*at++);
-    if (tag == 0x10 || tag == 0x18 || tag == 0x20 || tag == 0x30) {
-      at = BehindNumber(at, end);
-      if (at == nullptr) return false;
-      continue;
-    }
-    if (tag != 0x0a && tag != 0x2a) return DecodeKeyRecord(key, value).has_value();
-    std::uint64_t size = 0;
-    for (unsigned shift = 0;; shift += 7) {
-      if (at == end || shift > 28) return DecodeKeyRecord(key, value).has_value();
-      const auto byte = std::to_integer<std::uint64_t>(*at++);
-      size |= (byte & 0x7f) << shift;
-      if (byte < 0x80) break;
-    }
-    if (size > static_cast<std::uint64_t>(end - at)) return false;
-    at += size;
-  }
-  return true;
+  KeyRecord unused;
+  return DecodeUsualRecord(key, value, unused) || DecodeKeyRecord(key, value).has_value();
 }
 
 Status ForEachKeyRecord(const bolt::Database& database,
@@ -85,6 +53,7 @@ Status ForEachKeyRecord(const bolt::Database& database,
   if (!bucket) return {};
   std::optional<Error> failure;
   RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
+    if (KeyRecord usual; !is_bucket && DecodeUsualRecord(key, value, usual)) return visit(usual);
     const auto record =
         is_bucket ? BadRecord(key, "it is a nested bucket") : DecodeKeyRecord(key, value);
     if (record) return visit(*record);

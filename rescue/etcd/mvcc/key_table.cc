@@ -11,14 +11,16 @@ std::uint64_t Mix(std::uint64_t a, std::uint64_t b) {
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
 }
 
-std::uint64_t Load(const std::byte* at, std::size_t count) {
-  std::uint64_t value = 0;
-  if (count >= sizeof(value)) {
-    std::memcpy(&value, at, sizeof(value));
+// Returns the 16 bytes from `at` on. At the end of a key they overlap those before; a key that is
+// shorter than that is padded with zeros.
+std::array<std::uint64_t, 2> LoadBlock(ByteView key, std::size_t at) {
+  std::array<std::uint64_t, 2> block{};
+  if (key.size() >= sizeof(block)) {
+    std::memcpy(block.data(), key.data() + std::min(at, key.size() - sizeof(block)), sizeof(block));
   } else {
-    std::memcpy(&value, at, count);
+    std::memcpy(block.data(), key.data(), key.size());
   }
-  return value;
+  return block;
 }
 
 }  // namespace
@@ -33,9 +35,7 @@ KeyTable::Fingerprint KeyTable::FingerprintOf(ByteView key) const {
   std::uint64_t low = Mix(seeds_[0] ^ key.size(), seeds_[1]);
   std::uint64_t high = Mix(seeds_[1] + key.size(), seeds_[2]);
   for (std::size_t at = 0; at < key.size(); at += 16) {
-    const std::size_t left = key.size() - at;
-    const std::uint64_t a = Load(key.data() + at, left);
-    const std::uint64_t b = left <= 8 ? 0 : Load(key.data() + at + 8, left - 8);
+    const auto [a, b] = LoadBlock(key, at);
     low = Mix(a ^ seeds_[2], b ^ low);
     high = Mix(b ^ seeds_[3], a ^ high);
   }
@@ -75,8 +75,15 @@ void KeyTable::Shard::Erase(std::size_t index) {
   --used;
 }
 
-std::uint64_t* KeyTable::At(ByteView key) {
-  const Fingerprint fingerprint = FingerprintOf(key);
+void KeyTable::Prefetch(const Fingerprint& fingerprint) {
+  const Shard& shard = ShardOf(fingerprint);
+  // Most lookups end within four slots.
+  const std::size_t home = shard.HomeOf(fingerprint);
+  __builtin_prefetch(&shard.slots[home]);
+  __builtin_prefetch(&shard.slots[std::min(home + 3, shard.slots.size() - 1)]);
+}
+
+std::uint64_t* KeyTable::At(const Fingerprint& fingerprint) {
   Shard& shard = ShardOf(fingerprint);
   if ((shard.used + 1) * 5 > shard.slots.size() * 4) shard.Grow();
   Slot& slot = shard.slots[shard.Locate(fingerprint)];
@@ -95,8 +102,7 @@ std::uint64_t* KeyTable::Find(ByteView key) {
   return slot.is_used() ? &slot.number : nullptr;
 }
 
-std::uint64_t KeyTable::Take(ByteView key) {
-  const Fingerprint fingerprint = FingerprintOf(key);
+std::uint64_t KeyTable::Take(const Fingerprint& fingerprint) {
   Shard& shard = ShardOf(fingerprint);
   const std::size_t index = shard.Locate(fingerprint);
   if (!shard.slots[index].is_used()) return kNone;
@@ -107,13 +113,18 @@ std::uint64_t KeyTable::Take(ByteView key) {
 }
 
 void KeyTable::MoveTo(std::vector<std::uint64_t>& numbers) {
-  numbers.reserve(numbers.size() + std::exchange(size_, 0));
+  // The shards are freed first, so that `numbers` can grow into their memory.
+  std::vector<std::vector<std::uint64_t>> parts;
   for (Shard& shard : shards_) {
+    std::vector<std::uint64_t>& part = parts.emplace_back();
+    part.reserve(shard.used);
     for (const Slot& slot : shard.slots) {
-      if (slot.is_used()) numbers.push_back(slot.number);
+      if (slot.is_used()) part.push_back(slot.number);
     }
     shard = {};
   }
+  numbers.reserve(numbers.size() + std::exchange(size_, 0));
+  for (const auto& part : parts) numbers.insert(numbers.end(), part.begin(), part.end());
 }
 
 std::unexpected<Error> TooManyKeys(std::string_view doing) {

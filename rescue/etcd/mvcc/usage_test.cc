@@ -119,6 +119,21 @@ TEST_CASE("ACompactedCopyHoldsWhatEtcdsCompactionLeaves") {
   CHECK(testing::RecordsOf(source.files) == expected);
 }
 
+TEST_CASE("ACompactedCopySkipsOnlyStretchesWithoutLiveRecords") {
+  testing::History history;
+  for (int position = 0; position < 8200; ++position) {
+    const bool stays = position == 2047 || position == 6142 || position == 6143;
+    history.Put(stays ? fmt::format("/stays/{}", position) : "/changes", "v");
+  }
+  DatabaseOfHistory source(history);
+  source.CopyTo("member/snap/db");
+  std::vector<std::uint64_t> revisions;
+  for (const auto& [key, value] : testing::RecordsOf(source.files)) {
+    revisions.push_back(DecodeRevision(key).value().main);
+  }
+  CHECK(revisions == std::vector<std::uint64_t>{2049, 6144, 6145, 8201});
+}
+
 TEST_CASE("AChangedValueInACompactedCopyIsNoticed") {
   DatabaseOfHistory source(testing::History().Put("key", std::string(2000, 'v')));
   const std::uint32_t checksum = source.CopyTo("copy");
