@@ -6,6 +6,7 @@
 #pragma once
 
 #include "rescue/backup/restore_builder.h"
+#include "rescue/bolt/transaction.h"
 
 namespace rescue::backup {
 

@@ -226,7 +226,7 @@ Status RehearseMember(const FileView& data, const Source& source, const RestoreP
   whole.check_backend = true;
   ASSIGN_OR_RETURN(etcd::Findings findings, etcd::Inspect(both, whole));
   // The new WAL begins after this database, so nothing is compared with the old one.
-  findings.mended = {};
+  findings.full_replay.reset();
   if (const Status intact = etcd::VerifyBackend(findings); !intact) {
     return RejectMember(intact.error());
   }

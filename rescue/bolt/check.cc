@@ -75,7 +75,6 @@ Result<CheckReport> Check(const ReadableFile& file, const CheckOptions& options)
   PageTable table(meta.high_water_mark);
   const ReadableFile* const surveyed = options.first_pass != nullptr ? options.first_pass : &file;
   RETURN_IF_ERROR(Survey(*surveyed, meta, options, table));
-  report.holds_zero_sector = table.holds_zero_sector;
   VerifyTree(file, options, table, report);
   RETURN_IF_ERROR(VerifyFreelist(file, options, table, report));
   CountPages(table, options, report);

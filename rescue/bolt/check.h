@@ -29,11 +29,6 @@ struct PageProblem {
   // Keys of the bucket that may be affected: from `from` on, below `until`; empty = no limit.
   Bytes from;
   Bytes until;
-  // What TransactionRequest::drop_pages must name so that the problem is gone: all keys between
-  // `from` and `until` go with it, and when the page is the root of a bucket or the problem is the
-  // bucket itself (kBucket), all keys of the bucket. Usually the page itself; of a reference to a
-  // page that cannot exist, that number; 0 for kFreelist: every commit leaves the list out.
-  std::uint64_t drop_page = 0;
 
   bool is_damage() const { return kind != ProblemKind::kFreelist; }
 };
@@ -80,9 +75,6 @@ struct CheckReport {
   // Of CheckOptions::records, at most max_problems; all are counted. No problem of a page.
   std::vector<UnreadableRecord> unreadable;
   std::uint64_t unreadable_count = 0;
-  // Some value, perhaps an old one, holds a whole disk sector of zeros: so do values with zeros in
-  // them, and what disks and rescue tools leave in the place of a sector that they could not read.
-  bool holds_zero_sector = false;
   // Leaves in use whose overflow pages may hold old content (JudgeValue), at most CheckOptions::max_problems.
   // Only with CheckOptions::records.
   std::vector<std::uint64_t> odd_overflows;

@@ -54,17 +54,6 @@ KeyOrder PackedKey::Compare(const PackedKey& a, const PackedKey& b) {
 
 namespace {
 
-constexpr std::size_t kDiskSector = 512;
-
-// Between two places of a page.
-bool HoldsZeroSector(ByteView page, std::size_t from, std::size_t to) {
-  for (std::size_t at = (from + kDiskSector - 1) / kDiskSector * kDiskSector;
-       at + kDiskSector <= to; at += kDiskSector) {
-    if (IsZero(page.subspan(at, kDiskSector))) return true;
-  }
-  return false;
-}
-
 // Pages that continue for longer than one window are read by themselves later: a mebibyte is long
 // enough for etcd's largest usual value to lie in the stream, and for a disk to read it at full
 // speed.
@@ -242,10 +231,6 @@ class Surveyor {
       const ByteView key(bytes.data() + element.key_at, element.key_size);
       const ByteView value(bytes.data() + element.value_at(), element.value_size);
       if (!options_.records->is_readable(key, value)) return false;
-      if (!table_.holds_zero_sector &&
-          HoldsZeroSector(bytes, element.value_at(), element.value_at() + value.size())) {
-        table_.holds_zero_sector = true;
-      }
     }
     return true;
   }
@@ -338,7 +323,7 @@ class FreelistVerifier {
   void Problem(std::uint64_t page, std::string reason) {
     ++report_.problem_count;
     if (report_.problems.size() >= options_.max_problems) return;
-    report_.problems.push_back({page, "", std::move(reason), ProblemKind::kFreelist, {}, {}, 0});
+    report_.problems.push_back({page, "", std::move(reason), ProblemKind::kFreelist, {}, {}});
   }
 
   bool HeaderIsSound(const PageInfo& info, std::uint64_t page) {

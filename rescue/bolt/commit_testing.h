@@ -133,7 +133,7 @@ inline CommitPlan CommitAndVerify(Bytes& bytes, const TransactionRequest& reques
   if (plan.edits.empty()) return plan;
   CHECK((ContentOf(after, 1 - plan.meta.slot) == former));
   // With other roots, pages come from elsewhere.
-  if (request.roots.empty() && request.drop_pages.empty()) {
+  if (request.roots.empty()) {
     const Status commit = CheckCommit(after, "db", plan.edits);
     if (!commit) UNSCOPED_INFO(commit.error().message);
     CHECK(commit);

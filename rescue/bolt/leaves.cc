@@ -79,24 +79,6 @@ Result<std::uint64_t> CountOwnPages(const ReadableFile& file, const PageInfo& pa
   return own;
 }
 
-Status ForEachLeafSlot(const ReadableFile& file, const Meta& meta, std::uint64_t root_page,
-                       const SlotVisitor& visit) {
-  std::vector<TreeSlot> pending = {{root_page, {}, {}}};
-  std::set<std::uint64_t> branches;  // A corrupt tree may contain a cycle.
-  while (!pending.empty()) {
-    const TreeSlot slot = std::move(pending.back());
-    pending.pop_back();
-    ASSIGN_OR_RETURN(const auto page, LoadSlot(file, meta, slot));
-    if (page && !page->is_leaf() && branches.insert(slot.page).second) {
-      ASSIGN_OR_RETURN(auto children, ChildSlots(*page, slot));
-      std::move(children.rbegin(), children.rend(), std::back_inserter(pending));
-    } else {
-      visit(slot, page && page->is_leaf() ? &*page : nullptr);
-    }
-  }
-  return {};
-}
-
 Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const Meta& meta,
                                                  std::array<std::uint64_t, 2> root_pages,
                                                  std::size_t max_slots) {

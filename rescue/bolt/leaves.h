@@ -23,12 +23,6 @@ Result<std::optional<LoadedPage>> LoadSlot(const ReadableFile& file, const Meta&
 // with a page header of its own. Such a page was written for another purpose, earlier or later.
 Result<std::uint64_t> CountOwnPages(const ReadableFile& file, const PageInfo& page);
 
-// Visits the slots of a tree in key order, with the leaf that is there, or with nullptr where
-// LoadSlot rejects the page. The slot of a rejected branch stands for everything below it.
-using SlotVisitor = std::function<void(const TreeSlot& slot, const LoadedPage* leaf)>;
-Status ForEachLeafSlot(const ReadableFile& file, const Meta& meta, std::uint64_t root_page,
-                       const SlotVisitor& visit);
-
 // Returns the leaf slots that only the first and only the second of two trees have, in key order.
 // Shared subtrees are not read. Returns nullopt if a branch is corrupt or more than `max_slots`
 // differ.

@@ -29,12 +29,13 @@ TEST_CASE("AValidLeafInTheWrongSlotIsRejected") {
   const std::uint64_t stale = tree.file.Leaf({{"d", "old"}});
   tree.file.SetChild(tree.root, 1, stale);
   tree.Finish();
-  std::vector<std::pair<std::uint64_t, bool>> visited;
-  REQUIRE(ForEachLeafSlot(ViewFile(tree.file.bytes()), MetaOf(tree.file), tree.root,
-                          [&](const TreeSlot& slot, const LoadedPage* leaf) {
-                            visited.emplace_back(slot.page, leaf != nullptr);
-                          }));
-  CHECK(visited == decltype(visited){{tree.first, true}, {stale, false}, {tree.third, true}});
+  const ViewFile file(tree.file.bytes());
+  const auto fits = [&](std::uint64_t page) {
+    const TreeSlot slot{page, ToBytes(AsBytes("c")), ToBytes(AsBytes("e"))};
+    return LoadSlot(file, MetaOf(tree.file), slot).value().has_value();
+  };
+  CHECK(fits(tree.second));
+  CHECK_FALSE(fits(stale));
 }
 
 TEST_CASE("TwoTreesDifferOnlyInTheLeavesThatTheyDoNotShare") {

@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::size_t kMetaBytes = sizeof(PageHeader) + sizeof(MetaBody);
 constexpr std::uint64_t kUsualPageSize = 4096;
-// With what continues it: etcd takes no such value.
-constexpr std::uint64_t kLongestPage = 16 * kMiB;
 
 bool IsPageSize(std::uint64_t size) {
   return std::has_single_bit(size) && size >= kMinPageSize && size <= kMaxPageSize;
@@ -163,40 +161,6 @@ const Meta* NewestOf(const std::array<MetaSlot, 2>& metas) {
     }
   }
   return newest;
-}
-
-Result<edit::EditList> PlanWholeFile(const ReadableFile& file, const std::string& path) {
-  ASSIGN_OR_RETURN(const auto metas, ReadMetas(file));
-  const Meta* const meta = NewestOf(metas);
-  if (meta == nullptr) return edit::EditList();
-  const std::uint64_t page_size = meta->page_size;
-  const std::uint64_t most = std::numeric_limits<std::uint64_t>::max() / page_size;
-  const std::uint64_t whole = std::min(meta->high_water_mark, most) * page_size;
-  if (whole <= file.size()) return edit::EditList();
-  edit::EditList edits = {edit::Truncate{path, whole}};
-  // Old pages that nobody reads any more may be among them.
-  const std::uint64_t last = file.size() / page_size;
-  const std::uint64_t first = last - std::min(last, kLongestPage / page_size);
-  for (std::uint64_t page = std::max<std::uint64_t>(first, 2); page <= last; ++page) {
-    const std::uint64_t offset = page * page_size;
-    const std::uint64_t there = file.size() - offset;
-    if (there < sizeof(PageHeader)) break;
-    ASSIGN_OR_RETURN(const Bytes bytes, ReadExactly(file, offset, sizeof(PageHeader)));
-    PageHeader header = *ByteReader(bytes).Read<PageHeader>();
-    const PageInfo info = DecodeHeader(header, page_size);
-    if (info.id != page || info.count == 0 || (!info.is_leaf() && !info.is_branch())) continue;
-    // Records lie in the order of the table.
-    const std::uint64_t table_end = info.element_table_end();
-    if (table_end <= there) {
-      ASSIGN_OR_RETURN(const Bytes table,
-                       ReadExactly(file, offset + sizeof(PageHeader), table_end - sizeof(header)));
-      const Element last_one = DecodeElement(table, info.count - 1U, info.is_leaf());
-      if (last_one.value_at() + last_one.value_size <= there) continue;
-    }
-    header.overflow = std::numeric_limits<std::uint32_t>::max();
-    edits.emplace_back(edit::WriteRange{path, offset, ToBytes(BytesOf(header))});
-  }
-  return edits;
 }
 
 Result<std::optional<edit::WriteRange>> PlanOlderState(const ReadableFile& file,

@@ -23,11 +23,6 @@ Result<std::array<MetaSlot, 2>> ReadMetas(const ReadableFile& file);
 // The one that bbolt would use; null when neither is valid.
 const Meta* NewestOf(const std::array<MetaSlot, 2>& metas);
 
-// What makes a copy that was cut off as long as its newest state says: zeros, and the pages that went
-// on there are damaged for every reader, so that no record ends in zeros. Empty for a whole file, and
-// for one without a valid meta page.
-Result<edit::EditList> PlanWholeFile(const ReadableFile& file, const std::string& path);
-
 // After this, the state before the newest one counts; nothing when there is none.
 Result<std::optional<edit::WriteRange>> PlanOlderState(const ReadableFile& file,
                                                        const std::string& path);

@@ -135,45 +135,6 @@ TEST_CASE("A high water mark beyond the end of the file has its own error") {
   CHECK(Database::Open(*overflowing).error().code == "bolt-truncated");
 }
 
-// After PlanWholeFile.
-Bytes MadeWhole(Bytes bytes) {
-  const auto edits = PlanWholeFile(*MemoryFile(bytes), "db").value();
-  for (const edit::Edit& edit : edits) {
-    if (const auto* const size = std::get_if<edit::Truncate>(&edit)) bytes.resize(size->size);
-    const auto* const range = std::get_if<edit::WriteRange>(&edit);
-    if (range != nullptr) std::ranges::copy(range->bytes, bytes.data() + range->offset);
-  }
-  return bytes;
-}
-
-TEST_CASE("Of a copy that was cut off no record ends in zeros") {
-  TestFile built;
-  const auto small = built.Leaf({{"a", "small"}});
-  const auto large = built.Leaf({{"b", std::string(20000, 'x')}});
-  built.Finish(built.Branch({{"a", small}, {"b", large}}));
-  CHECK(PlanWholeFile(*MemoryFile(built.bytes()), "db").value().empty());
-  // The root comes before what is cut.
-  TestFile file;
-  const auto root = file.Branch({{"a", 3}, {"b", 4}});
-  file.Leaf({{"a", "small"}});
-  file.Leaf({{"b", std::string(20000, 'x')}});
-  file.Finish(root);
-  const std::size_t whole = file.bytes().size();
-  // The last page has 400 bytes of rest.
-  for (const std::size_t missing : {1U, 400U, 500U, 4096U, 8192U, 15000U, 20400U}) {
-    CAPTURE(missing);
-    Bytes bytes = file.bytes();
-    bytes.resize(whole - missing);
-    bytes = MadeWhole(bytes);
-    REQUIRE(bytes.size() == whole);
-    const auto memory = MemoryFile(bytes);
-    const auto database = Database::Open(*memory);
-    REQUIRE(database);
-    CHECK(AsText(**database->Root().Get(AsBytes("a"))) == "small");
-    CHECK(database->Root().Get(AsBytes("b")).has_value() == (missing <= 400));
-  }
-}
-
 TEST_CASE("A root page that cannot exist is refused") {
   for (const std::uint64_t root :
        {std::uint64_t{0}, std::uint64_t{1}, std::uint64_t{4}, ~std::uint64_t{0}}) {

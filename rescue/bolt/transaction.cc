@@ -1,7 +1,5 @@
 #include "rescue/bolt/transaction.h"
 
-#include "rescue/bolt/check.h"
-#include "rescue/bolt/check_parts.h"
 #include "rescue/bolt/format.h"
 #include "rescue/bolt/meta.h"
 #include "rescue/bolt/node.h"
@@ -143,49 +141,6 @@ std::vector<PageRun> Without(const std::vector<PageRun>& runs, const PageRun& ke
   return rest;
 }
 
-// Where the tree must be cut, from a check of its own.
-Result<CutPlan> FindCuts(const ReadableFile& file, const Meta& meta,
-                         const std::vector<std::uint64_t>& drop_pages,
-                         const std::vector<PageRun>& free_runs) {
-  CutFinder finder;
-  finder.wanted.insert(drop_pages.begin(), drop_pages.end());
-  CheckOptions options;
-  options.max_problems = 0;
-  options.max_buckets = 0;
-  const std::uint64_t needed = PageTable::MemoryNeeded(meta.high_water_mark);
-  if (needed > options.max_memory) {
-    return Fail(
-        ErrorKind::kRefused, "bolt-too-large",
-        fmt::format("processing {} database pages needs {} bytes of memory, but the limit is {}",
-                    meta.high_water_mark, needed, options.max_memory),
-        "use etcd's own tools for a database of this size");
-  }
-  PageTable table(meta.high_water_mark);
-  CheckReport report;
-  report.meta = meta;
-  RETURN_IF_ERROR(Survey(file, meta, options, table));
-  VerifyTree(file, options, table, report, &finder);
-  if (finder.cuts_root) {
-    return Fail(ErrorKind::kDataDamaged, "bolt-drop-root",
-                "cannot drop the corrupt pages: one of them is the root page of the database",
-                "try the older meta page, or restore from a backup");
-  }
-  for (const std::uint64_t page : finder.wanted) {
-    // 0 stands for a problem that every commit solves.
-    if (page == 0 || finder.found.contains(page)) continue;
-    return Fail(ErrorKind::kRefused, "bolt-drop-sound",
-                fmt::format("cannot drop the corrupt pages: page {} is not corrupt", page),
-                "run the command again to recheck which pages are corrupt");
-  }
-  for (const PageRun& run : free_runs) {
-    for (std::uint64_t page = run.first; page < EndOf(run); ++page) {
-      if ((table[page].flags & PageSummary::kUsed) == 0) continue;
-      return BadRun(run, fmt::format("page {} is in use", page));
-    }
-  }
-  return std::move(finder.plan);
-}
-
 // Transaction N lies in slot N % 2, and the new one must not lie over the one that counts: one
 // further, in every file that bbolt wrote.
 Result<Meta> NextMeta(const Meta& meta) {
@@ -217,17 +172,11 @@ Result<CommitPlan> Plan(const ReadableFile& file, const std::string& path, const
                         const TransactionRequest& request) {
   ASSIGN_OR_RETURN(const SortedRequest sorted, SortedRequest::Make(request));
   ASSIGN_OR_RETURN(const std::vector<PageRun> free_runs, SortRuns(request.free_runs, meta));
-  const bool drops = !request.drop_pages.empty();
-  CutPlan cuts;
-  if (drops) {
-    ASSIGN_OR_RETURN(cuts, FindCuts(file, meta, request.drop_pages, free_runs));
-  }
   TreeChanger changer(file, meta);
   Tree root;
   root.root_page = meta.root_page;
-  RETURN_IF_ERROR(changer.Cut(root, cuts));
   ASSIGN_OR_RETURN(const bool changed, changer.Change(root, sorted.buckets()));
-  if (!changed && !drops) return CommitPlan{{}, meta};
+  if (!changed && !request.drops_freelist) return CommitPlan{{}, meta};
 
   RETURN_IF_ERROR(RefuseOverlap(free_runs, changer.pages_read()));
 

@@ -45,12 +45,8 @@ struct TransactionRequest {
   // From here on pages may be taken; 0: from the file's own mark. Pages below it that are not part
   // of `roots` are lost until bbolt opens the file.
   std::uint64_t high_water_mark = 0;
-  // Damaged pages to take out of the tree with all that hangs below them: PageProblem::drop_page.
-  // Their parents are rewritten without them (an emptied parent goes, too; a bucket whose root
-  // goes, or whose header or inline page is damaged, becomes an empty bucket). What is taken out
-  // are the places where a problem with this drop_page is, so a page that is used twice stays where
-  // it belongs. Finding them reads the whole file once, as the check does.
-  std::vector<std::uint64_t> drop_pages;
+  // Commit even if nothing changes, because every commit leaves the stored freelist out.
+  bool drops_freelist = false;
   // Pages that the newest valid state does not use (CheckReport::free_runs): new pages are put
   // there first, so that a file system without a free block is no obstacle. What finds no room goes
   // to the high water mark, where the file may have to grow.
@@ -73,10 +69,8 @@ struct CommitPlan {
 // `path` is the file's name for the edits. A request that changes nothing gives no edits. The same
 // file and request always give the same bytes. A later change of a key (or bucket) counts.
 //
-// Errors: those of Database::Open; "bolt-page" when a page that has to be rewritten is damaged and
-// not dropped; "bolt-not-a-key" (kRefused) for a key that names a bucket, or a bucket that names a
-// key; "bolt-drop-root" (kDataDamaged) when the root of all buckets, or all that is in it, would
-// have to be dropped; "bolt-drop-sound" (kRefused) for a page to drop without a problem;
+// Errors: those of Database::Open; "bolt-page" when a page that has to be rewritten is damaged;
+// "bolt-not-a-key" (kRefused) for a key that names a bucket, or a bucket that names a key;
 // "bolt-free-run" (kRefused) for a free run that holds pages in use; "bolt-limit" (kRefused) for a
 // key or value beyond bbolt's limits.
 Result<CommitPlan> PlanCommit(const ReadableFile& file, const std::string& path,

@@ -302,5 +302,20 @@ TEST_CASE("Only the pages on the way to a change are read") {
   CHECK(counted.bytes() < 40960);
 }
 
+TEST_CASE("A wrong freelist can be dropped when nothing else is to do") {
+  testing::TestFile file;
+  const auto unused = file.Unused();
+  const auto list = file.Freelist({unused, unused});
+  file.Finish(file.Leaf({testing::TestFile::InlineBucket("in", testing::NumberedItems(3))}), list);
+  Bytes bytes = file.bytes();
+  REQUIRE(testing::CheckOf(testing::ViewFile(bytes)).problem_count == 1);
+  TransactionRequest request;
+  request.drops_freelist = true;
+  const auto plan = testing::MustPlan(testing::ViewFile(bytes), request);
+  CHECK(plan.pages().empty());
+  testing::CarryOut(plan, bytes);
+  CHECK(testing::CheckOf(testing::ViewFile(bytes)).clean());
+}
+
 }  // namespace
 }  // namespace rescue::bolt

@@ -4,7 +4,6 @@
 
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
-#include "rescue/bolt/check_parts.h"
 #include "rescue/bolt/database.h"
 #include "rescue/bolt/node.h"
 
@@ -30,9 +29,6 @@ class TreeChanger {
  public:
   TreeChanger(const ReadableFile& file, const Meta& meta) : file_(file), meta_(meta) {}
 
-  // Takes out what `cuts` names; the root itself is not among it. Pages that lose all their
-  // elements go, too. Comes before any Change. Error: "bolt-drop-root" when nothing is left.
-  Status Cut(Tree& root, const CutPlan& cuts);
   // Gives whether anything is different afterwards.
   Result<bool> Change(Tree& tree, std::span<const KeyEdit> edits);
 
@@ -51,12 +47,6 @@ class TreeChanger {
   // Loads the root of a tree that has only a page number.
   Status LoadRoot(Tree& tree);
 
-  Status CutNode(Node& node, std::uint64_t page, const Limits& limits, const CutPlan& cuts,
-                 int depth);
-  Status CutBranch(Node& node, std::uint64_t page, const Limits& limits, const CutPlan& cuts,
-                   int depth);
-  Status CutLeaf(Node& node, std::uint64_t page, const CutPlan& cuts);
-
   Result<bool> ChangeNode(Node& node, std::span<const KeyEdit> edits, const Limits& limits,
                           int depth);
   Result<bool> ChangeBranch(Node& node, std::span<const KeyEdit> edits, const Limits& limits,
@@ -68,8 +58,6 @@ class TreeChanger {
   const ReadableFile& file_;
   const Meta& meta_;
   std::vector<PageRun> pages_read_;
-  std::set<std::uint64_t> cut_done_;  // holders that were loaded by Cut: each once at most
-  int cut_level_ = 0;                 // over all nested buckets
 };
 
 }  // namespace rescue::bolt

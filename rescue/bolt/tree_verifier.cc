@@ -42,13 +42,8 @@ struct NodeSummary {
 class TreeVerifier {
  public:
   TreeVerifier(const ReadableFile& file, const CheckOptions& options, PageTable& table,
-               CheckReport& report, CutFinder* cuts)
-      : file_(file),
-        options_(options),
-        table_(table),
-        report_(report),
-        meta_(report.meta),
-        cuts_(cuts) {}
+               CheckReport& report)
+      : file_(file), options_(options), table_(table), report_(report), meta_(report.meta) {}
 
   void Run() {
     table_[0].flags |= PageSummary::kUsed;
@@ -75,7 +70,7 @@ class TreeVerifier {
       Problem(ProblemKind::kReference, place.parent,
               fmt::format("the page points to page {}, outside the valid range 2 to {}", page,
                           meta_.high_water_mark - 1),
-              place, walk, page);
+              place, walk);
       return;
     }
     if (place.depth >= kMaxTreeDepth || level_ >= kMaxLevels) {
@@ -293,9 +288,7 @@ class TreeVerifier {
       below.depth = place.depth + 1;
       below.lower = {page, i, Child(node, i).key};
       below.upper = i + 1 < node.count ? Bound{page, i + 1, Child(node, i + 1).key} : place.upper;
-      path_.push_back({page, i});
       VerifyPage(Child(node, i).child(), below, walk);
-      path_.pop_back();
     }
   }
 
@@ -316,9 +309,7 @@ class TreeVerifier {
         Problem(ProblemKind::kPage, page, (key ? value : key).error().message, place, walk);
         continue;
       }
-      path_.push_back({page, i});
       VerifyBucketElement(page, *value, PathBelow(walk.path, *key));
-      path_.pop_back();
     }
   }
 
@@ -363,18 +354,11 @@ class TreeVerifier {
             BucketWalk{std::move(path), {}});
   }
 
-  // The last step of the path is the reference that must go so that the problem is gone.
   void Problem(ProblemKind kind, std::uint64_t page, std::string reason, const Place& place,
                const BucketWalk& walk) {
-    Problem(kind, page, std::move(reason), place, walk, page);
-  }
-
-  void Problem(ProblemKind kind, std::uint64_t page, std::string reason, const Place& place,
-               const BucketWalk& walk, std::uint64_t drop_page) {
     ++report_.problem_count;
-    if (cuts_ != nullptr && cuts_->wanted.contains(drop_page)) Cut(drop_page);
     if (report_.problems.size() >= options_.max_problems) return;
-    PageProblem problem{page, walk.path, std::move(reason), kind, {}, {}, drop_page};
+    PageProblem problem{page, walk.path, std::move(reason), kind, {}, {}};
     const auto exact = [&](const Bound& bound) {
       return bound.limits() ? ExactKey(bound.page, bound.element).value_or(Bytes()) : Bytes();
     };
@@ -399,31 +383,19 @@ class TreeVerifier {
     problem.until.push_back(std::byte{0});  // the next key that there can be
   }
 
-  void Cut(std::uint64_t drop_page) {
-    cuts_->found.insert(drop_page);
-    if (path_.empty()) {
-      cuts_->cuts_root = true;
-      return;
-    }
-    cuts_->plan.references.insert(path_.back());
-    for (const Reference& step : path_) cuts_->plan.holders.insert(step.holder);
-  }
-
   const ReadableFile& file_;
   const CheckOptions& options_;
   PageTable& table_;
   CheckReport& report_;
   const Meta& meta_;
-  CutFinder* cuts_;
-  std::vector<Reference> path_;  // from the root of all buckets to where the walk is
   int level_ = 0;
 };
 
 }  // namespace
 
 void VerifyTree(const ReadableFile& file, const CheckOptions& options, PageTable& table,
-                CheckReport& report, CutFinder* cuts) {
-  TreeVerifier(file, options, table, report, cuts).Run();
+                CheckReport& report) {
+  TreeVerifier(file, options, table, report).Run();
 }
 
 }  // namespace rescue::bolt

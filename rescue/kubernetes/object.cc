@@ -262,6 +262,16 @@ bool FitsVersion(json object, std::string_view api_version) {
   return FitsType(object, type);
 }
 
+bool IsCorrupt(ByteView stored) {
+  const std::string_view text = AsText(stored);
+  if (text.starts_with(R"({"apiVersion":)") || text.starts_with(R"({"kind":)")) {
+    return !json::accept(text);
+  }
+  if (!text.starts_with(kMagic) || !text.substr(kMagic.size()).starts_with('\x0a')) return false;
+  const Result<json> decoded = DecodeStored(stored, WithStatus::kYes);
+  return !decoded && decoded.error().code != "object-unknown";
+}
+
 bool MayBeTerminating(ByteView stored) {
   if (!AsText(stored).starts_with(kMagic)) {
     constexpr std::string_view kField = "deletionTimestamp";

@@ -27,6 +27,10 @@ enum class WithStatus { kNo, kYes };
 // "object-damaged".
 Result<nlohmann::json> DecodeObject(ByteView stored, WithStatus with_status = WithStatus::kNo);
 
+// Returns true if a value begins like a stored object, and the rest cannot be decoded. It returns
+// false for everything that cannot be checked, such as encrypted values.
+bool IsCorrupt(ByteView stored);
+
 // Returns whether a stored value has a deletionTimestamp, without decoding it. This also works for
 // unknown kinds. It is exact for protobuf; in JSON and CBOR, it finds that name at any depth.
 bool MayBeTerminating(ByteView stored);

@@ -4,8 +4,8 @@
 
 #include "rescue/datadir/node_etcd.h"
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/online_inspection.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
-#include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/live/changing_files.h"
 #include "rescue/live/live_members.h"
@@ -172,9 +172,9 @@ MemberData ReadMemberData(const datadir::Target& target, bool is_running, bool c
     data = InspectUntilSettled(target, /*check_database=*/false);
   }
   if (!data.findings || !check_database) return data;
-  auto damage = etcd::FindDamage(*target.data, data.findings->backend_path);
-  data.is_database_checked = damage.has_value();
-  if (damage) data.database_damage = *std::move(damage);
+  auto verdict = etcd::CheckBesideEtcd(*target.data, *data.findings);
+  data.is_database_checked = verdict && verdict->is_complete;
+  if (verdict) data.database_damage = std::move(verdict->damage);
   return data;
 }
 

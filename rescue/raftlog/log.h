@@ -151,6 +151,10 @@ struct ReadOptions {
 Result<Log> ReadLog(const FileView& view, std::string_view wal_directory,
                     const ReadOptions& options = {});
 
+// Returns the entries that lie after the end of a corrupt log and have a valid checksum, ascending.
+// Their indexes have gaps. etcd cannot read them, but they show what was written.
+Result<std::vector<EntryRef>> FindEntriesAfterEnd(const FileView& view, const Log& log);
+
 // Reads entries of a log with their data; keeps the segment's file open between calls. The log and
 // the view must outlive it. Fails with "log-changed" when the place no longer holds that entry.
 class EntryReader {

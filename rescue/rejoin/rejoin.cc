@@ -69,7 +69,7 @@ Result<LostWrites> Rejoin::CompareWithCluster(const Cluster& cluster) {
   const FileView& data = *machine_.target.data;
   auto lost =
       FindLostWrites(ReadHistory(data, *machine_.findings), keys, HasSameIds(local, cluster),
-                     [&] { return ReplayWholeWal(data, *machine_.findings); });
+                     [&] { return rejoin::ReplayWholeWal(data, *machine_.findings); });
   if (!lost) lost.error().Within("cannot compare this member's keys with the cluster");
   return lost;
 }

@@ -183,6 +183,11 @@ void DescribePlan(const Outcome& outcome, TextLines& lines) {
   List(lines, "kept", plan.kept);
   List(lines, "lost", plan.lost);
   List(lines, "lost", plan.lost_details);
+  for (const etcd::Harm harm : etcd::kHarms) {
+    for (const auto& [key, its_harm] : plan.affected_keys.names) {
+      if (its_harm == harm) Row(lines, "key", "{}: {}", Name(harm), Printable(key, 4 * key.size()));
+    }
+  }
   List(lines, "warning", plan.warnings);
 }
 

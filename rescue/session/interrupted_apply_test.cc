@@ -1,4 +1,5 @@
 // An apply is killed, etcd is started on what it has left, and undo or apply still work.
+#include "rescue/bolt/transaction.h"
 #include "rescue/datadir/interrupted_apply.h"
 
 #include <catch2/catch_test_macros.hpp>

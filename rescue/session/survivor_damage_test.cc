@@ -5,7 +5,7 @@
 #include "rescue/base/proto.h"
 #include "rescue/bolt/both_metas_testing.h"
 #include "rescue/bolt/format.h"
-#include "rescue/etcd/inspect/wal_check.h"
+#include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/raftlog/member.h"
 #include "rescue/session/survivor_damage_testing.h"
 
@@ -322,13 +322,13 @@ void RaiseTerm(FileSystem& data) {
 Damage Set(std::string bucket, const std::string& key, const std::string& value) {
   return [bucket = std::move(bucket), key = ToBytes(AsBytes(key)),
           value = ToBytes(AsBytes(value))](FileSystem& data) {
-    Commit(data, {{{bucket, false, {{key, value}}}}, {}, 0, {}, {}});
+    Commit(data, {{{bucket, false, {{key, value}}}}, {}, 0, false, {}});
   };
 }
 
 Damage RemoveKey(std::string bucket, const std::string& key) {
   return [bucket = std::move(bucket), key = ToBytes(AsBytes(key))](FileSystem& data) {
-    Commit(data, {{{bucket, false, {{key, std::nullopt}}}}, {}, 0, {}, {}});
+    Commit(data, {{{bucket, false, {{key, std::nullopt}}}}, {}, 0, false, {}});
   };
 }
 
@@ -453,10 +453,10 @@ void ForgetAppliedEntries(FileSystem& data) {
   constexpr etcd::WindowLimits kAll{100'000, kGiB};
   const auto file = data.Open(etcd::kBackendPath).value();
   const auto database = bolt::Database::Open(*file).value();
-  const auto window =
-      etcd::ReadWalWindow(data, *findings.log, findings.ConsistentIndex(), kAll).value();
-  auto revisions = etcd::ReadNewestRevisions(database, kAll).value();
-  etcd::MatchRevisions(window, revisions);
+  const auto alignment =
+      etcd::Align(data, *findings.log, database, findings.ConsistentIndex(), kAll).value();
+  const auto& window = alignment.window;
+  const auto& revisions = alignment.revisions;
   const auto kept = std::ranges::find_if(revisions, [&](const etcd::RevisionRecords& revision) {
     return revision.writer && window[*revision.writer].entry.index <= index.Get();
   });

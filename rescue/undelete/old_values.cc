@@ -3,16 +3,15 @@
 #include <numeric>
 #include <unordered_set>
 
-#include "rescue/bolt/page.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/page_scan.h"
 #include "rescue/etcd/mvcc/stable_read.h"
 
 namespace rescue::undelete {
 namespace {
 
 constexpr std::hash<std::string_view> kHash;
-constexpr std::size_t kBlock = kMiB;
 // Of keys whose deletion the log no longer has; a few hundred bytes each.
 constexpr std::size_t kMostAdded = 200'000;
 // Records in one piece: some 2 ms. Etcd ends a transaction every 100 ms, and the piece that was being
@@ -20,89 +19,6 @@ constexpr std::size_t kMostAdded = 200'000;
 constexpr std::size_t kMostAtOnce = 4000;
 
 using VisitRecord = std::function<void(const etcd::KeyRecord& record)>;
-
-class PageReader {
- public:
-  PageReader(const ReadableFile& file, const bolt::Meta& meta) : file_(file), meta_(meta) {}
-
-  Status ForEach(const WantsKey& wants, const VisitRecord& take) const {
-    ReadBuffer block(std::max<std::size_t>(kBlock, meta_.page_size));
-    for (std::uint64_t page = 2; page < meta_.high_water_mark;) {
-      ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(page * meta_.page_size, block.bytes()));
-      const std::uint64_t count = got / meta_.page_size;
-      if (count == 0) break;
-      for (std::uint64_t i = 0; i < count; ++i) {
-        const ByteView bytes = block.bytes().subspan(i * meta_.page_size, meta_.page_size);
-        if (HeaderOf(bytes).id == page + i && MayMatter(bytes, wants)) {
-          ReadPage(page + i, wants, take);
-        }
-      }
-      page += count;
-    }
-    return {};
-  }
-
- private:
-  bolt::PageInfo HeaderOf(ByteView page) const {
-    return bolt::DecodeHeader(*ByteReader(page).Read<bolt::PageHeader>(), meta_.page_size);
-  }
-
-  bool MayMatter(ByteView page, const WantsKey& wants) const {
-    const bolt::PageInfo info = HeaderOf(page);
-    if (!info.is_leaf() || info.element_table_end() > page.size()) return false;
-    for (std::uint32_t i = 0; i < info.count; ++i) {
-      const auto element = bolt::DecodeElement(page.subspan(sizeof(bolt::PageHeader)), i, true);
-      if (element.key_size != etcd::kTombstoneSize && element.key_size != etcd::kRevisionSize)
-        return false;
-      if (etcd::MayBeWanted(page.subspan(std::min(element.value_at(), page.size())), wants))
-        return true;
-    }
-    return false;
-  }
-
-  // Each record that matters is read twice: the page may be written over at this moment. What does
-  // not look like a page of this kind is no error: most of it was never one.
-  void ReadPage(std::uint64_t page, const WantsKey& wants, const VisitRecord& take) const {
-    const auto loaded = bolt::LoadedPage::Load(file_, meta_, page);
-    if (!loaded) return;
-    std::optional<std::uint64_t> whole;
-    std::optional<Result<bolt::LoadedPage>> again;
-    Bytes scratch;
-    Bytes other;
-    for (std::uint32_t i = 0; i < loaded->count(); ++i) {
-      const bolt::Element place = loaded->At(i);
-      if (place.key_size != etcd::kRevisionSize && place.key_size != etcd::kTombstoneSize) return;
-      const auto key = loaded->Key(i, other);
-      if (!key) return;
-      const auto value = loaded->Value(i, scratch);
-      if (!value) return;
-      const auto record = etcd::DecodeKeyRecord(*key, *value);
-      const bool is_sound =
-          record && (record->tombstone || record->mod_revision == record->revision.main);
-      if (!is_sound || !wants(AsText(record->key))) continue;
-      if (!whole) whole = WholeBytes(loaded->info());
-      if (place.value_at() + place.value_size > *whole) continue;
-      if (!again) again = bolt::LoadedPage::Load(file_, meta_, page);
-      if (!*again || (*again)->count() <= i) continue;
-      Bytes second;
-      const auto same = (*again)->Value(i, second);
-      if (same && Equal(*same, *value)) take(*record);
-    }
-  }
-
-  // A long page that is free may have been written over from the middle on.
-  std::uint64_t WholeBytes(const bolt::PageInfo& info) const {
-    for (std::uint64_t i = 1; i <= info.overflow; ++i) {
-      const auto bytes =
-          ReadExactly(file_, (info.id + i) * meta_.page_size, sizeof(bolt::PageHeader));
-      if (!bytes || HeaderOf(*bytes).id == info.id + i) return i * meta_.page_size;
-    }
-    return info.extent();
-  }
-
-  const ReadableFile& file_;
-  const bolt::Meta meta_;
-};
 
 // Leaves that were written together lie one behind the other, and a call for each of them is a third
 // of a walk's time. For one look between two transactions: it keeps what it has read.
@@ -275,14 +191,10 @@ std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path) {
 
 Status ForEachCopy(const ReadableFile& database, const WantsKey& wants, const VisitRecord& visit) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
-  const auto take = [&](const etcd::KeyRecord& record) {
-    if (!record.tombstone && wants(AsText(record.key))) visit(record);
-    return true;
-  };
-  // A few small records have no page of their own. What is damaged is said elsewhere.
-  const auto bucket = opened.FindBucket(AsBytes(etcd::kKeyBucket));
-  if (bucket && *bucket && (*bucket)->is_inline()) (void)etcd::ForEachKeyRecord(opened, take);
-  return PageReader(database, opened.meta()).ForEach(wants, take);
+  return etcd::ForEachRecordCopy(database, opened.meta().page_size, {}, wants,
+                                 [&](const etcd::LeafRecord& copy) {
+                                   if (!copy.record.tombstone) visit(copy.record);
+                                 });
 }
 
 Status FindCopies(const ReadableFile& database, KeyCopies& copies) {

@@ -3,8 +3,7 @@
 //
 // Promises: what the check calls clean can be walked to the end; a commit plan lies where it may
 // (never over a page that the check saw in use), leaves the state before it visible, and gives a
-// file whose check is clean when it was before; dropping everything that the check names gives a
-// clean file, or says that the root is gone.
+// file whose check is clean when it was before.
 
 #include "rescue/bolt/check.h"
 #include "rescue/bolt/database.h"
@@ -119,7 +118,7 @@ TransactionRequest SmallChange() {
 }
 
 void CheckCommit(const ReadableFile& file, ByteView input, const CheckReport& report,
-                 TransactionRequest request, bool drops) {
+                 TransactionRequest request) {
   for (const bool in_free_pages : {false, true}) {
     if (in_free_pages) request.free_runs = report.free_runs;
     const auto plan = PlanCommit(file, "db", request);
@@ -129,8 +128,8 @@ void CheckCommit(const ReadableFile& file, ByteView input, const CheckReport& re
       if (report.clean()) {
         PROMISE(change_refused);
       } else {
-        PROMISE(change_refused || code == "bolt-drop-root" || (!drops && code == "bolt-page") ||
-                (!drops && code == "bolt-depth") || (!drops && code == "bolt-free-run"));
+        PROMISE(change_refused || code == "bolt-page" || code == "bolt-depth" ||
+                code == "bolt-free-run");
       }
       continue;
     }
@@ -139,10 +138,10 @@ void CheckCommit(const ReadableFile& file, ByteView input, const CheckReport& re
     const InputFile after(bytes);
     const auto checked = Check(after);
     PROMISE(checked.has_value());
-    if (!report.clean() && !drops) continue;
+    if (!report.clean()) continue;
     PROMISE(checked->clean());
     PROMISE(WalkSlot(after, checked->meta.slot).has_value());
-    if (!report.clean() || plan->edits.empty()) continue;
+    if (plan->edits.empty()) continue;
     PROMISE(WalkSlot(after, report.meta.slot) == WalkSlot(file, report.meta.slot));
   }
 }
@@ -158,12 +157,7 @@ void CheckFile(ByteView input) {
   PROMISE(report->reachable + report->free == report->pages);
   const auto walked = Walk(database->Root(), 3);
   if (report->clean()) PROMISE(walked.has_value());
-  CheckCommit(file, input, *report, SmallChange(), /*drops=*/false);
-  TransactionRequest drop;
-  for (const PageProblem& problem : report->problems) drop.drop_pages.push_back(problem.drop_page);
-  if (!drop.drop_pages.empty() && report->problem_count == report->problems.size()) {
-    CheckCommit(file, input, *report, std::move(drop), /*drops=*/true);
-  }
+  CheckCommit(file, input, *report, SmallChange());
 }
 
 // -- the mutator

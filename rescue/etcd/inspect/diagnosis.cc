@@ -27,10 +27,9 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
   if (!findings.backend) return;
   const Backend& backend = *findings.backend;
   if (findings.missing_bytes > 0) {
-    out.push_back(
-        {"bolt-truncated", kDamage,
-         fmt::format("{} of data is missing from the end of {}; the file may be an incomplete copy",
-                     FormatSize(findings.missing_bytes), findings.backend_path)});
+    out.push_back({"bolt-truncated", kDamage,
+                   fmt::format("{} of data is missing from the end of {}",
+                               FormatSize(findings.missing_bytes), findings.backend_path)});
   }
   if (!findings.recovery.cause.empty()) {
     out.push_back(
@@ -56,15 +55,14 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
                    fmt::format("the database has {} corrupt areas in its {} pages", damaged,
                                findings.check->pages)});
   }
-  if (findings.check->unreadable_count > 0) {
+  if (const auto& check = *findings.CheckAsFound(); check.unreadable_count > 0) {
     out.push_back(
         {"record-unreadable", kDamage,
          fmt::format(
              "etcd exits at startup because {} database records are unreadable, including {}",
-             findings.check->unreadable_count, findings.check->unreadable.front().reason)});
+             check.unreadable_count, check.unreadable.front().reason)});
   }
-  if (const std::uint64_t differ = findings.mended.corrected + findings.mended.changed;
-      differ > 0) {
+  if (const std::uint64_t differ = findings.ChangedRevisions(); differ > 0) {
     out.push_back({"values-damaged", kDamage,
                    fmt::format("{} database records differ from the writes in the WAL", differ)});
   }
@@ -103,6 +101,12 @@ void DiagnoseLogEnd(const Findings& findings, Diagnoses& out) {
                  fmt::format("{}: {}", log.end.path, log.end.reason)});
 }
 
+// Before 3.7, etcd ignores a snapshot record whose .snap file is missing, and uses an older one.
+bool IsAheadOfDatabase(const Findings& findings) {
+  const auto replayed = Replay(findings, StartingRule(findings), findings.CommitIndex());
+  return !replayed || replayed->snapshot_index > findings.ConsistentIndex();
+}
+
 void DiagnoseLog(const Findings& findings, Diagnoses& out) {
   if (findings.log_error)
     out.push_back({findings.log_error->code, kDamage, findings.log_error->message});
@@ -114,7 +118,8 @@ void DiagnoseLog(const Findings& findings, Diagnoses& out) {
   }
   DiagnoseLogEnd(findings, out);
   const auto* mark = findings.log->newest_mark();
-  if (findings.backend && mark != nullptr && mark->index > findings.ConsistentIndex()) {
+  if (findings.backend && mark != nullptr && mark->index > findings.ConsistentIndex() &&
+      IsAheadOfDatabase(findings)) {
     out.push_back({"snapshot-ahead-of-backend", kDamage,
                    fmt::format("the WAL starts from a snapshot at entry {}, but the database has "
                                "applied entries only up to {}",

@@ -4,11 +4,12 @@
 #include "rescue/base/base.h"
 #include "rescue/bolt/check.h"
 #include "rescue/edit/edit.h"
+#include "rescue/etcd/inspect/affected_keys.h"
 #include "rescue/etcd/inspect/conf_change.h"
-#include "rescue/etcd/inspect/key_repair.h"
+#include "rescue/etcd/inspect/full_replay.h"
+#include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
-#include "rescue/etcd/mvcc/salvage.h"
 #include "rescue/raftlog/log.h"
 #include "rescue/raftlog/snap.h"
 
@@ -33,16 +34,32 @@ struct LogTail {
   std::uint64_t undecodable = 0;
 };
 
+// What a recovered database lacks, measured on the result.
+struct DatabaseLoss {
+  AffectedKeys keys;
+  std::uint64_t writes = 0;  // that are certainly lost
+  // Writes may be missing that no evidence names, so there is no upper bound.
+  bool has_gaps = false;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // their first and last revisions
+  bool risks_values = false;        // The damage is of a kind that can hide in an unverified value.
+  std::vector<std::string> doubts;  // about anything but keys, one sentence each
+
+  bool none() const {
+    const std::uint64_t harmless = risks_values ? 0 : keys.Count(Harm::kUnverified);
+    return !has_gaps && doubts.empty() && keys.names.size() == harmless;
+  }
+};
+
 // How a usable state of the database was found, if its newest commit is corrupt (recovery.h).
 struct Recovery {
   enum class Method { kNone, kPreviousCommit, kPageScan };
   Method method = Method::kNone;
   std::string cause;  // what is wrong with the newest commit; empty if nothing is
   std::optional<bolt::CheckReport> original_check;
-  std::uint64_t applied_index = 0;   // the consistent index of the newest commit, if it is readable
-  std::vector<Gap> gaps;             // revisions that no page holds
-  std::uint64_t missing_writes = 0;  // that are lost besides, at most
-  std::vector<std::string> doubts;   // what the result cannot prove, one sentence each
+  std::uint64_t applied_index = 0;  // the consistent index of the newest commit, if it is readable
+  DatabaseLoss loss;
+
+  bool is_lossless() const { return loss.none(); }
 };
 
 // The etcd that the node will start, as far as its configuration shows.
@@ -70,15 +87,20 @@ struct Findings {
   std::uint64_t missing_bytes = 0;         // at its end, as in a copy that was cut off
   std::optional<bolt::CheckReport> check;  // absent when a quick inspection was asked for
   Recovery recovery;
-  MendedKeys mended;  // of what the check found
+  // Other files with pages of the database: snapshots from the leader, and the leftovers of a
+  // defragmentation.
+  std::vector<std::string> other_databases;
 
   std::optional<raftlog::Log> log;
   std::optional<Error> log_error;
+  std::vector<raftlog::EntryRef> entries_after_end;  // of a corrupt WAL; read only for a recovery
   LogTail tail;
   // Entries with a request at or below the consistent index: what a joining member would replay.
   std::uint64_t applied_requests = 0;
   // Whether the log continues the backend; absent when either cannot be read.
   std::optional<HistoryVerdict> history;
+  std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
+  std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
   std::vector<ConfChangeAt> conf_changes;     // the whole log's, ascending index
   std::vector<PublishedAt> published;         // the whole log's, ascending index
   std::vector<Alarm> applied_alarms;          // that were set at the consistent index
@@ -111,6 +133,8 @@ struct Findings {
   const std::optional<bolt::CheckReport>& CheckAsFound() const {
     return recovery.original_check ? recovery.original_check : check;
   }
+  // Revisions that a replay of the whole WAL finds changed.
+  std::uint64_t ChangedRevisions() const { return full_replay ? full_replay->changed : 0; }
   // Cluster version, from the backend, else the newest .snap, else the log; "" when unknown.
   std::string ClusterVersion() const;
   // Of the downgrade that is on when all of the log is applied; "" without one.
@@ -136,6 +160,12 @@ struct Findings {
   // Keys or users of the v2 API exist, in the newest .snap or in the log.
   bool HasV2Keys() const;
 };
+
+// Returns true if the WAL lacks entries that were on the disk: it is corrupt, or ends too early.
+bool WalHasLostWrites(const Findings& findings);
+
+// Returns why the database's structure is corrupt, or an empty string.
+std::string FindCorruptStructure(const Findings& findings);
 
 // 3005 of "3.5.0"; 0 of what is no version.
 unsigned MinorOf(const std::string& version);

@@ -5,6 +5,7 @@
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/record_check.h"
@@ -17,6 +18,11 @@ namespace {
 constexpr std::uint64_t kLargestMembershipEntry = 4 * kKiB;
 
 constexpr std::size_t kMostProblems = 1000;
+
+// How much of the WAL is compared with the database. etcd commits after 10,000 changes at the latest
+// (--backend-batch-limit).
+constexpr WindowLimits kQuickComparison{2000, 4 * kMiB};
+constexpr WindowLimits kFullComparison{10'000, 16 * kMiB};
 
 // What was found, or why nothing was.
 template <typename T>
@@ -50,6 +56,8 @@ void PreferReceivedBackend(const FileView& data, const std::vector<std::uint64_t
     }
     findings.backend = *std::move(backend);
     findings.backend_error.reset();
+    std::erase(findings.other_databases, path);
+    if (data.Stat(kBackendPath)) findings.other_databases.emplace_back(kBackendPath);
     findings.backend_path = std::move(path);
     findings.received_index = *index;
     return;
@@ -71,7 +79,6 @@ void CheckBackend(const FileView& data, const FileView& unwatched, const Inspect
   bolt::CheckOptions check_options;
   if (first_pass) check_options.first_pass = first_pass->get();
   check_options.records = &kRecordRules;
-  // Only what is listed can be repaired.
   check_options.max_problems = kMostProblems;
   check_options.progress = options.progress;
   Keep(file ? bolt::Check(**file, check_options) : Fail(file.error()), findings.check,
@@ -113,14 +120,18 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
       note(file, snap.error().message);
     }
   }
-  for (const std::uint64_t index : listing->database_indexes) {
+  for (const std::uint64_t index : listing->database_indexes | std::views::reverse) {
+    findings.other_databases.push_back(
+        JoinPath(kSnapDirectory, raftlog::FormatSnapDatabaseName(index)));
     note(raftlog::FormatSnapDatabaseName(index),
          "a snapshot from the leader that etcd has not installed yet");
   }
   for (const auto& name : listing->broken)
     note(name, "a file that etcd renamed because it was unreadable");
-  for (const auto& name : listing->leftovers)
+  for (const auto& name : listing->leftovers) {
+    findings.other_databases.push_back(JoinPath(kSnapDirectory, name));
     note(name, "an incomplete temporary file, which etcd will delete");
+  }
   for (const auto& name : listing->foreign) note(name, "not an etcd file");
   return std::move(listing->database_indexes);
 }
@@ -213,50 +224,64 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
   }
 }
 
-Status CompareWithBackend(const FileView& data, Findings& findings) {
-  if (!findings.log || !findings.backend) return {};
+// One alignment serves both comparisons.
+Status CompareWithWal(const FileView& data, bool is_thorough, Findings& findings) {
+  const raftlog::Log& log = *findings.log;
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-  auto history = CompareHistory(data, *findings.log, database);
-  // What is damaged is said elsewhere, and then nothing is known of the two.
-  if (history) {
-    findings.history = *std::move(history);
-  } else if (history.error().kind != ErrorKind::kDataDamaged) {
-    return Fail(history.error());
+  ASSIGN_OR_RETURN(const Alignment alignment,
+                   Align(data, log, database, findings.ConsistentIndex(),
+                         is_thorough ? kFullComparison : kQuickComparison));
+  ASSIGN_OR_RETURN(findings.history, CompareHistory(data, log, database, alignment));
+  if (!is_thorough) return {};
+  ASSIGN_OR_RETURN(findings.mismatches,
+                   CheckAgainstWal(log, database, *findings.backend, alignment));
+  return {};
+}
+
+Status CompareWithBackend(const FileView& data, const InspectOptions& options, Findings& findings) {
+  if (!findings.log || !findings.backend) return {};
+  const Status compared =
+      CompareWithWal(data, options.recover.value_or(options.check_backend), findings);
+  // Corrupt pages are reported elsewhere.
+  if (!compared && compared.error().kind != ErrorKind::kDataDamaged) return compared;
+  if (findings.check && FindCorruptStructure(findings).empty() && !LogIsForeign(findings)) {
+    ASSIGN_OR_RETURN(findings.full_replay, ReplayWholeWal(data, findings));
   }
   return {};
 }
 
-Status MendBackend(const FileView& data, Findings& findings) {
-  if (!findings.check || findings.backend_error) return {};
-  ASSIGN_OR_RETURN(findings.mended, MendKeys(data, findings));
-  if (findings.mended.records.empty()) return {};
-  const auto newest = DecodeRevision(findings.mended.records.back().key);
-  if (*newest > findings.backend->latest) findings.backend->latest = *newest;
-  return {};
-}
-
-// Etcd 3.5.0 to 3.5.2 may skip writes when it is killed, and from then on refuses each transaction
-// that names one of them. One revision that nobody has may be anybody's mistake.
-// Where the log reaches back to its first entry it has them, and makes the backend anew.
+// If etcd has skipped a write, it then rejects each transaction that names that revision. A single
+// unknown revision may be a client's mistake.
 void LookForSkippedWrites(Findings& findings) {
   if (!findings.history || findings.history->answer == Continuity::kDiffers) return;
   const HistoryVerdict& history = *findings.history;
-  const bool is_explained = findings.mended.log_makes_backend == true;
+  auto& replay = findings.full_replay;
   const bool skipped = history.missing > 0 || history.unseen > 1;
-  if (!skipped || is_explained || !findings.newer_past.empty()) return;
+  if (!skipped || (replay && replay->is_reproducible) || !findings.newer_past.empty()) return;
   // An earlier rescue has reported them.
   if (history.newest_misfit <= LastEntryBeforeRescue(*findings.log)) return;
-  if (findings.mended.log_makes_backend == false && findings.mended.is_whole()) {
-    findings.mended.changed = history.missing + history.unseen;
+  if (replay && replay->changed == 0) {
+    replay->changed = history.missing + history.unseen;
     return;
   }
   findings.has_skipped = true;
   findings.newer_writes = history.missing + history.unseen;
   findings.newer_past = fmt::format(
-      "recent writes are missing: {} requests in the WAL do not match the database, so etcd may "
-      "have skipped them (a bug in 3.5.0 to 3.5.2). Prefer another member or a backup",
+      "recent writes are missing: {} requests in the WAL do not match the database. Prefer another "
+      "member or a backup",
       history.missing + history.unseen);
+}
+
+// The file may be a copy that was cut off, or a power cut has lost its new length.
+Status MeasureMissingBytes(const FileView& data, Findings& findings) {
+  if (!findings.backend_error || findings.backend_error->code != "bolt-truncated") return {};
+  ASSIGN_OR_RETURN(const auto file, data.Open(kBackendPath));
+  ASSIGN_OR_RETURN(const auto metas, bolt::ReadMetas(*file));
+  const bolt::Meta* const meta = bolt::NewestOf(metas);
+  const std::uint64_t size = meta != nullptr ? meta->high_water_mark * meta->page_size : 0;
+  findings.missing_bytes = size - std::min(size, file->size());
+  return {};
 }
 
 Status ReadTimes(const FileView& data, Findings& findings) {
@@ -271,15 +296,6 @@ Status ReadTimes(const FileView& data, Findings& findings) {
   if (!renewed && renewed.error().kind != ErrorKind::kDataDamaged) return Fail(renewed.error());
   findings.last_renewed = renewed.value_or(0);
   return {};
-}
-
-// Only what was stored in the missing part is damaged then. Of a small rest nothing could be had.
-edit::EditList PlanWholeFile(const ReadableFile& file, const std::string& path) {
-  constexpr std::uint64_t kSmallestPart = 4;
-  auto edits = bolt::PlanWholeFile(file, path);
-  if (!edits || edits->empty()) return {};
-  const std::uint64_t whole = std::get<edit::Truncate>(edits->front()).size;
-  return whole / kSmallestPart > file.size() ? edit::EditList() : *std::move(edits);
 }
 
 // For a quick inspection: the previous commit, if its small buckets can be read.
@@ -316,9 +332,12 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   RETURN_IF_ERROR(ReadTimes(data, findings));
   LookForNewerPast(unwatched, findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
-  RETURN_IF_ERROR(CompareWithBackend(data, findings));
-  RETURN_IF_ERROR(MendBackend(data, findings));
+  if (findings.log && options.recover.value_or(options.check_backend)) {
+    ASSIGN_OR_RETURN(findings.entries_after_end, raftlog::FindEntriesAfterEnd(data, *findings.log));
+  }
+  RETURN_IF_ERROR(CompareWithBackend(data, options, findings));
   LookForSkippedWrites(findings);
+  RETURN_IF_ERROR(MeasureMissingBytes(data, findings));
   return findings;
 }
 
@@ -332,7 +351,7 @@ Result<Findings> InspectAmended(const FileView& data, const FileView& unwatched,
   ASSIGN_OR_RETURN(Findings findings,
                    InspectFiles(*amended, *amended_unwatched, options, std::move(recovery)));
   // A database that was received from a leader replaces the amended one.
-  if (!findings.received_index) {
+  if (std::get<edit::WriteRange>(amends.front()).path == findings.backend_path) {
     findings.amends = std::move(amends);
   } else {
     findings.recovery = {};
@@ -362,22 +381,6 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
       data, unwatched, std::move(found), [&](edit::EditList edits, Recovery recovery) {
         return InspectAmended(data, unwatched, thorough, std::move(edits), std::move(recovery));
       });
-}
-
-// A database file that was cut off is first filled up with zeros.
-Result<Findings> InspectWholeFile(const FileView& data, const FileView& unwatched,
-                                  const InspectOptions& options) {
-  const auto file = data.Open(kBackendPath);
-  const auto extension = file ? PlanWholeFile(**file, std::string(kBackendPath)) : edit::EditList();
-  if (extension.empty()) return InspectAndRecover(data, unwatched, options);
-  ASSIGN_OR_RETURN(const auto whole, edit::MakeOverlay(data, extension));
-  ASSIGN_OR_RETURN(const auto whole_unwatched, edit::MakeOverlay(unwatched, extension));
-  ASSIGN_OR_RETURN(Findings findings, InspectAndRecover(*whole, *whole_unwatched, options));
-  if (findings.backend_error) return InspectFiles(data, unwatched, options, {});
-  if (findings.received_index) return findings;
-  findings.amends.insert(findings.amends.begin(), extension.begin(), extension.end());
-  findings.missing_bytes = std::get<edit::Truncate>(extension.front()).size - (*file)->size();
-  return findings;
 }
 
 }  // namespace
@@ -467,9 +470,26 @@ bool Findings::HasV2Keys() const {
   return v2_keys_in_log || (!snaps.empty() && snaps.front().store.has_user_keys);
 }
 
+bool WalHasLostWrites(const Findings& findings) {
+  return findings.log && (findings.log->end.kind == raftlog::LogEndKind::kDamaged ||
+                          findings.ConsistentIndex() > findings.LastIndex());
+}
+
+std::string FindCorruptStructure(const Findings& findings) {
+  if (findings.backend_error) return findings.backend_error->message;
+  if (findings.check) {
+    const auto& problems = findings.check->problems;
+    const auto first = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
+    if (first != problems.end()) return fmt::format("page {} is corrupt", first->page);
+    if (findings.check->unreadable_count > 0) return "it holds records that etcd cannot read";
+    if (std::string foreign = FindForeignBucket(*findings.check); !foreign.empty()) return foreign;
+  }
+  return findings.backend->problems.empty() ? "" : findings.backend->problems.front();
+}
+
 Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
   const WatchedView watched(data);
-  auto findings = InspectWholeFile(watched, data, options);
+  auto findings = InspectAndRecover(watched, data, options);
   const Status read = watched.WasRead();
   if (read) return findings;
   if (!findings || !options.partial) return Fail(read.error());

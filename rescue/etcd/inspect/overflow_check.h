@@ -1,12 +1,17 @@
 // A value that continues in a stale overflow page is corrupt, although its leaf is valid. The structure
-// check notes which pages look like that (bolt::OverflowState). The WAL or a second copy decides.
+// check notes which pages look like that (bolt::OverflowState). The WAL, a second copy or the value's
+// own format decides.
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {
 
-// Returns the leaves of the key space that hold such a value.
-Result<std::set<std::uint64_t>> FindStaleOverflows(const FileView& data, const Findings& findings);
+// Returns the keys that have such a value.
+Result<std::set<std::string>> FindTornValues(const FileView& data, const Findings& findings);
+
+inline std::string DescribeTornValue(std::string_view key) {
+  return fmt::format("the value of {} is corrupt", Printable(key, 60));
+}
 
 }  // namespace rescue::etcd

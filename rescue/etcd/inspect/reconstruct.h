@@ -1,11 +1,10 @@
-// The last resort for a database in which neither meta page leads to an intact tree.
+// Builds the newest state of a corrupt database that the evidence supports.
 //
-//   1. Scan all pages (page_scan.h) and merge the records that they hold (key_merge.h).
-//   2. Find the newest revision up to which nothing is missing, and the WAL entry that wrote it.
-//   3. Bring the other buckets to that entry (root_state.h), and make it the consistent index.
-//
-// etcd itself applies the WAL from there when it starts, so none of its rules are imitated. Holes that
-// are older than the WAL or the last compaction cannot be filled that way, and are returned as gaps.
+//   1. Scan all pages of the database, and of leftover copies of it (page_scan.h).
+//   2. Determine which revisions these pages account for (leaf_coverage.h).
+//   3. Complete and correct them from the WAL, and choose the consistent index (wal_fill.h).
+//   4. Select the records, and name the keys that remain in doubt (key_selection.h).
+//   5. Bring the other buckets to the consistent index (root_state.h).
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"
@@ -14,18 +13,15 @@ namespace rescue::etcd {
 
 struct Reconstruction {
   edit::EditList edits;
-  std::vector<Gap> gaps;  // ascending
-  std::vector<std::string> doubts;
-  // False: the WAL does not show where the key space ends, and the last gap is open.
-  bool is_anchored = false;
-  bool tree_is_intact = false;  // the tree of the newest root page in the file
-  // The result holds records, or lets etcd replay writes, that the newest tree lacks.
-  bool recovers_more = false;
-  // Revisions that the result drops, although no WAL entry writes them again.
-  std::uint64_t unexplained_revisions = 0;
+  DatabaseLoss loss;
+  bool uses_wal = false;  // False: there is no WAL, or it has another history.
+  // The pages have writes where the WAL has different ones, or have none of the WAL's writes.
+  bool may_have_diverged = false;
+  bool changes_keys = false;     // It restores, corrects or removes records that etcd would serve.
+  bool changes_end = false;      // It has another consistent index or last revision.
 };
 
-// `findings` describe `data` as it is. Returns nullopt if the file holds nothing to work with.
+// `findings` describe `data` as it is. Returns nullopt if the files hold nothing to work with.
 Result<std::optional<Reconstruction>> Reconstruct(const FileView& data, const Findings& findings);
 
 }  // namespace rescue::etcd

@@ -7,51 +7,24 @@
 #include "rescue/etcd/inspect/overflow_check.h"
 #include "rescue/etcd/inspect/reconstruct.h"
 #include "rescue/etcd/inspect/tail_revisions.h"
-#include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/mvcc/commit_diff.h"
 
 namespace rescue::etcd {
 namespace {
 
-// etcd never creates nested buckets.
-bool HasNestedBuckets(const bolt::CheckReport& check) {
-  return std::ranges::any_of(check.buckets, [](const auto& it) { return it.name.contains('/'); });
-}
-
-// Returns why the tree is corrupt, or an empty string.
-std::string FindCorruptStructure(const Findings& findings) {
-  if (findings.backend_error) return findings.backend_error->message;
-  if (findings.check) {
-    const auto& problems = findings.check->problems;
-    const auto first = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
-    if (first != problems.end()) return fmt::format("page {} is corrupt", first->page);
-    if (findings.check->unreadable_count > 0)
-      return "the database holds records that etcd cannot read";
-  }
-  if (findings.check && HasNestedBuckets(*findings.check))
-    return "a database bucket holds an outdated root page";
-  return findings.backend->problems.empty() ? "" : findings.backend->problems.front();
-}
-
 // Returns what the inspection has found against the content, or an empty string.
 std::string FindWrongContent(const Findings& findings) {
+  if (!findings.mismatches.empty()) return findings.mismatches.front().reason;
   if (LogIsForeign(findings)) return findings.history->reason;
-  if (findings.has_skipped) return "the database is missing writes that are in the WAL";
-  if (findings.mended.corrected + findings.mended.changed > 0) {
-    return "some records differ from the writes in the WAL";
-  }
-  return {};
+  if (findings.has_skipped) return "writes that are in the WAL are missing";
+  return findings.ChangedRevisions() > 0 ? "some records differ from the writes in the WAL" : "";
 }
 
-// The corruption is confined to pages of the key space.
-bool HasIntactRoot(const Findings& findings) {
-  if (findings.backend_error || findings.ConsistentIndex() == 0) return false;
-  const auto& buckets = findings.check->buckets;
-  return std::ranges::contains(buckets, kKeyBucket, &bolt::BucketStatistics::name) &&
-         !HasNestedBuckets(*findings.check) &&
-         std::ranges::all_of(findings.check->problems, [](const bolt::PageProblem& problem) {
-           return !problem.is_damage() || problem.bucket == kKeyBucket;
-         });
+// etcd adds its buckets to a new file only when it starts.
+bool IsUnusedDatabase(const Findings& findings) {
+  return findings.backend && findings.ConsistentIndex() == 0 &&
+         findings.backend->latest.main == 0 && findings.backend->meta.high_water_mark <= 4 &&
+         findings.other_databases.empty();
 }
 
 class Recoverer {
@@ -64,32 +37,32 @@ class Recoverer {
     ReadPreviousCommit();
     RETURN_IF_ERROR(FindCause());
     const bool is_suspect = !cause_.empty();
+    // A difference between the commits may be the fault of the previous one.
     if (!is_suspect) cause_ = CompareCommits();
-    if (cause_.empty()) return std::move(found_);
+    if (cause_.empty() && !MayHaveNewerPages()) return std::move(found_);
 
-    ASSIGN_OR_RETURN(auto previous, TryPreviousCommit());
-    if (previous) return *std::move(previous);
-    // The difference between the commits may be the fault of the previous one.
-    if (!is_suspect) return std::move(found_);
+    if (!MayHaveNewerPages()) {
+      ASSIGN_OR_RETURN(auto previous, TryPreviousCommit());
+      if (previous) return *std::move(previous);
+    }
     if (!found_.check && !found_.backend_error) {
       ASSIGN_OR_RETURN(found_, inspect_({}, {}));
       RETURN_IF_ERROR(FindCause());
     }
-    if (!found_.backend_error && found_.mended.log_is_whole && HasIntactRoot(found_) &&
-        !HasStaleState()) {
-      return std::move(found_);
-    }
-    ASSIGN_OR_RETURN(const bool can_be_repaired, CanBeRepaired());
-    if (!can_be_repaired || !found_.mended.is_whole() || !HasOnlyKeyDamage()) {
-      ASSIGN_OR_RETURN(auto scanned, TryPageScan(can_be_repaired));
-      if (scanned) return *std::move(scanned);
-    }
-    NoteMismatches();
-    NoteLostKeySpace();
+    ASSIGN_OR_RETURN(auto reconstructed, TryReconstruction(is_suspect));
+    if (reconstructed) return *std::move(reconstructed);
+    NoteWhatRemains();
     return std::move(found_);
   }
 
  private:
+  // Where the WAL cannot replay what came after a commit, the pages may be all that is left of it.
+  // Nor does such a WAL confirm that the commit is complete.
+  bool MayHaveNewerPages() const {
+    return WalHasLostWrites(found_) || (found_.log && !found_.other_databases.empty() &&
+                                        !found_.log->CanReplayAfter(found_.ConsistentIndex()));
+  }
+
   // Its pages are free, so a read error there is no reason to stop.
   void ReadPreviousCommit() {
     const auto file = unwatched_.Open(found_.backend_path);
@@ -107,30 +80,15 @@ class Recoverer {
            found_.log->CanReplayAfter(previous_->backend.consistent_index);
   }
 
-  Result<std::vector<Mismatch>> CheckWith(const FileView& view, const Backend& backend) const {
-    if (!found_.log) return std::vector<Mismatch>();
-    ASSIGN_OR_RETURN(const auto file, view.Open(found_.backend_path));
-    const std::uint64_t since =
-        WalContinuesPrevious() ? previous_->backend.consistent_index : backend.consistent_index;
-    auto mismatches = CheckAgainstWal(data_, *found_.log, *file, backend, since);
-    if (mismatches || mismatches.error().kind != ErrorKind::kDataDamaged) return mismatches;
-    return std::vector<Mismatch>{{.reason = mismatches.error().message}};
-  }
-
   Status FindCause() {
-    ASSIGN_OR_RETURN(stale_leaves_, FindStaleOverflows(data_, found_));
-    cause_ = FindCorruptStructure(found_);
-    if (cause_.empty() && !stale_leaves_.empty()) {
-      cause_ = fmt::format("a value in page {} was only partly written", *stale_leaves_.begin());
+    ASSIGN_OR_RETURN(torn_values_, FindTornValues(data_, found_));
+    std::string cause = FindCorruptStructure(found_);
+    if (cause.empty() && !torn_values_.empty()) {
+      cause = DescribeTornValue(*torn_values_.begin());
     }
-    if (!cause_.empty()) return {};
-    ASSIGN_OR_RETURN(mismatches_, CheckWith(data_, *found_.backend));
-    cause_ = mismatches_.empty() ? FindWrongContent(found_) : mismatches_.front().reason;
+    if (cause.empty()) cause = FindWrongContent(found_);
+    if (!cause.empty()) cause_ = std::move(cause);
     return {};
-  }
-
-  bool HasStaleState() const {
-    return std::ranges::contains(mismatches_, Mismatch::Kind::kStaleState, &Mismatch::kind);
   }
 
   // Returns why etcd cannot have made one commit from the other, or an empty string.
@@ -172,16 +130,14 @@ class Recoverer {
 
   Result<std::optional<Findings>> TryPreviousCommit() const {
     if (!WalContinuesPrevious()) return std::nullopt;
-    const auto mismatches = CheckWith(*previous_->view, previous_->backend);
-    if (!mismatches || !mismatches->empty()) return std::nullopt;
     ASSIGN_OR_RETURN(Findings previous,
                      inspect_({previous_->edit}, RecoveryBy(Recovery::Method::kPreviousCommit)));
-    if (previous.received_index) return previous;
+    if (previous.amends.empty()) return previous;
     if (!FindCorruptStructure(previous).empty() || !FindWrongContent(previous).empty()) {
       return std::nullopt;
     }
-    ASSIGN_OR_RETURN(const auto stale_leaves, FindStaleOverflows(*previous_->view, previous));
-    if (!stale_leaves.empty()) return std::nullopt;
+    ASSIGN_OR_RETURN(const auto torn_values, FindTornValues(*previous_->view, previous));
+    if (!torn_values.empty()) return std::nullopt;
     // The WAL has to be able to write every revision that the newest commit shows.
     const std::uint64_t reachable =
         std::max<std::uint64_t>(previous.backend->latest.main, 1) + previous.tail.may_write;
@@ -193,116 +149,73 @@ class Recoverer {
     if (was_bumped && LastEntryBeforeRescue(*found_.log) >= previous.ConsistentIndex()) {
       return std::nullopt;
     }
+    previous.missing_bytes = found_.missing_bytes;
     previous.backend->meta_problem = "the last commit was only partly written: " + cause_;
     return previous;
   }
 
-  bool HasOnlyKeyDamage() const {
-    return std::ranges::all_of(found_.check->unreadable, [](const bolt::UnreadableRecord& record) {
-      return record.bucket == kKeyBucket;
-    });
+  // A well-formed database is replaced only if the evidence agrees on something better. It may
+  // differ from the WAL because it has another history.
+  bool IsImprovement(const Reconstruction& result, bool is_suspect) const {
+    if (!FindCorruptStructure(found_).empty()) return true;
+    if (result.may_have_diverged) return false;
+    if (result.changes_keys || !result.loss.gaps.empty()) return true;
+    return is_suspect && result.changes_end && !result.loss.has_gaps;
   }
 
-  // Returns true if the corrupt pages that the structure check has found are all that is wrong.
-  Result<bool> CanBeRepaired() const {
-    if (!HasIntactRoot(found_) || LogIsForeign(found_) || !mismatches_.empty() ||
-        !stale_leaves_.empty()) {
-      return false;
-    }
-    if (found_.check->clean() && found_.check->unreadable_count == 0) return !found_.has_skipped;
-    ASSIGN_OR_RETURN(const auto file, data_.Open(found_.backend_path));
-    bolt::TransactionRequest request;
-    for (const auto& problem : found_.check->problems)
-      request.drop_pages.push_back(problem.drop_page);
-    auto& records = request.buckets.emplace_back(std::string(kKeyBucket)).keys;
-    for (const auto& record : found_.check->unreadable) {
-      if (record.bucket == kKeyBucket) records.push_back({record.key, std::nullopt});
-    }
-    std::ranges::copy(found_.mended.records, std::back_inserter(records));
-    const auto commit = bolt::PlanCommit(*file, found_.backend_path, request);
-    if (!commit) return false;
-    ASSIGN_OR_RETURN(const auto repaired, edit::MakeOverlay(data_, commit->edits));
-    ASSIGN_OR_RETURN(const auto mismatches, CheckWith(*repaired, *found_.backend));
-    if (found_.mended.is_whole()) return mismatches.empty() && !found_.has_skipped;
-    const auto gaps = FindGaps(*file, *found_.check, found_.backend->latest.main);
-    return std::ranges::all_of(mismatches, [&](const Mismatch& mismatch) {
-      return std::ranges::any_of(gaps, [&](const Gap& gap) {
-        return gap.first.main <= mismatch.last && mismatch.first <= gap.last();
-      });
-    });
-  }
-
-  // Corrupt pages of the newest tree may still hold records that the scan could not read.
-  Status AddSalvagedRecords(std::vector<Gap>& gaps) const {
-    if (!found_.check || !found_.backend) return {};
-    ASSIGN_OR_RETURN(const auto file, data_.Open(found_.backend_path));
-    for (const Gap& page : FindGaps(*file, *found_.check, found_.backend->latest.main)) {
-      for (Gap& gap : gaps) {
-        if (gap.is_open() || gap.until <= page.first || page.until <= gap.first) continue;
-        std::ranges::copy_if(page.found, std::back_inserter(gap.found),
-                             [&](const SalvagedRecord& it) { return gap.Holds(it.revision); });
+  Result<std::optional<Findings>> TryReconstruction(bool is_suspect) {
+    ASSIGN_OR_RETURN(auto result, Reconstruct(data_, found_));
+    if (!result) return std::nullopt;
+    if (!IsImprovement(*result, is_suspect)) {
+      // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
+      for (const auto& [key, harm] : result->loss.keys.names) {
+        if (harm == Harm::kUnverified || harm == Harm::kCorrupt) found_.recovery.loss.keys.Add(key, harm);
       }
+      return std::nullopt;
     }
-    for (Gap& gap : gaps) {
-      for (SalvagedRecord& record : gap.found) record.is_proven = false;
-    }
-    return {};
-  }
-
-  Result<bool> MatchesWal(const Findings& candidate, const edit::EditList& edits) const {
-    if (!FindWrongContent(candidate).empty()) return false;
-    ASSIGN_OR_RETURN(const auto view, edit::MakeOverlay(data_, edits));
-    ASSIGN_OR_RETURN(const auto mismatches, CheckWith(*view, *candidate.backend));
-    return mismatches.empty();
-  }
-
-  Result<std::optional<Findings>> TryPageScan(bool can_be_repaired) const {
-    ASSIGN_OR_RETURN(auto scanned, Reconstruct(data_, found_));
-    if (!scanned) return std::nullopt;
-    const bool is_corrupt = !FindCorruptStructure(found_).empty() || !stale_leaves_.empty();
-    // A database of another history differs from the WAL without being corrupt.
-    const bool is_related =
-        scanned->is_anchored ? scanned->unexplained_revisions == 0 : !mismatches_.empty();
-    if (!is_corrupt && !is_related) return std::nullopt;
     Recovery recovery = RecoveryBy(Recovery::Method::kPageScan);
-    recovery.doubts = scanned->doubts;
-    recovery.missing_writes = scanned->unexplained_revisions;
-    const bool is_complete =
-        scanned->is_anchored ? scanned->gaps.empty()
-                             : scanned->gaps.size() == 1 && scanned->tree_is_intact && found_.log;
-    if (is_complete) {
-      ASSIGN_OR_RETURN(Findings whole, inspect_(scanned->edits, recovery));
-      if (!FindCorruptStructure(whole).empty()) return std::nullopt;
-      ASSIGN_OR_RETURN(const bool is_consistent, MatchesWal(whole, scanned->edits));
-      if (is_consistent && (recovery.doubts.empty() || !can_be_repaired)) return whole;
+    if (recovery.cause.empty()) recovery.cause = "its tree lacks records that other pages have";
+    recovery.loss = std::move(result->loss);
+    ASSIGN_OR_RETURN(Findings after, inspect_(std::move(result->edits), std::move(recovery)));
+    if (!FindCorruptStructure(after).empty()) return std::nullopt;
+    after.missing_bytes = found_.missing_bytes;
+    if (result->uses_wal && !after.recovery.is_lossless()) {
+      IgnoreMeasuredGaps(after);
+    } else if (!after.mismatches.empty() && !LogIsForeign(after)) {
+      AddMismatches(after.mismatches, after.recovery.loss);
     }
-    if ((can_be_repaired || !is_corrupt) && !scanned->recovers_more) return std::nullopt;
-    RETURN_IF_ERROR(AddSalvagedRecords(scanned->gaps));
-    recovery.gaps = std::move(scanned->gaps);
-    ASSIGN_OR_RETURN(Findings partial, inspect_(scanned->edits, std::move(recovery)));
-    if (!FindCorruptStructure(partial).empty()) return std::nullopt;
-    return partial;
+    return after;
   }
 
-  // What no state of the database has is a loss, unless the WAL is of another history.
-  void NoteMismatches() {
-    if ((mismatches_.empty() && stale_leaves_.empty()) || LogIsForeign(found_)) return;
-    found_.recovery.cause = cause_;
-    found_.recovery.missing_writes = stale_leaves_.size();
-    for (const Mismatch& mismatch : mismatches_) found_.recovery.missing_writes += mismatch.writes;
+  // The writes that the result lacks are in its loss already, and are no sign of another history.
+  static void IgnoreMeasuredGaps(Findings& findings) {
+    findings.history = {.answer = Continuity::kContinues,
+                        .reason = "the database was reconstructed with this WAL"};
+    findings.mismatches.clear();
+    findings.full_replay.reset();
+    if (std::exchange(findings.has_skipped, false)) findings.newer_past.clear();
   }
 
-  // Such a database can be read, but what it shows is not its key space.
-  void NoteLostKeySpace() {
-    if (found_.backend_error || !found_.check) return;
-    const bool has_keys =
-        std::ranges::contains(found_.check->buckets, kKeyBucket, &bolt::BucketStatistics::name);
-    // A database that etcd has only just created has no buckets yet.
-    const bool is_new = found_.check->buckets.size() == 1 && found_.check->pages <= 4;
-    if ((has_keys || is_new) && !HasNestedBuckets(*found_.check)) return;
-    found_.backend_error = Error{ErrorKind::kDataDamaged, "backend-damaged",
-                                 fmt::format("cannot read {}: {}", found_.backend_path, cause_),
-                                 "use another survivor, or restore from a backup (--from)"};
+  static void AddMismatches(std::span<const Mismatch> mismatches, DatabaseLoss& loss) {
+    for (const Mismatch& mismatch : mismatches) loss.writes += mismatch.writes;
+    loss.has_gaps = loss.has_gaps || !mismatches.empty();
+  }
+
+  // Nothing could be repaired, so whatever is wrong with the database is a loss.
+  void NoteWhatRemains() {
+    if (found_.backend_error) return;
+    if (!FindCorruptStructure(found_).empty()) {
+      found_.backend_error = Error{ErrorKind::kDataDamaged, "backend-damaged",
+                                   fmt::format("cannot read {}: {}", found_.backend_path, cause_),
+                                   "use another survivor, or restore from a backup (--from)"};
+      found_.history.reset();
+      return;
+    }
+    if (LogIsForeign(found_)) return;
+    DatabaseLoss& loss = found_.recovery.loss;
+    AddMismatches(found_.mismatches, loss);
+    for (const std::string& key : torn_values_) loss.keys.Add(key, Harm::kCorrupt);
+    if (!found_.mismatches.empty() || !torn_values_.empty()) found_.recovery.cause = cause_;
   }
 
   struct PreviousCommit {
@@ -316,8 +229,7 @@ class Recoverer {
   Findings found_;
   const InspectEdited& inspect_;
   std::optional<PreviousCommit> previous_;
-  std::vector<Mismatch> mismatches_;  // of the newest commit, if its structure is intact
-  std::set<std::uint64_t> stale_leaves_;
+  std::set<std::string> torn_values_;
   std::string cause_;  // why the newest commit cannot be used as it is
 };
 
@@ -327,7 +239,7 @@ Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched
                                  const InspectEdited& inspect) {
   const auto& error = found.backend_error;
   const bool is_absent = error && error->code == "backend-missing";
-  if (is_absent || found.received_index || found.Unknown() != nullptr) return found;
+  if (is_absent || IsUnusedDatabase(found) || found.Unknown() != nullptr) return found;
   return Recoverer(data, unwatched, std::move(found), inspect).Run();
 }
 

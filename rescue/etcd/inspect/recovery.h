@@ -2,8 +2,7 @@
 //
 //   1. the newest commit, if it is intact and matches the WAL
 //   2. the previous commit, if it is intact and the WAL continues it
-//   3. the newest commit, if the WAL has every record of its corrupt pages (key_repair.h)
-//   4. what a scan of all pages finds (reconstruct.h)
+//   3. the reconstruction from all pages and the WAL (reconstruct.h)
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"

@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "rescue/bolt/leaves.h"
 #include "rescue/bolt/meta.h"
+#include "rescue/bolt/page.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
@@ -28,10 +28,16 @@ struct TwoCommits {
   std::vector<std::uint64_t> KeyLeaves(const bolt::Meta& meta) const {
     const auto file = files->Open(kBackendPath).value();
     const auto database = bolt::Database::WithRoot(*file, meta);
+    const auto keys = database.FindBucket(AsBytes(kKeyBucket)).value();
     std::vector<std::uint64_t> pages;
-    REQUIRE(bolt::ForEachLeafSlot(
-        *file, meta, database.FindBucket(AsBytes(kKeyBucket)).value()->root_page(),
-        [&](const bolt::TreeSlot& slot, const bolt::LoadedPage*) { pages.push_back(slot.page); }));
+    for (std::vector<std::uint64_t> pending = {keys->root_page()}; !pending.empty();) {
+      const auto page = bolt::LoadedPage::Load(*file, meta, pending.back()).value();
+      pending.pop_back();
+      if (page.is_leaf()) pages.push_back(page.info().id);
+      for (std::uint32_t i = page.count(); !page.is_leaf() && i-- > 0;) {
+        pending.push_back(page.At(i).child);
+      }
+    }
     return pages;
   }
 
@@ -55,10 +61,12 @@ void CheckRescuedWithoutLoss(const TwoCommits& member, const FileView& torn,
                              const Findings& findings) {
   PlanOptions options;
   options.bump_revision = 0;
-  options.accept_loss = !findings.recovery.doubts.empty();
+  options.accept_loss = !findings.recovery.loss.doubts.empty();
   const auto plan = MakePlan(torn, findings, options);
   if (!plan) FAIL(plan.error().message);
-  CHECK(plan->loss == Loss{.unproven = options.accept_loss});
+  CHECK(plan->loss.none() == !options.accept_loss);
+  CHECK(plan->affected_keys.names.empty());
+  CHECK_FALSE(findings.recovery.loss.has_gaps);
   const auto rescued = Rehearse(torn, findings, *plan);
   if (!rescued) FAIL(rescued.error().message);
   const Findings intact = Inspect(*member.files).value();
@@ -90,7 +98,7 @@ TEST_CASE("ATornLastCommitFallsBackToThePreviousOne") {
     const auto torn = member.WithZeroed({page});
     const Findings findings = Inspect(*torn).value();
     CHECK(findings.recovery.method == Recovery::Method::kPreviousCommit);
-    CHECK(findings.recovery.doubts.empty());
+    CHECK(findings.recovery.loss.doubts.empty());
     CheckRescuedWithoutLoss(member, *torn, findings);
   }
 }
@@ -157,10 +165,10 @@ TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
     if (!kept.contains(key)) missing.insert(DecodeRevision(key).value().main);
   }
   CHECK_FALSE(missing.empty());
-  CHECK(plan.loss.writes >= missing.size());
+  CHECK_FALSE(plan.loss.has_upper_bound());
+  CHECK(plan.loss.writes <= missing.size());
   REQUIRE(plan.lost.size() == 1);
-  CHECK(plan.lost.front().starts_with(
-      fmt::format("up to {} writes to {} keys", plan.loss.writes, plan.loss.keys)));
+  CHECK(plan.lost.front().starts_with(fmt::format("at least {} writes", plan.loss.writes)));
   CHECK(plan.lost.front().size() < 3 * std::size_t{70});
   CHECK_FALSE(plan.lost_details.empty());
 }

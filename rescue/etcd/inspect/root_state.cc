@@ -19,10 +19,7 @@ struct GroupRow {
 };
 const GroupRow kBucketGroups[] = {
     {BucketGroup::kSettings, {"meta", "cluster"}, ""},
-    {BucketGroup::kLeases,
-     {"lease"},
-     "Leases were re-created from the WAL and the keys. Leases that were granted before the first "
-     "WAL entry expire in one hour"},
+    {BucketGroup::kLeases, {"lease"}, "Leases without keys may be missing or outdated"},
     {BucketGroup::kMembers, {"members", "members_removed"}, ""},
     {BucketGroup::kUsers,
      {"auth", "authUsers", "authRoles"},
@@ -30,28 +27,32 @@ const GroupRow kBucketGroups[] = {
      "`etcdctl user list` before clients connect"},
     {BucketGroup::kAlarms, {"alarm"}, "An alarm may be missing or outdated"}};
 
-// Returns nullopt if the bucket is corrupt. An absent bucket is empty.
-Result<std::optional<BucketRecords>> ReadSmallBucket(const bolt::Database& database,
-                                                     std::string_view name) {
-  BucketRecords records;
-  bool is_readable = true;
-  const auto read = [&]() -> Status {
+struct SmallBucket {
+  BucketRecords records;  // that etcd can read
+  bool is_intact = true;
+};
+
+// An absent bucket is empty.
+Result<SmallBucket> ReadSmallBucket(const bolt::Database& database, std::string_view name) {
+  SmallBucket result;
+  const auto read = [&]() -> Result<std::uint64_t> {
     ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
-    if (!bucket) return {};
-    return bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-      is_readable = !is_bucket && kRecordRules.problem(name, key, value).empty();
-      records.emplace(AsText(key), ToBytes(value));
-      return is_readable;
+    if (!bucket) return 0;
+    return bucket->ForEachBack([&](ByteView key, ByteView value, bool is_bucket) {
+      // The bucket's page may still hold a leaf of the key bucket.
+      const bool is_readable =
+          !is_bucket && !DecodeRevision(key) && kRecordRules.problem(name, key, value).empty();
+      if (is_readable) result.records.emplace(AsText(key), ToBytes(value));
+      result.is_intact = result.is_intact && is_readable;
+      return true;
     });
   };
-  const Status status = read();
-  if (!status && status.error().kind != ErrorKind::kDataDamaged) return Fail(status.error());
-  return status && is_readable ? std::optional(std::move(records)) : std::nullopt;
-}
-
-bolt::Database DatabaseAt(const ReadableFile& file, bolt::Meta meta, std::uint64_t root_page) {
-  meta.root_page = root_page;
-  return bolt::Database::WithRoot(file, meta);
+  const auto skipped_pages = read();
+  if (!skipped_pages && skipped_pages.error().kind != ErrorKind::kDataDamaged) {
+    return Fail(skipped_pages.error());
+  }
+  result.is_intact = result.is_intact && skipped_pages == 0U;
+  return result;
 }
 
 std::uint64_t RevisionIn(const BucketRecords& records, const std::string& key) {
@@ -72,66 +73,99 @@ Bytes EncodeLease(std::uint64_t id, std::uint64_t seconds) {
 
 class RootRecovery {
  public:
-  RootRecovery(const ReadableFile& file, const bolt::Meta& meta, const Findings& findings,
-               const StateTarget& target)
-      : file_(file), meta_(meta), findings_(findings), target_(target) {}
+  RootRecovery(const Findings& findings, const StateTarget& target)
+      : findings_(findings), target_(target) {}
 
   Result<RootState> Run(std::span<const RootPage> roots) {
     for (const GroupRow& row : kBucketGroups) {
-      ASSIGN_OR_RETURN(const RootPage* const root, TakeGroup(row, roots));
-      const bool is_current = root != nullptr && IsUpToDate(row.group, *root);
-      if (!is_current && !row.doubt.empty()) state_.doubts.emplace_back(row.doubt);
-      if (row.group == BucketGroup::kSettings) SetSettings(root != nullptr);
-      if (row.group == BucketGroup::kLeases) SetLeases(root, is_current);
-      if (row.group == BucketGroup::kMembers && !is_current) SetMembers();
+      ASSIGN_OR_RETURN(const GroupSource source, TakeGroup(row, roots));
+      const bool is_current = source.is_intact && IsUpToDate(row.group, *source.root);
+      if (!is_current && !row.doubt.empty() && !IsUnused(row, source)) {
+        state_.doubts.emplace_back(row.doubt);
+      }
+      if (row.group == BucketGroup::kSettings) SetSettings(source.root != nullptr);
+      if (row.group == BucketGroup::kLeases) SetLeases(source.root);
+      if (row.group == BucketGroup::kMembers && !is_current) SetMembers(source.is_intact);
     }
     return std::move(state_);
   }
 
  private:
+  struct GroupSource {
+    const RootPage* root = nullptr;
+    bool is_intact = false;
+  };
+
   // Returns true if no entry between the root page and the target changes the group in a way that
   // cannot be reproduced here.
   bool IsUpToDate(BucketGroup group, const RootPage& root) const {
     const auto [low, high] = std::minmax(root.consistent_index, target_.consistent_index);
     if (low == high || group == BucketGroup::kSettings) return true;
-    const auto& entries = findings_.log->entries;
+    if (target_.window_start == 0 || findings_.log->Find(low + 1) == nullptr ||
+        high > findings_.LastIndex()) {
+      return false;
+    }
     const auto is_between = [&](std::uint64_t index) { return low < index && index <= high; };
-    if (entries.empty() || entries.front().index > low + 1) return false;
     if (group == BucketGroup::kMembers) {
       return std::ranges::none_of(findings_.conf_changes, is_between, &ConfChangeAt::index);
     }
-    const std::uint64_t oldest =
-        target_.window.empty() ? high + 1 : target_.window.back().entry.index;
-    if (std::ranges::any_of(entries, [&](const raftlog::EntryRef& entry) {
-          return entry.has_request() && is_between(entry.index) && entry.index < oldest;
+    if (std::ranges::any_of(findings_.log->entries, [&](const raftlog::EntryRef& entry) {
+          return entry.has_request() && is_between(entry.index) &&
+                 entry.index < target_.window_start;
         })) {
       return false;
     }
-    const RequestKind kind =
-        group == BucketGroup::kUsers ? RequestKind::kAuth : RequestKind::kAlarm;
-    return group == BucketGroup::kLeases ||
-           std::ranges::none_of(target_.window, [&](const WalRequest& it) {
-             return is_between(it.entry.index) && it.request.kind == kind && ChangesRules(it);
-           });
+    return group == BucketGroup::kLeases || !IsChangedBetween(group, low, high);
   }
 
-  // Returns the root page that the group was taken from, or nullptr.
-  Result<const RootPage*> TakeGroup(const GroupRow& row, std::span<const RootPage> roots) {
-    for (const bool needs_current : {true, false}) {
-      for (const RootPage& root : roots) {
-        if (needs_current && !IsUpToDate(row.group, root)) continue;
-        SmallBuckets buckets;
-        for (const std::string_view name : row.buckets) {
-          ASSIGN_OR_RETURN(auto records,
-                           ReadSmallBucket(DatabaseAt(file_, meta_, root.page), name));
-          if (records) buckets.emplace(name, *std::move(records));
-        }
-        if (buckets.size() < row.buckets.size()) continue;
-        state_.buckets.merge(buckets);
-        return &root;
+  bool IsChangedBetween(BucketGroup group, std::uint64_t low, std::uint64_t high) const {
+    const RequestKind kind =
+        group == BucketGroup::kUsers ? RequestKind::kAuth : RequestKind::kAlarm;
+    return std::ranges::any_of(target_.window, [&](const WalRequest& it) {
+      return low < it.entry.index && it.entry.index <= high && it.request.kind == kind &&
+             ChangesRules(it);
+    });
+  }
+
+  // Without any sign of users or alarms, a gap in the WAL is no reason to warn of them.
+  bool IsUnused(const GroupRow& row, const GroupSource& source) {
+    return row.group != BucketGroup::kLeases && source.is_intact &&
+           state_.buckets[std::string(row.buckets.back())].empty() &&
+           !IsChangedBetween(row.group, 0, kLargestRevision);
+  }
+
+  // Prefers an intact root page that is up to date, then an intact one, then what is readable.
+  Result<GroupSource> TakeGroup(const GroupRow& row, std::span<const RootPage> roots) {
+    GroupSource best;
+    for (const RootPage& root : roots) {
+      SmallBuckets buckets;
+      bool is_intact = true;
+      for (const std::string_view name : row.buckets) {
+        ASSIGN_OR_RETURN(SmallBucket bucket, ReadSmallBucket(root.database(), name));
+        buckets.emplace(name, std::move(bucket.records));
+        is_intact = is_intact && bucket.is_intact;
+      }
+      const bool is_current = is_intact && IsUpToDate(row.group, root);
+      if (!is_current && best.root != nullptr && (best.is_intact || !is_intact)) continue;
+      best = {&root, is_intact};
+      for (auto& [name, records] : buckets) state_.buckets[name] = std::move(records);
+      if (is_current) break;
+    }
+    return best;
+  }
+
+  // etcd runs a compaction that the WAL has requested since the last one.
+  std::uint64_t FindScheduledCompaction() const {
+    std::uint64_t scheduled = target_.compacted;
+    for (const WalRequest& it : target_.window) {
+      if (it.request.kind != RequestKind::kCompaction) continue;
+      const auto request = DecodeRequest(it.entry.data);
+      if (request && it.entry.index <= target_.consistent_index &&
+          request->compaction <= target_.last_revision) {
+        scheduled = std::max(scheduled, request->compaction);
       }
     }
-    return nullptr;
+    return scheduled;
   }
 
   void SetSettings(bool has_root) {
@@ -142,14 +176,16 @@ class RootRecovery {
         findings_.log ? findings_.log->Find(target_.consistent_index) : nullptr;
     if (entry != nullptr && (has_root ? meta.contains("term") : version >= 3005)) {
       meta["term"] = EncodeNumber(entry->term);
+    } else if (!has_root && version >= 3005 && findings_.log) {
+      meta["term"] = EncodeNumber(findings_.log->last_term());
     }
     const auto set_revision = [&](const std::string& key, std::uint64_t main) {
       const auto revision = EncodeRevision({main, 0});
       meta[key] = ToBytes(ByteView(revision).first(kRevisionSize));
       if (main == 0) meta.erase(key);
     };
-    set_revision("scheduledCompactRev", target_.compacted);
-    set_revision("finishedCompactRev", target_.finished_compaction);
+    set_revision("scheduledCompactRev", FindScheduledCompaction());
+    set_revision("finishedCompactRev", target_.is_compaction_finished ? target_.compacted : 0);
     const std::string cluster_version = findings_.ClusterVersion();
     if (has_root || cluster_version.empty()) return;
     state_.buckets["cluster"]["clusterVersion"] = ToBytes(AsBytes(cluster_version));
@@ -160,7 +196,7 @@ class RootRecovery {
   }
 
   // The grant or revocation nearest to the target decides whether a lease exists there.
-  void SetLeases(const RootPage* root, bool is_current) {
+  void SetLeases(const RootPage* root) {
     BucketRecords& leases = state_.buckets["lease"];
     const auto add = [&](std::uint64_t id, std::uint64_t seconds) {
       leases.try_emplace(std::string(AsText(EncodeNumber(id))), EncodeLease(id, seconds));
@@ -168,9 +204,6 @@ class RootRecovery {
     const auto remove = [&](std::uint64_t id) {
       leases.erase(std::string(AsText(EncodeNumber(id))));
     };
-    if (!is_current) {
-      for (const std::uint64_t id : *target_.leases_of_keys) add(id, kAssumedLeaseSeconds);
-    }
     const std::uint64_t stored = root != nullptr ? root->consistent_index : 0;
     const bool may_reject = findings_.backend && (findings_.backend->users.are_in_force ||
                                                   !findings_.backend->alarms.empty());
@@ -191,18 +224,28 @@ class RootRecovery {
         remove(request.lease);
         granted.erase(request.lease);
       } else if (GrantsLease(request) && granted.insert(request.lease).second) {
-        if (!is_current) remove(request.lease);
         add(request.lease, request.lease_ttl);
       }
+    }
+    // etcd would never delete a key whose lease is missing.
+    const std::size_t known = leases.size();
+    for (const std::uint64_t id : *target_.leases_of_keys) add(id, kAssumedLeaseSeconds);
+    if (leases.size() > known) {
+      state_.doubts.push_back(
+          fmt::format("{} leases were re-created for their keys, and expire in one hour",
+                      leases.size() - known));
     }
   }
 
   // The .snap file and the WAL have the membership without the database.
-  void SetMembers() {
+  void SetMembers(bool has_members) {
+    const std::uint64_t index = std::min(target_.consistent_index, findings_.LastIndex());
+    if (has_members && index < target_.consistent_index) return;
     Findings without_database = findings_;
     without_database.backend = Backend();
-    without_database.backend->consistent_index = target_.consistent_index;
-    const auto replayed = Replay(without_database, BootRule::kStoreV2, target_.consistent_index);
+    without_database.backend->consistent_index = index;
+    if (without_database.log) without_database.log->end.kind = raftlog::LogEndKind::kClean;
+    const auto replayed = Replay(without_database, BootRule::kStoreV2, index);
     if (!replayed) {
       state_.doubts.emplace_back("The member list may be missing or outdated");
       return;
@@ -225,8 +268,6 @@ class RootRecovery {
                                                     fmt::join(replayed->voters, ","), learners)));
   }
 
-  const ReadableFile& file_;
-  const bolt::Meta& meta_;
   const Findings& findings_;
   const StateTarget& target_;
   RootState state_;
@@ -234,29 +275,50 @@ class RootRecovery {
 
 }  // namespace
 
-Result<std::vector<RootPage>> ReadRootPages(const ReadableFile& file, const bolt::Meta& meta,
-                                            std::span<const std::uint64_t> pages) {
+bolt::Database RootPage::database() const {
+  bolt::Meta meta = file->meta;
+  meta.root_page = page;
+  return bolt::Database::WithRoot(*file->file, meta);
+}
+
+Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file) {
   std::vector<RootPage> roots;
-  for (const std::uint64_t page : pages) {
-    const bolt::Database database = DatabaseAt(file, meta, page);
-    ASSIGN_OR_RETURN(const auto settings, ReadSmallBucket(database, "meta"));
-    const auto keys = database.FindBucket(AsBytes(kKeyBucket));
-    if (!settings || !settings->contains("consistent_index") || !keys || !*keys) continue;
-    const std::uint64_t index = ByteReader(settings->at("consistent_index")).Read<ub64>()->Get();
-    const std::uint64_t finished = RevisionIn(*settings, "finishedCompactRev");
-    const std::uint64_t scheduled = RevisionIn(*settings, "scheduledCompactRev");
-    roots.push_back({page, index, std::max(finished, scheduled), {(*keys)->root_page(), finished}});
+  for (const std::uint64_t page : file.scan.roots) {
+    RootPage root;
+    root.file = &file;
+    root.page = page;
+    root.has_meta_page = page == file.meta.root_page;
+    ASSIGN_OR_RETURN(const SmallBucket settings, ReadSmallBucket(root.database(), "meta"));
+    const auto index = settings.records.find("consistent_index");
+    const auto keys = root.database().FindBucket(AsBytes(kKeyBucket));
+    if (!settings.is_intact || index == settings.records.end() || !keys || !*keys) continue;
+    root.consistent_index = ByteReader(index->second).Read<ub64>()->Get();
+    const std::uint64_t finished = RevisionIn(settings.records, "finishedCompactRev");
+    const std::uint64_t scheduled = RevisionIn(settings.records, "scheduledCompactRev");
+    root.keys = {(*keys)->root_page(), finished, std::max(finished, scheduled)};
+    roots.push_back(root);
   }
   std::ranges::stable_sort(roots, std::greater(), [](const RootPage& root) {
-    return std::tuple(root.consistent_index, root.compacted, root.keys.compacted);
+    return std::tuple(root.consistent_index, root.keys.scheduled, root.keys.finished,
+                      root.has_meta_page);
   });
   return roots;
 }
 
-Result<RootState> RecoverRootState(const ReadableFile& file, const bolt::Meta& meta,
-                                   std::span<const RootPage> roots, const Findings& findings,
+Result<std::set<std::uint64_t>> ReadLeaseIds(const RootPage& root) {
+  ASSIGN_OR_RETURN(const SmallBucket leases, ReadSmallBucket(root.database(), "lease"));
+  std::set<std::uint64_t> ids;
+  for (const auto& [key, value] : leases.records) {
+    if (const auto id = ByteReader(AsBytes(key)).Read<ub64>(); id && leases.is_intact) {
+      ids.insert(id->Get());
+    }
+  }
+  return ids;
+}
+
+Result<RootState> RecoverRootState(std::span<const RootPage> roots, const Findings& findings,
                                    const StateTarget& target) {
-  return RootRecovery(file, meta, findings, target).Run(roots);
+  return RootRecovery(findings, target).Run(roots);
 }
 
 }  // namespace rescue::etcd

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/mvcc/key_merge.h"
+#include "rescue/etcd/mvcc/leaf_coverage.h"
 #include "rescue/etcd/mvcc/wal_window.h"
 
 namespace rescue::etcd {
@@ -13,16 +13,21 @@ using BucketRecords = std::map<std::string, Bytes>;
 using SmallBuckets = std::map<std::string, BucketRecords>;
 
 struct RootPage {
+  const ScannedFile* file = nullptr;
   std::uint64_t page = 0;
+  bool has_meta_page = false;  // The newest meta page points to it.
   std::uint64_t consistent_index = 0;
-  std::uint64_t compacted = 0;  // also by a compaction that is only scheduled
   KeyTree keys;
+  std::optional<std::uint64_t> last_revision;  // if its tree shows that
+
+  bolt::Database database() const;
 };
 
-// Returns the usable ones of `pages`, by descending consistent index. Of equal ones, the earlier in
-// `pages` comes first.
-Result<std::vector<RootPage>> ReadRootPages(const ReadableFile& file, const bolt::Meta& meta,
-                                            std::span<const std::uint64_t> pages);
+// Returns the usable root pages of a file, the most recent first.
+Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file);
+
+// Returns none if the bucket is corrupt.
+Result<std::set<std::uint64_t>> ReadLeaseIds(const RootPage& root);
 
 struct RootState {
   SmallBuckets buckets;
@@ -33,15 +38,17 @@ struct RootState {
 struct StateTarget {
   std::uint64_t consistent_index = 0;
   std::uint64_t compacted = 0;
-  std::uint64_t finished_compaction = 0;  // If that is older, etcd resumes the compaction.
-  std::span<const WalRequest> window;  // the end of the WAL; empty if it does not fit the database
+  bool is_compaction_finished = true;  // Otherwise etcd resumes it.
+  std::uint64_t last_revision = 0;
+  // The WAL's requests that name no key, newest first, from the entry `window_start` on.
+  std::span<const WalRequest> window;
+  std::uint64_t window_start = 0;  // 0 if the WAL does not fit the database
   const std::set<std::uint64_t>* leases_of_keys = nullptr;
 };
 
 // Takes each bucket from the first of `roots` that has it intact and up to date. Leases and members
 // follow from the WAL where no root page has them.
-Result<RootState> RecoverRootState(const ReadableFile& file, const bolt::Meta& meta,
-                                   std::span<const RootPage> roots, const Findings& findings,
+Result<RootState> RecoverRootState(std::span<const RootPage> roots, const Findings& findings,
                                    const StateTarget& target);
 
 }  // namespace rescue::etcd

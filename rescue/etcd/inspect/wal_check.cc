@@ -6,12 +6,18 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr WindowLimits kUsualWindow{1000, kMiB};
-// etcd commits after 10,000 changes at the latest (--backend-batch-limit).
-constexpr WindowLimits kLargestCommit{20'000, 16 * kMiB};
+// So many records from before the last compaction are looked up.
+constexpr std::size_t kMaxPredecessors = 256;
 // The state of a key is searched for among this many of the newest records.
 constexpr std::size_t kMaxLookupRecords = 50'000;
 constexpr std::uint64_t kMaxLookupBytes = 32 * kMiB;
+
+// The database that some revisions come from.
+struct RevisionContext {
+  std::uint64_t compacted = 0;
+  std::uint64_t rescued_at = 0;  // the last WAL entry before the newest rescue, or 0
+  bool may_reject = false;       // an alarm is set, or authentication is enabled
+};
 
 // Returns how many of the newest requests were applied under the rules that the database has now.
 std::size_t CountUnderCurrentRules(std::span<const WalRequest> window, std::uint64_t rescued_at) {
@@ -19,12 +25,6 @@ std::size_t CountUnderCurrentRules(std::span<const WalRequest> window, std::uint
     return it.entry.index <= rescued_at || ChangesRules(it);
   });
   return static_cast<std::size_t>(end - window.begin());
-}
-
-bool IsUnconditionalPut(const KeyRequest& request) {
-  const Operation& put = request.operation;
-  return request.kind == RequestKind::kPut && put.lease == 0 && !put.keeps_value &&
-         !put.keeps_lease;
 }
 
 // Returns true if the request puts a key of this revision with a value of the same length.
@@ -95,11 +95,15 @@ class MismatchFinder {
       if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
       if (!IsNearMiss(it.request, revision)) continue;
       found_.push_back(
-          {Mismatch::Kind::kCorruptRevision, revision.main, revision.main, 1,
-           fmt::format("the value at revision {} differs from the write in WAL entry {}",
-                       revision.main, it.entry.index)});
+          {1, fmt::format("the value at revision {} differs from the write in WAL entry {}",
+                          revision.main, it.entry.index)});
       for (; next_ <= at; ++next_) later_.Add(window_[next_].request);
       return;
+    }
+    const bool is_between_anchors =
+        i > 0 && revisions_[i - 1].is_anchor && !older.empty() && older.front().is_anchor;
+    if (is_between_anchors && window_[end].entry.index > context_.rescued_at) {
+      found_.push_back({1, fmt::format("no WAL entry has written revision {}", revision.main)});
     }
   }
 
@@ -119,9 +123,7 @@ class MismatchFinder {
         std::max<std::size_t>(CountCertainRecords(window_[*revision.writer].request.operation),
                               revision.records.front().revision.sub + 1);
     if (revision.records.size() >= expected || HasOtherWriter(revision)) return;
-    found_.push_back({Mismatch::Kind::kCorruptRevision, revision.main, revision.main,
-                      expected - revision.records.size(),
-                      fmt::format("revision {} is incomplete", revision.main)});
+    found_.push_back({1, fmt::format("revision {} is incomplete", revision.main)});
   }
 
   // Above the compacted revision none may be missing. Below it, the last put of each key remains.
@@ -141,8 +143,7 @@ class MismatchFinder {
     writes = std::max(writes, puts);
     if (writes == 0) return;
     found_.push_back(
-        {Mismatch::Kind::kMissingRevisions, older.main + 1, newer.main - 1, writes,
-         fmt::format("revisions {} to {} are missing", older.main + 1, newer.main - 1)});
+        {writes, fmt::format("revisions {} to {} are missing", older.main + 1, newer.main - 1)});
   }
 
   std::span<const WalRequest> window_;
@@ -177,16 +178,6 @@ class EndCheck {
       }
     }
     return std::string();
-  }
-
-  std::string FindWriteAhead(const RevisionRecords& newest) const {
-    for (const WalRequest& it : unapplied_) {
-      if (newest.records.front().state.created == 0) break;  // A deletion fits too many requests.
-      if (!NamedWrites(it.request).MayLeaveAll(newest.records)) continue;
-      return fmt::format("revision {} belongs to WAL entry {}, which is not applied yet",
-                         newest.main, it.entry.index);
-    }
-    return {};
   }
 
   // An inline bucket is stored in the same page as the consistent index, so it cannot be stale.
@@ -273,80 +264,69 @@ class EndCheck {
   std::map<std::string_view, std::optional<KeyState>> states_;
 };
 
-WindowLimits LimitsSince(const raftlog::Log& log, std::uint64_t since, std::uint64_t through) {
-  WindowLimits limits = kUsualWindow;
-  for (std::uint64_t index = through; index > since; --index) {
-    const raftlog::EntryRef* const entry = log.Find(index);
-    if (entry == nullptr || limits.requests == kLargestCommit.requests) break;
-    ++limits.requests;
-    limits.bytes = std::min(limits.bytes + entry->data_size, kLargestCommit.bytes);
+// A compaction keeps the record that a later, successful update has named in its guard.
+Result<std::string> FindMissingPredecessor(const bolt::Database& database,
+                                           const Alignment& alignment,
+                                           const RevisionContext& context) {
+  std::size_t lookups = 0;
+  for (const RevisionRecords& revision : alignment.revisions) {
+    if (revision.main <= context.compacted || lookups == kMaxPredecessors) break;
+    if (!revision.is_anchor) continue;
+    const WalRequest& writer = alignment.window[*revision.writer];
+    if (writer.entry.index <= context.rescued_at) break;
+    const auto guard = FindGuard(writer.request);
+    if (!guard || guard->revision == 0 || guard->revision > context.compacted) continue;
+    ++lookups;
+    ASSIGN_OR_RETURN(const auto is_there, HoldsRecord(database, *guard));
+    if (is_there == false) {
+      return fmt::format("revision {} of key {} is missing", guard->revision,
+                         Printable(guard->key, 60));
+    }
   }
-  return limits;
+  return std::string();
+}
+
+// Returns why the last writes or a lease do not fit the consistent index, or an empty string.
+Result<std::string> FindStaleState(const bolt::Database& database, const Backend& backend,
+                                   const Alignment& alignment, std::size_t under_current_rules) {
+  EndCheck end(database, backend, alignment.window, alignment.unapplied);
+  ASSIGN_OR_RETURN(std::string reason, end.FindStaleLease(under_current_rules));
+  if (!reason.empty() || alignment.revisions.empty()) return reason;
+  if (const std::uint64_t entry = alignment.FindWriteAhead(); entry != 0) {
+    return fmt::format("it has the write of WAL entry {}, which is not applied yet", entry);
+  }
+  const RevisionRecords& newest = alignment.revisions.front();
+  if (!newest.writer || newest.main < backend.compacted) return reason;
+  return end.FindUnappliedWrite(std::min(under_current_rules, *newest.writer));
 }
 
 }  // namespace
 
-std::vector<Mismatch> FindMismatches(std::span<const WalRequest> window,
-                                     std::span<const RevisionRecords> revisions,
-                                     const RevisionContext& context) {
-  return MismatchFinder(window, revisions, context).Run();
-}
-
-Result<std::vector<RevisionRecords>> ReadNewestRevisions(const bolt::Database& database,
-                                                         const WindowLimits& limits) {
-  std::vector<RevisionRecords> revisions;
-  ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
-  if (!keys) return revisions;
-  std::uint64_t bytes = 0;
-  const auto walked = keys->ForEachBack([&](ByteView key, ByteView value, bool) {
-    const auto record = DecodeKeyRecord(key, value);
-    if (!record) return true;
-    const bool is_full = revisions.size() >= limits.requests || bytes > limits.bytes;
-    if (is_full && revisions.back().main != record->revision.main) return false;
-    bytes += record->value.size() + record->key.size();
-    AddOlderRecord(*record, revisions);
-    return true;
-  });
-  if (!walked && walked.error().kind != ErrorKind::kDataDamaged) return Fail(walked.error());
-  return revisions;
-}
-
-Result<std::vector<Mismatch>> CheckAgainstWal(const FileView& data, const raftlog::Log& log,
-                                              const ReadableFile& file, const Backend& backend,
-                                              std::uint64_t since) {
-  const std::uint64_t applied = backend.consistent_index;
-  if (log.Find(applied) == nullptr) return std::vector<Mismatch>();
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
-  const WindowLimits limits = LimitsSince(log, since, applied);
-  ASSIGN_OR_RETURN(const auto window, ReadWalWindow(data, log, applied, limits));
-  ASSIGN_OR_RETURN(auto revisions, ReadNewestRevisions(database, limits));
-  MatchRevisions(window, revisions);
-
-  const std::uint64_t ahead = std::min(log.last_index() - applied, kUsualWindow.requests);
-  ASSIGN_OR_RETURN(auto unapplied,
-                   ReadWalWindow(data, log, applied + ahead, {ahead, kLargestCommit.bytes}));
-  std::erase_if(unapplied, [&](const WalRequest& it) { return it.entry.index <= applied; });
+Result<std::vector<Mismatch>> CheckAgainstWal(const raftlog::Log& log,
+                                              const bolt::Database& database,
+                                              const Backend& backend, const Alignment& alignment) {
+  // Of a database that is ahead of the WAL, only the part up to the WAL's end can be compared.
+  const bool is_ahead = log.Find(backend.consistent_index) == nullptr;
+  const auto first = is_ahead
+                         ? std::ranges::find_if(alignment.revisions, &RevisionRecords::is_anchor)
+                         : alignment.revisions.begin();
   // etcd 3.4 also stores alarms and users without advancing the consistent index.
-  const bool has_alarm = !backend.alarms.empty() || std::ranges::any_of(unapplied, ChangesRules);
+  const bool has_alarm =
+      !backend.alarms.empty() || std::ranges::any_of(alignment.unapplied, ChangesRules);
   const RevisionContext context{backend.compacted, LastEntryBeforeRescue(log),
-                                has_alarm || backend.users.are_in_force};
-  std::vector<Mismatch> mismatches = FindMismatches(window, revisions, context);
-
-  EndCheck end(database, backend, window, unapplied);
-  const std::size_t current = has_alarm ? 0 : CountUnderCurrentRules(window, context.rescued_at);
-  ASSIGN_OR_RETURN(std::string reason, end.FindStaleLease(current));
-  if (reason.empty() && !revisions.empty() && !revisions.front().is_bump()) {
-    const RevisionRecords& newest = revisions.front();
-    if (!newest.writer) {
-      reason = end.FindWriteAhead(newest);
-    } else if (newest.main >= backend.compacted) {
-      ASSIGN_OR_RETURN(reason, end.FindUnappliedWrite(std::min(current, *newest.writer)));
-    }
+                                is_ahead || has_alarm || backend.users.are_in_force};
+  std::vector<Mismatch> mismatches =
+      MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run();
+  const std::size_t current =
+      has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
+  ASSIGN_OR_RETURN(std::string reason, is_ahead
+                                           ? std::string()
+                                           : FindStaleState(database, backend, alignment, current));
+  if (reason.empty()) {
+    ASSIGN_OR_RETURN(reason, FindMissingPredecessor(database, alignment, context));
   }
-  if (!reason.empty()) {
-    const std::uint64_t latest = backend.latest.main;
-    mismatches.push_back({Mismatch::Kind::kStaleState, latest + 1, latest + 1, 1, reason});
-  }
+  // The same write may be among the other mismatches.
+  if (!reason.empty()) mismatches.push_back({mismatches.empty() ? 1U : 0U, std::move(reason)});
   return mismatches;
 }
 

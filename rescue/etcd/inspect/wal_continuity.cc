@@ -5,7 +5,6 @@
 
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/backend.h"
-#include "rescue/etcd/mvcc/wal_window.h"
 #include "rescue/raftlog/snap.h"
 
 namespace rescue::etcd {
@@ -13,31 +12,13 @@ namespace {
 
 // How far back the two are compared. Different pasts differ at once; more only costs time.
 constexpr std::uint64_t kMostWrites = 2000;
-constexpr std::uint64_t kMostChanges = 4000;  // a request may hold a hundred
 constexpr std::uint64_t kMostBytes = 4 * kMiB;
 // So many writes in a row are no coincidence, whatever was before them.
 constexpr std::uint64_t kEnough = 16;
 // Requests whose senders' knowledge is looked up.
 constexpr std::size_t kMostSeen = 100;
 
-// What whoever sent a request had read before: the key was created or last changed at this revision.
-struct SeenRevision {
-  std::string_view key;
-  std::uint64_t revision = 0;
-};
-
-struct LoggedWrites {
-  raftlog::Entry entry;
-  KeyRequest request;  // with views into the entry
-  bool may_be_forbidden = false;
-};
-
-// All records of one revision that are still there.
-struct HeldRevision {
-  std::uint64_t main = 0;
-  std::vector<HeldRecord> records;
-};
-
+// Returns the revisions at which the sender had seen keys created or last changed.
 std::vector<SeenRevision> SeenBy(const KeyRequest& request) {
   std::vector<SeenRevision> seen;
   for (const Condition& it : request.operation.comparisons) {
@@ -51,11 +32,14 @@ std::vector<SeenRevision> SeenBy(const KeyRequest& request) {
   return seen;
 }
 
-// The two, walked back side by side.
-struct Alignment {
-  std::vector<LoggedWrites> logged;  // newest first
-  std::vector<HeldRevision> held;    // newest first
-  bool held_all = false;             // `held` reaches back to the first record
+struct LoggedWrite {
+  const WalRequest& logged;
+  std::size_t position = 0;  // in the window
+  bool may_be_denied = false;
+};
+
+// How many of the newest writes in the WAL are in the database.
+struct WriteTally {
   std::uint64_t found = 0;
   std::uint64_t found_first = 0;  // before the first one that is missing
   std::uint64_t missing = 0;
@@ -67,21 +51,19 @@ struct Alignment {
 
 class HistoryComparison {
  public:
-  HistoryComparison(const FileView& files, const raftlog::Log& log, const bolt::Database& backend)
-      : files_(files), log_(log), backend_(backend), reader_(files, log) {}
+  HistoryComparison(const FileView& files, const raftlog::Log& log, const bolt::Database& backend,
+                    const Alignment& alignment)
+      : files_(files), log_(log), backend_(backend), alignment_(alignment), reader_(files, log) {}
 
   Result<HistoryVerdict> Run() {
     RETURN_IF_ERROR(ReadMeta());
-    ASSIGN_OR_RETURN(both_, AlignUpTo(applied_));
-    if (both_.found == 0 && both_.missing > 0 && log_.last_index() > applied_) {
-      ASSIGN_OR_RETURN(const Alignment later, AlignUpTo(log_.last_index()));
-      // What is missing there is newer than the backend.
-      if (later.found > later.missing) {
-        Answer(Continuity::kUnknown, fmt::format("the database contains writes from WAL entries "
-                                                 "above the database's consistent index {}",
-                                                 applied_));
-        return history_;
-      }
+    SelectWrites();
+    CountWrites();
+    if (tally_.found == 0 && tally_.missing > 0 && alignment_.FindWriteAhead() != 0) {
+      Answer(Continuity::kUnknown, fmt::format("the database contains writes from WAL entries "
+                                               "above the database's consistent index {}",
+                                               applied_));
+      return history_;
     }
     ASSIGN_OR_RETURN(const bool was_applied_twice, JudgeKnown());
     if (was_applied_twice || JudgeApplied() || JudgeStart()) return history_;
@@ -106,149 +88,100 @@ class HistoryComparison {
     return {};
   }
 
-  Result<Alignment> AlignUpTo(std::uint64_t index) {
-    Alignment both;
-    RETURN_IF_ERROR(ReadWrites(index, both));
-    // A log that ends before the backend does has to be found in it first.
-    const std::uint64_t newer =
-        std::min(kMostWrites, applied_ - std::min(applied_, log_.last_index()));
-    RETURN_IF_ERROR(ReadNewestRevisions(both.logged.size() + newer, both));
-    Align(newer, both);
-    return both;
-  }
-
-  Status ReadWrites(std::uint64_t up_to, Alignment& both) {
-    std::uint64_t requests = 0;
-    std::uint64_t changes = 0;
-    std::uint64_t bytes = 0;
+  // Selects the newest requests that may write, and the revisions that requests have written.
+  void SelectWrites() {
     bool has_users = users_.are_in_force;
-    for (auto ref = log_.entries.rbegin(); ref != log_.entries.rend(); ++ref) {
-      if (ref->index > up_to || !ref->has_request()) continue;
-      bytes += ref->data_size;
-      if (++requests > kMostWrites || changes > kMostChanges ||
-          (bytes > kMostBytes && changes > 0)) {
-        break;
-      }
-      ASSIGN_OR_RETURN(auto entry, reader_.Read(*ref));
-      auto request = DecodeKeyRequest(entry.data);
-      if (!request) continue;
-      // Whoever lists alarms leaves a request, too.
-      has_alarms_ = has_alarms_ ||
-                    (request->alarm && (request->alarm->activate || request->alarm->deactivate));
-      has_users = has_users || request->kind == RequestKind::kAuth;
-      if (!request->MayWrite()) continue;
-      ForEachWrite(*request, [&](const Operation&) { ++changes; });
-      const bool may_be_forbidden = has_users && !users_.SurelyAllow(*request);
-      both.logged.push_back({std::move(entry), *std::move(request), may_be_forbidden});
+    const std::size_t count = std::min<std::size_t>(alignment_.window.size(), kMostWrites);
+    for (std::size_t position = 0; position < count; ++position) {
+      const WalRequest& it = alignment_.window[position];
+      has_alarms_ = has_alarms_ || (it.request.alarm && ChangesRules(it));
+      has_users = has_users || it.request.kind == RequestKind::kAuth;
+      if (!it.request.MayWrite()) continue;
+      writes_.push_back({it, position, has_users && !users_.SurelyAllow(it.request)});
     }
-    return {};
+    for (const RevisionRecords& revision : alignment_.revisions) {
+      if (!revision.is_bump()) revisions_.push_back(&revision);
+    }
   }
 
-  // All that are `needed`, and of those before them as many as say cheaply how keys were.
-  Status ReadNewestRevisions(std::uint64_t needed, Alignment& both) const {
-    ASSIGN_OR_RETURN(const auto bucket, backend_.FindBucket(AsBytes(kKeyBucket)));
-    if (!bucket) return {};
-    std::uint64_t bytes = 0;
-    std::uint64_t changes = 0;
-    both.held_all = true;
-    const auto walked = bucket->ForEachBack([&](ByteView key, ByteView value, bool) {
-      const auto record = DecodeKeyRecord(key, value);
-      // A raised revision leaves a record without a key, which no request asked for.
-      if (!record || record->key.empty()) return true;
-      if (both.held.empty() || both.held.back().main != record->revision.main) {
-        const bool is_cheap = both.held.size() < kMostWrites && changes <= kMostChanges;
-        both.held_all = (both.held.size() < needed || is_cheap) && bytes <= 2 * kMostBytes;
-        if (!both.held_all) return false;
-        both.held.push_back({record->revision.main, {}});
-      }
-      bytes += value.size();
-      ++changes;
-      both.held.back().records.push_back(HeldOf(*record));
-      return true;
-    });
-    if (!walked && walked.error().kind != ErrorKind::kDataDamaged) return Fail(walked.error());
-    both.held_all = both.held_all && walked && *walked == 0;
-    return {};
-  }
-
-  // Every revision took one request; requests that took none are passed over. `newer`: so many
-  // revisions may be newer than the log.
-  void Align(std::uint64_t newer, Alignment& both) const {
-    const auto& logged = both.logged;
-    const auto& held = both.held;
-    std::size_t at = 0;
-    std::uint64_t next = latest_ + 1;  // the revision found last
-    std::unordered_map<std::string_view, const KeyState*> newest;
-    for (const HeldRevision& revision : held) {
-      for (const HeldRecord& it : revision.records | std::views::reverse) {
-        newest.try_emplace(it.key, &it.state);
-      }
+  // Returns the state that a key had before the `later` requests, if none of them has changed it.
+  KeySpace::Former StatesBefore(const TouchedKeys& later) const {
+    std::unordered_map<std::string_view, KeyState> newest;
+    for (const RevisionRecords* const revision : revisions_) {
+      for (const HeldRecord& it : revision->records) newest.try_emplace(it.key, it.state);
     }
-    // A request that wrote nothing left its keys as they were; and what no later one has changed is as
-    // it was then. If etcd's rules say that it wrote all the same, it was skipped.
-    TouchedKeys later;
-    const auto was = [&](std::string_view key) -> std::optional<KeyState> {
+    return [&later, newest = std::move(newest), has_all = alignment_.has_all_revisions](
+               std::string_view key) -> std::optional<KeyState> {
       const auto it = newest.find(key);
-      if (later.Contains(key) || (it == newest.end() && !both.held_all)) return std::nullopt;
-      const KeyState state = it == newest.end() ? KeyState() : *it->second;
+      if (later.Contains(key) || (it == newest.end() && !has_all)) return std::nullopt;
+      const KeyState state = it == newest.end() ? KeyState() : it->second;
       return state.created == 0 && later.revokes_leases() ? std::nullopt : std::optional(state);
     };
-    const KeySpace space(was, Users());
-    for (std::size_t i = 0; i < logged.size(); ++i) {
-      if (i > 0) later.Add(logged[i - 1].request);
-      const KeyRequest& request = logged[i].request;
-      const NamedWrites writes(request);
-      const auto end = held.begin() + static_cast<std::ptrdiff_t>(
-                                          std::min<std::uint64_t>(held.size(), at + newer + 1));
-      const auto match =
-          std::find_if(held.begin() + static_cast<std::ptrdiff_t>(at), end,
-                       [&](const HeldRevision& it) { return writes.MayLeaveAll(it.records); });
-      if (match != end) {
-        newer = 0;
-        next = match->main;
-        at = static_cast<std::size_t>(match - held.begin()) + 1;
-        // Deletions have no value that could tell pasts apart.
+  }
+
+  // A write counts as found only while every newer revision has a writer, too. The exception is
+  // the revisions that are newer than the whole WAL.
+  void CountWrites() {
+    const std::uint64_t ahead = applied_ - std::min(applied_, log_.last_index());
+    std::size_t at = 0;  // the newest revision whose writer has not come yet
+    while (at < std::min(ahead, revisions_.size()) && !revisions_[at]->writer) ++at;
+    std::uint64_t next = at == 0 ? latest_ + 1 : revisions_[at - 1]->main;
+    TouchedKeys later;
+    const KeySpace space(StatesBefore(later), Users());
+    for (const LoggedWrite& write : writes_) {
+      if (at < revisions_.size() && revisions_[at]->writer == write.position) {
+        // Deletions have no value that could tell histories apart.
         const auto deletes = [](const HeldRecord& it) { return it.state.created == 0; };
-        if (!std::ranges::all_of(match->records, deletes)) ++both.found;
-        continue;
+        if (!std::ranges::all_of(revisions_[at]->records, deletes)) ++tally_.found;
+        next = revisions_[at++]->main;
+      } else if (at == revisions_.size() && !alignment_.has_all_revisions) {
+        break;
+      } else if (HadToWrite(write, space, next)) {
+        CountMissing(write.logged, later, at < revisions_.size() ? revisions_[at]->main : 0, next);
       }
-      const bool would_write = std::ranges::all_of(space.Possible(request, next), &Effect::writes);
-      if (!would_write || has_alarms_ || logged[i].may_be_forbidden) {
-        ++both.undecided;
-        if (would_write && !has_alarms_) ++both.in_doubt;
-        continue;
-      }
-      if (at == held.size() && !both.held_all) break;
-      // Its revision lies between the one found last and the next one that is there. A compaction
-      // leaves only the newest value of each key, and damage leaves a gap.
-      std::string_view key;
-      ForEachWrite(request, [&](const Operation& it) { key = key.empty() ? it.key : key; });
-      const std::uint64_t before = at < held.size() ? held[at].main : 0;
-      if (before < compacted_ && (later.Contains(key) || later.revokes_leases())) continue;
-      if (!both.held_all && next - before > 1) continue;
-      if (both.missing++ > 0) continue;
-      both.found_first = both.found;
-      both.newest_missing = logged[i].entry.index;
-      both.difference =
-          fmt::format("WAL entry {} writes key {}, but that write is not in the database",
-                      logged[i].entry.index, Printable(key, 60));
+      later.Add(write.logged.request);
     }
-    if (both.missing == 0) both.found_first = both.found;
+    if (tally_.missing == 0) tally_.found_first = tally_.found;
+  }
+
+  bool HadToWrite(const LoggedWrite& write, const KeySpace& space, std::uint64_t revision) {
+    const bool would_write =
+        std::ranges::all_of(space.Possible(write.logged.request, revision), &Effect::writes);
+    if (would_write && !has_alarms_ && !write.may_be_denied) return true;
+    ++tally_.undecided;
+    if (would_write && !has_alarms_) ++tally_.in_doubt;
+    return false;
+  }
+
+  // The write belongs between the revisions `before` and `after`. A compaction leaves only the newest
+  // value of each key, and a corrupt page leaves a gap.
+  void CountMissing(const WalRequest& write, const TouchedKeys& later, std::uint64_t before,
+                    std::uint64_t after) {
+    std::string_view key;
+    ForEachWrite(write.request, [&](const Operation& it) { key = key.empty() ? it.key : key; });
+    if (before < compacted_ && (later.Contains(key) || later.revokes_leases())) return;
+    if (!alignment_.has_all_revisions && after - before > 1) return;
+    if (tally_.missing++ > 0) return;
+    tally_.found_first = tally_.found;
+    tally_.newest_missing = write.entry.index;
+    tally_.difference =
+        fmt::format("WAL entry {} writes key {}, but that write is not in the database",
+                    write.entry.index, Printable(key, 60));
   }
 
   // Who puts an older db beside a whole log has etcd apply all of it a second time: the newest writes
   // are there, but not what those who wrote them had read. The same where etcd has skipped writes.
   Result<bool> JudgeKnown() {
     if (log_.entries.empty()) return false;
-    for (const LoggedWrites& it : both_.logged) {
-      for (const SeenRevision& seen : SeenBy(it.request)) {
+    for (const LoggedWrite& it : writes_) {
+      for (const SeenRevision& seen : SeenBy(it.logged.request)) {
         if (history_.named == kEnough) break;
         ASSIGN_OR_RETURN(const auto is_true, WasSeen(seen));
         if (!is_true) continue;
         ++history_.named;
         if (*is_true) continue;
         ++history_.unseen;
-        history_.newest_misfit = std::max(history_.newest_misfit, it.entry.index);
+        history_.newest_misfit = std::max(history_.newest_misfit, it.logged.entry.index);
       }
     }
     const bool most = history_.named == kEnough && 3 * history_.unseen > 2 * kEnough;
@@ -262,22 +195,23 @@ class HistoryComparison {
   }
 
   bool JudgeApplied() {
-    history_.found = both_.found;
-    history_.in_doubt = both_.in_doubt;
-    if (both_.found == 0) {
-      return both_.missing > 0 && Answer(Continuity::kDiffers, std::move(both_.difference));
+    history_.found = tally_.found;
+    history_.in_doubt = tally_.in_doubt;
+    if (tally_.found == 0) {
+      return tally_.missing > 0 && Answer(Continuity::kDiffers, std::move(tally_.difference));
     }
-    const bool few_missing = both_.found >= kEnough * both_.missing &&
-                             (both_.found >= kEnough || both_.undecided <= kEnough * both_.found);
+    const bool few_missing =
+        tally_.found >= kEnough * tally_.missing &&
+        (tally_.found >= kEnough || tally_.undecided <= kEnough * tally_.found);
     // Beyond so many writes in a row, others belong to a past that etcd itself has left behind.
-    const bool left_behind = !few_missing && both_.found_first >= kEnough;
-    history_.missing = left_behind ? 0 : both_.missing;
-    history_.newest_misfit = std::max(history_.newest_misfit, both_.newest_missing);
+    const bool left_behind = !few_missing && tally_.found_first >= kEnough;
+    history_.missing = left_behind ? 0 : tally_.missing;
+    history_.newest_misfit = std::max(history_.newest_misfit, tally_.newest_missing);
     if (!few_missing && !left_behind) return false;
     return Answer(Continuity::kContinues,
                   fmt::format("the database contains the last {} writes that the WAL records up to "
                               "the consistent index {}",
-                              both_.found, applied_));
+                              tally_.found, applied_));
   }
 
   // Where the log holds no write up to the backend's index.
@@ -307,7 +241,7 @@ class HistoryComparison {
           fmt::format("the WAL and the database both continue from the snapshot at entry {}",
                       applied_));
     }
-    if (first != 1 || snapshot_at(1, applied_) || both_.found > 0) return false;
+    if (first != 1 || snapshot_at(1, applied_) || tally_.found > 0) return false;
     // A cluster that began empty: every revision took a request.
     const auto requests = static_cast<std::uint64_t>(std::ranges::count_if(
         log_.entries,
@@ -321,9 +255,8 @@ class HistoryComparison {
   }
 
   Status CheckSeen() {
-    const std::span<const LoggedWrites> logged(both_.logged);
-    for (const LoggedWrites& it : logged.first(std::min(kMostSeen, logged.size()))) {
-      for (const SeenRevision& seen : SeenBy(it.request)) {
+    for (const LoggedWrite& it : writes_ | std::views::take(kMostSeen)) {
+      for (const SeenRevision& seen : SeenBy(it.logged.request)) {
         ASSIGN_OR_RETURN(const auto is_true, WasSeen(seen));
         Count(is_true);
       }
@@ -355,22 +288,8 @@ class HistoryComparison {
 
   // True or false; nothing when the record may be compacted.
   Result<std::optional<bool>> WasSeen(const SeenRevision& seen) const {
-    ASSIGN_OR_RETURN(const auto bucket, backend_.FindBucket(AsBytes(kKeyBucket)));
-    if (!bucket) return std::optional<bool>();
-    bool there = false;
-    const auto from = etcd::EncodeRevision({seen.revision, 0});
-    const auto walked = bucket->ForEach(
-        [&](ByteView key, ByteView value, bool) {
-          const auto record = DecodeKeyRecord(key, value);
-          if (record && record->revision.main != seen.revision) return false;
-          there = record && AsText(record->key) == seen.key;
-          return !there;
-        },
-        ByteView(from).first(etcd::kRevisionSize));
-    if (!walked && walked.error().kind != ErrorKind::kDataDamaged) return Fail(walked.error());
-    if (there) return std::optional<bool>(true);
-    if (!walked || seen.revision <= compacted_) return std::optional<bool>();
-    return std::optional<bool>(false);
+    ASSIGN_OR_RETURN(const auto is_there, HoldsRecord(backend_, seen));
+    return is_there == false && seen.revision <= compacted_ ? std::nullopt : is_there;
   }
 
   void Count(std::optional<bool> is_true) {
@@ -387,13 +306,13 @@ class HistoryComparison {
       Answer(Continuity::kDiffers, fmt::format("the database does not match {} of the {} revisions "
                                                "that recent requests in the WAL refer to",
                                                false_, true_ + false_));
-    } else if (rest_ == 0 && both_.found == 0 && both_.undecided == 0) {
+    } else if (rest_ == 0 && tally_.found == 0 && tally_.undecided == 0) {
       Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");
-    } else if (both_.missing > 0) {
+    } else if (tally_.missing > 0) {
       Answer(
           Continuity::kUnknown,
           fmt::format("the WAL has {} writes up to entry {}, but the database has only {} of them",
-                      both_.found + both_.missing, applied_, both_.found));
+                      tally_.found + tally_.missing, applied_, tally_.found));
     } else {
       Answer(Continuity::kUnknown, fmt::format("the applied WAL entries (up to entry {}) contain "
                                                "no writes to compare with the database",
@@ -410,6 +329,7 @@ class HistoryComparison {
   const FileView& files_;
   const raftlog::Log& log_;
   const bolt::Database& backend_;
+  const Alignment& alignment_;
   raftlog::EntryReader reader_;
 
   std::uint64_t applied_ = 0;    // the backend's consistent index
@@ -418,7 +338,9 @@ class HistoryComparison {
   Users users_;
   bool has_alarms_ = false;  // which may have kept any request from being carried out
 
-  Alignment both_;
+  std::vector<LoggedWrite> writes_;                // newest first
+  std::vector<const RevisionRecords*> revisions_;  // newest first
+  WriteTally tally_;
   std::uint64_t true_ = 0;  // of what requests say about revisions
   std::uint64_t false_ = 0;
   std::uint64_t rest_ = 0;  // requests after applied_ that write
@@ -439,8 +361,8 @@ bool BeganWithARestore(const raftlog::Log& log) {
 }
 
 Result<HistoryVerdict> CompareHistory(const FileView& files, const raftlog::Log& log,
-                                      const bolt::Database& backend) {
-  return HistoryComparison(files, log, backend).Run();
+                                      const bolt::Database& backend, const Alignment& alignment) {
+  return HistoryComparison(files, log, backend, alignment).Run();
 }
 
 }  // namespace rescue::etcd

@@ -10,7 +10,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/bolt/database.h"
-#include "rescue/raftlog/log.h"
+#include "rescue/etcd/mvcc/alignment.h"
 
 namespace rescue::etcd {
 
@@ -45,6 +45,6 @@ bool BeganWithARestore(const raftlog::Log& log);
 // from. It says nothing about whether the log reaches back to the backend: see Log::CanReplayAfter.
 // Damaged pages are passed over. Fails only when something could not be read.
 Result<HistoryVerdict> CompareHistory(const FileView& files, const raftlog::Log& log,
-                                      const bolt::Database& backend);
+                                      const bolt::Database& backend, const Alignment& alignment);
 
 }  // namespace rescue::etcd

@@ -16,7 +16,9 @@ HistoryVerdict CompareOf(const Unpacked& log_of, const Unpacked& backend_of) {
   const auto log = raftlog::ReadLog(*files, kLogDirectory);
   const auto backend = backend_of.Files()->Open(kBackendPath);
   const auto database = bolt::Database::Open(**backend);
-  return CompareHistory(*files, *log, *database).value();
+  const std::uint64_t applied = ReadSmallBuckets(*database).consistent_index;
+  const Alignment alignment = Align(*files, *log, *database, applied, {2000, kMiB}).value();
+  return CompareHistory(*files, *log, *database, alignment).value();
 }
 
 constexpr const char* kSurvivorNames[] = {"3423-leader-snap", "3423-learner",    "3516-leader",

@@ -205,6 +205,16 @@ Users ReadUsers(const bolt::Database& database) {
   return UsersOf(reader);
 }
 
+Backend ReadSmallBuckets(const bolt::Database& database) {
+  Backend backend;
+  BucketReader reader(database, backend.problems);
+  ReadMetaBucket(reader, backend);
+  ReadMembers(reader, backend);
+  ReadCluster(reader, backend);
+  ReadAlarmsUsersLeases(reader, backend);
+  return backend;
+}
+
 Result<Backend> ReadBackend(const FileView& data, std::string_view path) {
   const auto file = data.Open(path);
   if (file) return ReadBackend(**file, path);
@@ -220,18 +230,13 @@ Result<Backend> ReadBackend(const ReadableFile& file, std::string_view path) {
   if (!opened) return Fail(std::move(opened.error().Within(path)));
   const bolt::Database database = *std::move(opened);
 
-  Backend backend;
+  Backend backend = ReadSmallBuckets(database);
   backend.file_size = file.size();
   backend.meta = database.meta();
   if (database.problem()) {
     backend.meta_problem =
         fmt::format("meta page {}: {}", database.problem()->slot, database.problem()->reason);
   }
-  BucketReader reader(database, backend.problems);
-  ReadMetaBucket(reader, backend);
-  ReadMembers(reader, backend);
-  ReadCluster(reader, backend);
-  ReadAlarmsUsersLeases(reader, backend);
   RETURN_IF_ERROR(ReadLatestRevision(database, backend));
   return backend;
 }

@@ -43,6 +43,9 @@ struct Backend {
 
 Users ReadUsers(const bolt::Database& database);
 
+// Reads everything but the key bucket, of any root page.
+Backend ReadSmallBuckets(const bolt::Database& database);
+
 // Fails when the file is missing ("backend-missing") or cannot be read as bbolt at all.
 Result<Backend> ReadBackend(const FileView& data, std::string_view path);
 // The same of an open file; `path` is for messages.

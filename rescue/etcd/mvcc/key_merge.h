@@ -1,55 +1,52 @@
-// Combines the key space from the trees of several commits and from the leaves that no tree reaches.
-//
-// The intact leaves of the newest tree are taken as they are. Wherever that tree has a corrupt page or
-// skips revisions, the records come from all other leaves in the file.
+// Merges all scanned leaves into one sequence of records, with the best copy of each. Only the leaves
+// that overlap at one revision are in memory.
 #pragma once
 
-#include "rescue/etcd/mvcc/page_scan.h"
+#include "rescue/etcd/mvcc/leaf_coverage.h"
 
 namespace rescue::etcd {
 
-// The key bucket as one commit left it.
-struct KeyTree {
-  std::uint64_t root_page = 0;
-  std::uint64_t compacted = 0;  // the revision of its last finished compaction
+struct LeafInFile {
+  const ScannedFile* file = nullptr;
+  const KeyLeaf* leaf = nullptr;
 };
 
-// Consecutive records of one leaf.
-struct RecordRun {
-  std::uint64_t page = 0;
-  std::uint32_t begin = 0;
-  std::uint32_t count = 0;
-  bool is_whole_leaf = false;
-  bool starts_with_bump = false;
-  Revision first;
-  Revision last;
+struct MergedRecord {
+  KeyRecord record;  // Its views end with the visit.
+  Trust trust = Trust::kCertain;
+  LeafInFile source;
+  std::uint32_t position = 0;  // in the leaf
+
+  bool has_second_copy = false;  // which is equal
+  bool is_disputed = false;      // Another copy differs, and is just as likely.
+  bool is_linked = false;        // The tree that etcd would open has this copy.
+  bool is_compacted = false;     // A leaf or a tree shows that a compaction has removed it.
+  std::uint64_t survived = 0;    // It was still there after this compaction.
 };
 
-// The revisions from `first` up to, but not including, `until`.
-struct RevisionSpan {
-  Revision first;
-  Revision until;
+class KeyMerge {
+ public:
+  // The files must outlive this object. The first one is the database itself.
+  KeyMerge(std::span<const ScannedFile> files, std::uint64_t compacted);
+
+  // Visits the records of the revisions `first` to `last` in order.
+  // Error: "too-many-records" (kDataDamaged).
+  Status ForEach(std::uint64_t first, std::uint64_t last,
+                 const std::function<void(const MergedRecord&)>& visit) const;
+
+  // Returns the revision from which there are about `records` records up to revision `last`.
+  std::uint64_t CountBack(std::uint64_t last, std::uint64_t records) const;
+
+  std::uint64_t compacted() const { return compacted_; }
+
+ private:
+  std::vector<LeafInFile> leaves_;  // by their first revision
+  std::uint64_t compacted_;
+  Revision first_kept_;
+  const ScannedFile* database_;
 };
 
-struct MergedKeys {
-  std::vector<RecordRun> runs;  // ascending
-  // Where records are missing, or may be missing because a compaction hides it. Ascending.
-  std::vector<RevisionSpan> holes;
-  // Puts from leaves that may be older than the last compaction. If their key was deleted later, the
-  // compaction has removed the only trace of that.
-  std::set<Revision> maybe_deleted;
-  // A tree from before the last compaction was combined with leaves from after it, which lack the
-  // deletions.
-  bool mixes_compactions = false;
-  std::set<Revision> ambiguous;  // Their copies differ, and none is more likely than the others.
-  std::uint64_t compacted_by_tree = 0;  // the last compaction that the result has finished
-  bool tree_is_intact = false;          // the newest tree has no corrupt page
-  bool uses_free_pages = false;         // some records come from pages that it does not point to
-};
-
-// `trees` is ordered newest first, and may be empty. `compacted` is the revision of the newest
-// compaction. Error: "too-many-records" (kDataDamaged).
-Result<MergedKeys> MergeKeys(const ReadableFile& file, const bolt::Meta& meta, const PageScan& scan,
-                             std::span<const KeyTree> trees, std::uint64_t compacted);
+// Error "too-many-records" (kDataDamaged).
+std::unexpected<Error> TooManyRecords(std::string_view reason);
 
 }  // namespace rescue::etcd

@@ -30,7 +30,8 @@ Result<bool> IsDamaged(const FileView& data, std::string_view path, ByteView fro
 
 }  // namespace
 
-Result<std::string> FindDamage(const FileView& data, std::string_view path) {
+Result<std::string> FindDamage(const FileView& data, std::string_view path,
+                               std::optional<bolt::CheckReport>* last_check) {
   for (int i = 0; i < kMostChecks; ++i) {
     bolt::CheckOptions options;
     options.records = &kRecordRules;
@@ -40,6 +41,10 @@ Result<std::string> FindDamage(const FileView& data, std::string_view path) {
                        const auto check = bolt::Check(file, options);
                        if (!check) doubts.emplace_back(Bytes(), check.error().message);
                        if (!check) return true;
+                       if (last_check != nullptr) *last_check = *check;
+                       if (std::string foreign = FindForeignBucket(*check); !foreign.empty()) {
+                         doubts.emplace_back(Bytes(), std::move(foreign));
+                       }
                        for (const bolt::PageProblem& problem : check->problems) {
                          if (!problem.is_damage()) continue;
                          // What is wrong outside of the keys shows when these are looked for.

@@ -1,123 +1,191 @@
 #include "rescue/etcd/mvcc/page_scan.h"
 
-#include "rescue/bolt/leaves.h"
+#include "rescue/etcd/mvcc/key_filter.h"
 
 namespace rescue::etcd {
 namespace {
 
+constexpr std::uint64_t kScanBlockBytes = kMiB;
 constexpr std::uint64_t kMaxLeafBytes = 256 * kMiB;
+constexpr std::uint64_t kMaxHeadlessBytes = 16 * kMiB;
 
-// A record names its revision twice, in its key and in its value. A revision bump has no value.
-bool IsConsistent(const KeyRecord& record) {
-  if (record.raw_value.empty()) return !record.tombstone;
-  if (record.key.empty()) return false;
-  if (record.tombstone) return record.value.empty();
-  return record.mod_revision == record.revision.main;
-}
+// A page and those after it, up to the next page header or the end of its overflow pages.
+struct PageExtent {
+  std::uint64_t page = 0;
+  ByteView bytes;
+  std::optional<bolt::PageInfo> header;
+};
 
-Result<std::optional<bolt::PageInfo>> ReadLeafHeader(const ReadableFile& file,
-                                                     const bolt::Meta& meta, std::uint64_t page) {
-  ASSIGN_OR_RETURN(const Bytes bytes,
-                   ReadExactly(file, page * meta.page_size, sizeof(bolt::PageHeader)));
-  const bolt::PageInfo info =
-      bolt::DecodeHeader(*ByteReader(bytes).Read<bolt::PageHeader>(), meta.page_size);
-  const bool is_valid =
-      bolt::CheckHeader(info, page, meta.high_water_mark) == bolt::PageDamage::kNone;
-  if (!is_valid || !info.is_leaf() || info.extent() > kMaxLeafBytes) return std::nullopt;
-  return info;
-}
+// Divides the pages below `end` into extents, and reads them in large blocks.
+class ExtentReader {
+ public:
+  ExtentReader(const ReadableFile& file, std::uint64_t page_size, std::uint64_t end)
+      : file_(file), page_size_(page_size), end_(end) {}
 
-Result<bool> IsRootPage(const ReadableFile& file, const bolt::Meta& meta, std::uint64_t page) {
-  ASSIGN_OR_RETURN(const auto leaf, bolt::LoadSlot(file, meta, {page, {}, {}}));
-  return leaf && leaf->is_leaf() && leaf->has_buckets();
-}
-
-Trust TrustIn(const bolt::PageInfo& info, ByteView bytes, std::uint32_t index) {
-  const bolt::OverflowState state = bolt::JudgeValue(info, bytes, index);
-  if (state == bolt::OverflowState::kStale) return Trust::kStale;
-  if (state == bolt::OverflowState::kTurnsToZeros) return Trust::kTurnsToZeros;
-  const bolt::Element element =
-      bolt::DecodeElement(bytes.subspan(sizeof(bolt::PageHeader)), index, /*is_leaf=*/true);
-  const std::uint64_t last_byte = element.value_at() + element.value_size - 1;
-  const bool is_in_one_page = element.key_at / info.page_size == last_byte / info.page_size;
-  return is_in_one_page ? Trust::kCertain : Trust::kLikely;
-}
-
-std::uint64_t HighestMissingRevision(std::span<const LeafRecord> records) {
-  std::uint64_t highest = 0;
-  for (std::size_t i = 1; i < records.size(); ++i) {
-    const KeyRecord& record = records[i].record;
-    const bool skips = record.revision.main - records[i - 1].record.revision.main > 1;
-    if (skips && !record.key.empty()) highest = record.revision.main - 1;
+  Result<PageExtent> ReadAt(std::uint64_t page) {
+    ASSIGN_OR_RETURN(ByteView bytes, ReadPages(page, 1));
+    const auto header = ReadNodeHeader(bytes, page, page_size_);
+    const std::uint64_t limit =
+        header ? std::min(header->extent(), kMaxLeafBytes) : kMaxHeadlessBytes;
+    std::uint64_t count = 1;
+    for (; (count + 1) * page_size_ <= limit && page + count < end_; ++count) {
+      ASSIGN_OR_RETURN(bytes, ReadPages(page, count + 1));
+      if (ReadNodeHeader(bytes.last(page_size_), page + count, page_size_)) break;
+    }
+    return PageExtent{page, bytes.first(count * page_size_), header};
   }
-  return highest;
+
+ private:
+  Result<ByteView> ReadPages(std::uint64_t page, std::uint64_t count) {
+    if (page < first_ || (page + count - first_) * page_size_ > block_.size()) {
+      first_ = page;
+      const std::uint64_t pages =
+          std::min(std::max(2 * count, kScanBlockBytes / page_size_), end_ - page);
+      block_.resize(pages * page_size_);
+      ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(page * page_size_, block_));
+      std::ranges::fill(std::span(block_).subspan(got), std::byte{0});
+    }
+    return ByteView(block_).subspan((page - first_) * page_size_, count * page_size_);
+  }
+
+  const ReadableFile& file_;
+  std::uint64_t page_size_;
+  std::uint64_t end_;
+  Bytes block_;
+  std::uint64_t first_ = 0;  // the page at which the block begins
+};
+
+Status ForEachExtent(const ReadableFile& file, std::uint64_t page_size,
+                     std::span<const bolt::PageRun> unreadable,
+                     const std::function<Status(const PageExtent&)>& visit) {
+  std::vector<bolt::PageRun> stops(unreadable.begin(), unreadable.end());
+  stops.push_back({file.size() / page_size, 0});
+  std::uint64_t page = 2;
+  for (const bolt::PageRun& stop : stops) {
+    ExtentReader reader(file, page_size, stop.first);
+    while (page < stop.first) {
+      ASSIGN_OR_RETURN(const PageExtent extent, reader.ReadAt(page));
+      RETURN_IF_ERROR(visit(extent));
+      page += extent.bytes.size() / page_size;
+    }
+    page = std::max(page, stop.first + stop.count);
+  }
+  return {};
+}
+
+// Returns the elements of a leaf or branch, or none if its table is incomplete.
+auto ElementsOf(const PageExtent& extent) {
+  const bool has_table = extent.header->element_table_end() <= extent.bytes.size();
+  return std::views::iota(0U, has_table ? extent.header->count : 0U) |
+         std::views::transform([&extent](std::uint32_t index) {
+           return bolt::DecodeElement(extent.bytes.subspan(sizeof(bolt::PageHeader)), index,
+                                      extent.header->is_leaf());
+         });
+}
+
+void AddBranch(const PageExtent& extent, PageScan& scan) {
+  KeyBranch branch{extent.page, {}};
+  for (const bolt::Element& element : ElementsOf(extent)) {
+    const auto key = Slice(extent.bytes, element.key_at, element.key_size);
+    const auto first = key ? DecodeRevision(*key) : std::nullopt;
+    if (!first || (!branch.children.empty() && *first <= branch.children.back().first)) return;
+    branch.children.push_back({*first, element.child});
+  }
+  if (!branch.children.empty()) scan.branches.push_back(std::move(branch));
+}
+
+void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) {
+  const auto [records, is_whole] = DecodeLeaf(extent.bytes, extent.page, page_size);
+  if (records.empty()) return;
+  KeyLeaf& leaf = scan.leaves.emplace_back();
+  leaf.page = extent.page;
+  leaf.pages = static_cast<std::uint32_t>(extent.bytes.size() / page_size);
+  leaf.count = static_cast<std::uint32_t>(records.size());
+  leaf.first = leaf.last = records.front().record.revision;
+  leaf.is_whole = is_whole;
+  leaf.starts_with_bump = records.front().record.key.empty();
+  for (const auto& [record, trust, follows_previous] : records) {
+    const Revision previous = std::exchange(leaf.last, record.revision);
+    const std::uint64_t main = record.revision.main;
+    const bool is_next =
+        main == previous.main ? record.revision.sub <= previous.sub + 1 : main == previous.main + 1;
+    if (!is_next && !record.key.empty()) {
+      leaf.before_skip = previous.main;
+      leaf.after_skip = main;
+    }
+    leaf.has_suspects = leaf.has_suspects || trust == Trust::kSuspect;
+    if (!is_whole || record.tombstone) continue;
+    scan.highest_put = std::max(scan.highest_put, main);
+    if (leaf.after_skip > leaf.before_skip + 1) {
+      scan.highest_skipped = std::max(scan.highest_skipped, leaf.after_skip - 1);
+    }
+  }
+}
+
+bool MayHoldWantedKey(const PageExtent& extent,
+                      const std::function<bool(std::string_view key)>& wants) {
+  return std::ranges::any_of(ElementsOf(extent), [&](const bolt::Element& element) {
+    const auto value = Slice(extent.bytes, element.value_at(), element.value_size);
+    return value && (element.is_bucket || MayBeWanted(*value, wants));
+  });
 }
 
 }  // namespace
 
-const KeyLeaf* PageScan::Find(std::uint64_t page) const {
+KeyLeaf* PageScan::FindLeaf(std::uint64_t page) {
   const auto leaf = std::ranges::lower_bound(leaves, page, {}, &KeyLeaf::page);
   return leaf != leaves.end() && leaf->page == page ? &*leaf : nullptr;
 }
 
-Result<LeafContent> ReadKeyLeaf(const ReadableFile& file, const bolt::Meta& meta,
-                                std::uint64_t page) {
-  LeafContent leaf;
-  ASSIGN_OR_RETURN(const auto info, ReadLeafHeader(file, meta, page));
-  if (!info) return leaf;
-  ASSIGN_OR_RETURN(leaf.own_pages, bolt::CountOwnPages(file, *info));
-  ASSIGN_OR_RETURN(leaf.bytes, ReadExactly(file, page * meta.page_size, info->extent()));
-
-  const ByteView table = ByteView(leaf.bytes).subspan(sizeof(bolt::PageHeader));
-  std::uint64_t end = info->element_table_end();
-  bool ends_cleanly = false;
-  for (std::uint32_t i = 0; i < info->count; ++i) {
-    const bolt::Element element = bolt::DecodeElement(table, i, /*is_leaf=*/true);
-    const auto key = Slice(leaf.bytes, element.key_at, element.key_size);
-    const auto value = Slice(leaf.bytes, element.value_at(), element.value_size);
-    // A valid key proves the page that it begins in, and so the end of the record before it.
-    ends_cleanly = key && DecodeRevision(*key).has_value();
-    if (element.is_bucket || element.key_at < end || !key || !value) break;
-    const auto record = DecodeKeyRecord(*key, *value);
-    if (!record || !IsConsistent(*record)) break;
-    if (i > 0 && record->revision <= leaf.records.back().record.revision) break;
-    end = element.value_at() + element.value_size;
-    leaf.records.push_back({*record, TrustIn(*info, leaf.bytes, i)});
-  }
-  leaf.is_whole = leaf.records.size() == info->count;
-  if (!leaf.is_whole && !ends_cleanly && !leaf.records.empty()) leaf.records.pop_back();
-  return leaf;
+const KeyBranch* PageScan::FindBranch(std::uint64_t page) const {
+  const auto branch = std::ranges::lower_bound(branches, page, {}, &KeyBranch::page);
+  return branch != branches.end() && branch->page == page ? &*branch : nullptr;
 }
 
-Result<PageScan> ScanPages(const ReadableFile& file, const bolt::Meta& meta,
+Result<PageScan> ScanPages(const ReadableFile& file, std::uint64_t page_size,
                            std::span<const bolt::PageRun> unreadable) {
   PageScan scan;
-  for (std::uint64_t page = 2; page < meta.high_water_mark; ++page) {
-    if (!unreadable.empty() && page >= unreadable.front().first) {
-      page = unreadable.front().first + unreadable.front().count - 1;
-      unreadable = unreadable.subspan(1);
-      continue;
+  RETURN_IF_ERROR(ForEachExtent(file, page_size, unreadable, [&](const PageExtent& extent) {
+    if (extent.header) scan.used_pages = extent.page + extent.bytes.size() / page_size;
+    if (extent.header && extent.header->is_branch()) {
+      AddBranch(extent, scan);
+      return Status();
     }
-    ASSIGN_OR_RETURN(const LeafContent leaf, ReadKeyLeaf(file, meta, page));
-    if (leaf.own_pages == 0) continue;
-    if (leaf.records.empty()) {
-      ASSIGN_OR_RETURN(const bool is_root, IsRootPage(file, meta, page));
-      if (is_root) scan.roots.push_back(page);
-    } else {
-      scan.leaves.push_back(
-          {page, static_cast<std::uint32_t>(leaf.records.size()), leaf.is_whole,
-           leaf.records.front().record.key.empty(),
-           std::ranges::min(leaf.records, {}, &LeafRecord::trust).trust < Trust::kLikely,
-           leaf.records.front().record.revision, leaf.records.back().record.revision});
-      scan.highest_compacted =
-          std::max(scan.highest_compacted, HighestMissingRevision(leaf.records));
-      for (const LeafRecord& it : leaf.records) {
-        if (it.record.lease != 0) scan.leases.insert(it.record.lease);
-      }
+    if (extent.header && extent.header->count > 0 &&
+        std::ranges::all_of(ElementsOf(extent), &bolt::Element::is_bucket)) {
+      scan.roots.push_back(extent.page);
     }
-    page += leaf.own_pages - 1;
-  }
+    AddLeaf(extent, page_size, scan);
+    return Status();
+  }));
   return scan;
+}
+
+Result<LeafContent> ReadKeyLeaf(const ReadableFile& file, std::uint64_t page_size,
+                                const KeyLeaf& leaf) {
+  ASSIGN_OR_RETURN(Bytes bytes, ReadExactly(file, leaf.page * page_size, leaf.pages * page_size));
+  LeafRecords decoded = DecodeLeaf(bytes, leaf.page, page_size);
+  if (decoded.records.size() != leaf.count) {
+    return bolt::DamagedPage(fmt::format("page {} changed while it was read", leaf.page));
+  }
+  return LeafContent{std::move(decoded), std::move(bytes)};
+}
+
+Status ForEachRecordCopy(const ReadableFile& file, std::uint64_t page_size,
+                         std::span<const bolt::PageRun> unreadable,
+                         const std::function<bool(std::string_view key)>& wants,
+                         const std::function<void(const LeafRecord&)>& visit) {
+  return ForEachExtent(file, page_size, unreadable, [&](const PageExtent& extent) -> Status {
+    if (!extent.header || !extent.header->is_leaf() || !MayHoldWantedKey(extent, wants)) return {};
+    // A second read shows that etcd was not overwriting these pages.
+    ASSIGN_OR_RETURN(const Bytes again,
+                     ReadExactly(file, extent.page * page_size, extent.bytes.size()));
+    if (!Equal(again, extent.bytes)) return {};
+    for (const LeafRecord& it : DecodeLeaf(extent.bytes, extent.page, page_size).records) {
+      if (it.trust != Trust::kCorrupt && wants(AsText(it.record.key))) visit(it);
+    }
+    return {};
+  });
 }
 
 }  // namespace rescue::etcd

@@ -139,4 +139,12 @@ std::string WhyUnreadable(std::string_view bucket, ByteView key, ByteView value)
 
 const bolt::RecordRules kRecordRules = {etcd::kKeyBucket, etcd::IsReadable, WhyUnreadable};
 
+std::string FindForeignBucket(const bolt::CheckReport& check) {
+  for (const bolt::BucketStatistics& bucket : check.buckets) {
+    if (bucket.name.contains('/')) return "a bucket holds an outdated root page";
+    if (bucket.name.empty() && bucket.keys > 0) return "its root page holds records of a bucket";
+  }
+  return {};
+}
+
 }  // namespace rescue::etcd

@@ -13,4 +13,8 @@ namespace rescue::etcd {
 // For bolt::Check.
 extern const bolt::RecordRules kRecordRules;
 
+// etcd has only buckets at the top level, and only keys in them. It starts with anything else, but
+// then fails to hash, compact or defragment. Returns what is out of place, or an empty string.
+std::string FindForeignBucket(const bolt::CheckReport& check);
+
 }  // namespace rescue::etcd

@@ -6,7 +6,6 @@
 
 #include "rescue/base/proto.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/inspect/key_repair.h"
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 
@@ -289,8 +288,9 @@ std::optional<bool> MakesBackendWith(std::initializer_list<std::string_view> req
   REQUIRE(data->WriteAt(path, 0, raftlog::EncodeFreshLog(log).value()));
   findings = Inspect(*data).value();
   findings.backend->consistent_index = applied;
-  findings.check.reset();  // what it said is of before
-  return LogMakesBackend(*data, findings).value();
+  return ReplayWholeWal(*data, findings).value().transform([](const FullReplay& replay) {
+    return replay.is_reproducible;
+  });
 }
 
 TEST_CASE("ALogIsComparedWithWhatItMakes") {

@@ -1,28 +1,28 @@
 #include "rescue/etcd/mvcc/wal_window.h"
 
 namespace rescue::etcd {
-namespace {
-
-// This many revisions in a row without a writer are older than the window.
-constexpr std::size_t kMaxUnmatchedRun = 64;
-
-}  // namespace
 
 Result<std::vector<WalRequest>> ReadWalWindow(const FileView& data, const raftlog::Log& log,
-                                              std::uint64_t through, const WindowLimits& limits) {
+                                              std::uint64_t through, const WindowLimits& limits,
+                                              std::uint64_t after) {
   const auto end = std::ranges::upper_bound(log.entries, through, {}, &raftlog::EntryRef::index);
   std::vector<WalRequest> window;
   raftlog::EntryReader reader(data, log);
   std::uint64_t bytes = 0;
+  std::size_t changes = 0;
   bool has_write = false;
   for (auto ref = std::make_reverse_iterator(end); ref != log.entries.rend(); ++ref) {
+    if (ref->index <= after) break;
     if (!ref->has_request()) continue;
     bytes += ref->data_size;
-    if (window.size() >= limits.requests || (has_write && bytes > limits.bytes)) break;
+    if (changes >= limits.changes || (has_write && bytes > limits.bytes)) break;
     ASSIGN_OR_RETURN(auto entry, reader.Read(*ref));
     auto request = DecodeKeyRequest(entry.data);
     if (!request) continue;
     has_write = has_write || request->MayWrite();
+    std::size_t writes = 0;
+    ForEachWrite(*request, [&](const Operation&) { ++writes; });
+    changes += std::max<std::size_t>(writes, 1);
     window.push_back({std::move(entry), *std::move(request)});
   }
   return window;
@@ -35,31 +35,19 @@ bool ChangesRules(const WalRequest& request) {
   return !decoded || decoded->changes_users;
 }
 
-void AddOlderRecord(const KeyRecord& record, std::vector<RevisionRecords>& revisions) {
-  if (revisions.empty() || revisions.back().main != record.revision.main) {
-    revisions.emplace_back().main = record.revision.main;
+std::optional<SeenRevision> FindGuard(const KeyRequest& request) {
+  const Operation& transaction = request.operation;
+  if (transaction.comparisons.size() != 1 || transaction.success.size() != 1) return std::nullopt;
+  const Condition& guard = transaction.comparisons.front();
+  const Operation& write = transaction.success.front();
+  const auto reads = [](const Operation& it) { return it.kind == Operation::Kind::kRange; };
+  if (guard.target != Condition::Target::kModification ||
+      guard.relation != Condition::Relation::kEqual || !guard.range_end.empty() ||
+      write.key != guard.key || !write.range_end.empty() ||
+      !std::ranges::all_of(transaction.failure, reads)) {
+    return std::nullopt;
   }
-  revisions.back().records.push_back(HeldOf(record));
-}
-
-void MatchRevisions(std::span<const WalRequest> window, std::span<RevisionRecords> revisions) {
-  std::vector<NamedWrites> writes;
-  writes.reserve(window.size());
-  for (const WalRequest& it : window) writes.emplace_back(it.request);
-  std::size_t next = 0;
-  std::size_t unmatched = 0;
-  for (RevisionRecords& revision : revisions) {
-    if (revision.is_bump()) continue;
-    std::size_t at = next;
-    while (at < writes.size() && !writes[at].MayLeaveAll(revision.records)) ++at;
-    if (at < writes.size()) {
-      revision.writer = at;
-      next = at + 1;
-      unmatched = 0;
-    } else if (++unmatched == kMaxUnmatchedRun) {
-      return;
-    }
-  }
+  return SeenRevision{guard.key, guard.number};
 }
 
 void TouchedKeys::Add(const KeyRequest& request) {

@@ -1,5 +1,4 @@
-// The newest requests of the WAL beside the newest revisions of a database: which request wrote
-// which revision. Each revision takes one request, but not every request takes a revision.
+// Holds consecutive requests of the WAL in memory, for comparing them with a database (alignment.h).
 #pragma once
 
 #include <unordered_set>
@@ -14,14 +13,15 @@ struct WalRequest {
 };
 
 struct WindowLimits {
-  std::size_t requests = 0;
+  std::size_t changes = 0;  // A request counts once for each key that it writes, and at least once.
   std::uint64_t bytes = 0;
 };
 
-// Returns the requests up to entry `through`, newest first. The window ends at either limit, but not
-// before it holds a request that may write.
+// Returns the requests after entry `after` and up to entry `through`, newest first. The window ends at
+// either limit, but not before it holds a request that may write.
 Result<std::vector<WalRequest>> ReadWalWindow(const FileView& data, const raftlog::Log& log,
-                                              std::uint64_t through, const WindowLimits& limits);
+                                              std::uint64_t through, const WindowLimits& limits,
+                                              std::uint64_t after = 0);
 
 // Returns true for a request after which etcd may accept or reject other writes than before: a
 // change of alarms, users or roles.
@@ -32,23 +32,27 @@ inline bool GrantsLease(const KeyRequest& request) {
   return request.kind == RequestKind::kLeaseGrant && request.lease_ttl <= 9'000'000'000;
 }
 
-// The records that a database holds of one revision.
-struct RevisionRecords {
-  std::uint64_t main = 0;
-  std::vector<HeldRecord> records;
-  // The position in the window of the request that wrote it, as MatchRevisions found it.
-  std::optional<std::size_t> writer;
+// Returns true for a put that only an alarm or a missing permission can reject.
+inline bool IsUnconditionalPut(const KeyRequest& request) {
+  const Operation& put = request.operation;
+  return request.kind == RequestKind::kPut && put.lease == 0 && !put.keeps_value &&
+         !put.keeps_lease;
+}
 
-  // A revision bump leaves one record without a key.
-  bool is_bump() const { return records.front().key.empty(); }
+// A key, and the revision at which the sender of a request had seen it.
+struct SeenRevision {
+  std::string_view key;
+  std::uint64_t revision = 0;  // 0: the key did not exist
 };
 
-// Adds a record to revisions that are collected newest first.
-void AddOlderRecord(const KeyRecord& record, std::vector<RevisionRecords>& revisions);
+// Recognizes a transaction that writes a key only if it is unchanged, which is how Kubernetes writes.
+std::optional<SeenRevision> FindGuard(const KeyRequest& request);
 
-// Sets `writer` of each revision, newest first, to the newest request that can have written it and
-// is older than the writer of the revision above.
-void MatchRevisions(std::span<const WalRequest> window, std::span<RevisionRecords> revisions);
+// Returns false if the request is guarded by revision 1, which no key can have.
+inline bool CanSucceed(const KeyRequest& request) {
+  const auto guard = FindGuard(request);
+  return !guard || guard->revision != 1;
+}
 
 // The keys that some requests may have changed. The requests must outlive this object.
 class TouchedKeys {

@@ -141,27 +141,28 @@ TEST_CASE("MembersOfAFormerClusterAreNobodyWhoIsLost") {
 }
 
 // The pages are whole, but etcd would end at this record, at every start.
-TEST_CASE("ARecordThatEtcdCannotReadIsNamedAndNeedsAWord") {
-  const Revision revision{100, 0};
-  const ChangedSurvivor survivor("3516-leader", "key", RecordKeyOf(revision), Bytes(30));
-  REQUIRE(survivor.findings.check->unreadable_count == 1);
-  const auto refused = survivor.Rescue();
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().code == "record-unreadable");
-  CHECK(refused.error().message.find("revision 100") != std::string::npos);
-
-  PlanOptions options;
-  options.accept_loss = true;
-  const auto rescued = survivor.Rescue(options);
+TEST_CASE("ARecordThatEtcdCannotReadIsRestored") {
+  const ChangedSurvivor survivor("3516-leader", "key", RecordKeyOf({100, 0}), Bytes(30));
+  REQUIRE(survivor.findings.CheckAsFound()->unreadable_count == 1);
+  const auto rescued = survivor.Rescue();
   REQUIRE(rescued);
-  CHECK(rescued->plan().loss.records == 1);
+  CHECK(rescued->plan().loss.none());
   CHECK(rescued->after().check->unreadable_count == 0);
   CHECK(Verify(rescued->after()));
 }
 
+// etcd starts with a plain key among its buckets, but cannot hash or defragment the database.
+TEST_CASE("ADatabaseWithAForeignBucketIsNotVerified") {
+  const Unpacked survivor("3516-leader");
+  Findings findings = Inspect(*survivor.Files()).value();
+  REQUIRE(VerifyBackend(findings));
+  findings.check->buckets.front().keys = 1;
+  CHECK(VerifyBackend(findings).error().code == "backend-damaged");
+}
+
 TEST_CASE("ALeaseOrUserThatEtcdCannotReadIsFound") {
   const ChangedSurvivor lease("3614-leader", "lease", BytesOfNumber(5), BytesOfText("\x08"));
-  CHECK(lease.findings.check->unreadable_count == 1);
+  CHECK(lease.findings.CheckAsFound()->unreadable_count == 1);
   const ChangedSurvivor user("371-learner", "authUsers", BytesOfText("root"),
                              BytesOfText("\x0a\x7f"));
   CHECK(user.findings.CheckAsFound()->unreadable_count == 1);
@@ -273,7 +274,8 @@ TEST_CASE("WritesThatWereAppliedTwiceAreMadeAnewFromTheLog") {
     it.main += 1000;
     return std::optional(it);
   });
-  const Findings findings = Inspect(*changed).value();
+  // The free pages of this file still have the original records, so only a quick look is misled.
+  const Findings findings = Inspect(*changed, {.check_backend = false, .progress = {}}).value();
   INFO(findings.history->reason);
   CHECK(findings.history->answer == Continuity::kDiffers);
 }
@@ -287,7 +289,10 @@ TEST_CASE("WritesThatEtcdSkippedAreNotCalledSafe") {
     raftlog::Log log = raftlog::ReadLog(files, kLogDirectory).value();
     log.entries.erase(log.entries.begin(), log.entries.begin() + 10);
     const auto file = files.Open(kBackendPath).value();
-    return CompareHistory(files, log, bolt::Database::Open(*file).value()).value();
+    const auto database = bolt::Database::Open(*file).value();
+    const std::uint64_t applied = ReadSmallBuckets(database).consistent_index;
+    const Alignment alignment = Align(files, log, database, applied, {2000, kMiB}).value();
+    return CompareHistory(files, log, database, alignment).value();
   };
   const std::uint64_t newest = Inspect(*data).value().backend->latest.main;
   const HistoryVerdict sound = compare(*data);

@@ -318,7 +318,7 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
                                                const PlanOptions& options,
                                                const CompactionTail& tail, Plan& plan) {
   bolt::TransactionRequest request;
-  RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
+  AddDatabaseState(findings, plan, request);
   PlanOptions raise = options;
   // A backend that has applied nothing holds no key yet, and etcd refuses one that does.
   if (findings.ConsistentIndex() == 0 && !raise.bump_revision && !raise.mark_compacted) {
@@ -422,9 +422,10 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, tail, plan));
   bool joiner_needs_snapshot = false;
   if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
-    ASSIGN_OR_RETURN(const auto same, LogMakesBackend(data, findings));
-    joiner_needs_snapshot =
-        !request.buckets.empty() || (same ? !*same : JoinerWouldLack(findings, state));
+    ASSIGN_OR_RETURN(const auto replay,
+                     findings.check ? findings.full_replay : ReplayWholeWal(data, findings));
+    joiner_needs_snapshot = !request.buckets.empty() ||
+                            (replay ? !replay->is_reproducible : JoinerWouldLack(findings, state));
   }
   AddMembershipFix(state, plan, request, plan.warnings);
   ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));

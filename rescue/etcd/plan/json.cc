@@ -17,6 +17,15 @@ json List(const auto& range, const auto& make) {
 
 json Ids(const auto& ids) { return List(ids, Hex16); }
 
+json AffectedKeysJson(const AffectedKeys& keys) {
+  json document = {{"complete", keys.is_complete}};
+  for (const Harm harm : kHarms) document[Name(harm)] = json::array();
+  for (const auto& [key, harm] : keys.names) {
+    document[Name(harm)].push_back(Printable(key, 4 * key.size()));
+  }
+  return document;
+}
+
 json ToJson(const raftlog::ConfState& state) {
   return {{"voters", Ids(state.voters)}, {"learners", Ids(state.learners)}};
 }
@@ -218,10 +227,17 @@ json ToJson(const Findings& findings) {
 }
 
 json ToJson(const Loss& loss) {
-  return {{"entries", loss.entries}, {"chosen_entries", loss.chosen}, {"revisions", loss.revisions},
-          {"pages", loss.pages},     {"records", loss.records},       {"v2_keys", loss.v2_keys},
-          {"unknown", loss.unknown}, {"writes", loss.writes},         {"keys", loss.keys},
-          {"text", Describe(loss)}};
+  return {{"entries", loss.entries},
+          {"chosen_entries", loss.chosen},
+          {"revisions", loss.revisions},
+          {"pages", loss.pages},
+          {"records", loss.records},
+          {"v2_keys", loss.v2_keys},
+          {"unknown", loss.unknown},
+          {"writes", loss.writes},
+          {"keys", loss.keys},
+          {"text", Describe(loss)},
+          {"bound", loss.has_upper_bound() ? "at-most" : "at-least"}};
 }
 
 json ToJson(const Advice& advice) {
@@ -281,6 +297,7 @@ json ToJson(const Plan& plan) {
                    {"revision_after", plan.revision_after},
                    {"backend_pages", plan.backend_pages},
                    {"loss", ToJson(plan.loss)},
+                   {"affected_keys", AffectedKeysJson(plan.affected_keys)},
                    {"cut_bytes", plan.cut_bytes},
                    {"edits", std::move(edits)},
                    {"bytes_to_write", bytes},

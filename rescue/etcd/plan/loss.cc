@@ -1,8 +1,7 @@
 #include "rescue/etcd/plan/loss.h"
 
-#include <unordered_set>
-
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
 
 namespace rescue::etcd {
@@ -12,28 +11,79 @@ std::string Counted(std::uint64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
-// Each unreadable entry, and each record of the database, counts as one write to one key.
-Status CountWritesAndKeys(const FileView& data, const Findings& findings, Plan& plan) {
-  Loss& loss = plan.loss;
-  std::uint64_t readable = 0;
-  std::unordered_set<std::size_t> keys;
-  if (findings.log && plan.drops_entries_after) {
-    raftlog::EntryReader reader(data, *findings.log);
-    for (const raftlog::EntryRef& entry : findings.log->entries) {
-      if (entry.index <= *plan.drops_entries_after) continue;
-      ++readable;
-      ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
-      if (!request || !request->MayWrite()) continue;
-      ++loss.writes;
-      ForEachWrite(*request, [&](const Operation& write) {
-        keys.insert(std::hash<std::string_view>()(write.key));
-      });
-      if (LogIsForeign(findings) && entry.index <= findings.CommitIndex()) loss.diverged = true;
-    }
+// The WAL entries that a plan drops.
+struct DroppedWrites {
+  std::uint64_t entries = 0;
+  std::uint64_t possible = 0;  // requests that may have written
+  std::uint64_t certain = 0;
+  bool has_unnamed_keys = false;
+};
+
+// A write is certain if a later request names its revision, or if nothing can have rejected it.
+void AddDroppedWindow(std::span<const WalRequest> window, bool may_reject, DroppedWrites& dropped,
+                      AffectedKeys& keys) {
+  std::vector<bool> is_anchor(window.size());
+  for (const Anchor& anchor : FindAnchors(window, {})) is_anchor[anchor.position] = true;
+  may_reject = may_reject || std::ranges::any_of(window, ChangesRules);
+  for (std::size_t position = 0; position < window.size(); ++position) {
+    const KeyRequest& request = window[position].request;
+    if (!request.MayWrite() || !CanSucceed(request)) continue;
+    const bool is_certain = is_anchor[position] || (!may_reject && IsUnconditionalPut(request));
+    ++dropped.possible;
+    if (is_certain) ++dropped.certain;
+    if (request.kind == RequestKind::kLeaseRevoke) dropped.has_unnamed_keys = true;
+    ForEachWrite(request, [&](const Operation& write) {
+      if (write.range_end.empty()) keys.Add(write.key, is_certain ? Harm::kLost : Harm::kUncertain);
+      dropped.has_unnamed_keys = dropped.has_unnamed_keys || !write.range_end.empty();
+    });
   }
-  const std::uint64_t unreadable = loss.entries - std::min(loss.entries, readable);
-  loss.writes += unreadable + loss.records;
-  loss.keys = keys.size() + unreadable + loss.records;
+}
+
+Result<DroppedWrites> ReadDroppedWrites(const FileView& data, const Findings& findings,
+                                        Plan& plan) {
+  constexpr WindowLimits kWindow{20'000, 16 * kMiB};
+  DroppedWrites dropped;
+  if (!findings.log) return dropped;
+  raftlog::Log log = *findings.log;
+  std::ranges::copy(findings.entries_after_end, std::back_inserter(log.entries));
+  const std::uint64_t after =
+      plan.drops_entries_after.value_or(std::max(findings.LastIndex(), findings.ConsistentIndex()));
+  dropped.entries = static_cast<std::uint64_t>(std::ranges::count_if(
+      log.entries, [&](const raftlog::EntryRef& entry) { return entry.index > after; }));
+  const auto& backend = findings.backend;
+  const bool may_reject = !backend || !backend->alarms.empty() || backend->users.are_in_force;
+  for (std::uint64_t through = kLargestRevision; dropped.entries > 0;) {
+    ASSIGN_OR_RETURN(const auto window, ReadWalWindow(data, log, through, kWindow, after));
+    if (window.empty()) break;
+    AddDroppedWindow(window, may_reject, dropped, plan.affected_keys);
+    if (LogIsForeign(findings) && std::ranges::any_of(window, [&](const WalRequest& it) {
+          return it.request.MayWrite() && it.entry.index <= findings.CommitIndex();
+        })) {
+      plan.loss.diverged = true;
+    }
+    through = window.back().entry.index - 1;
+  }
+  return dropped;
+}
+
+// There is an upper bound only if every write that may be lost is known, with its keys.
+Status CountWritesAndKeys(const FileView& data, const Findings& findings, Plan& plan) {
+  ASSIGN_OR_RETURN(const DroppedWrites dropped, ReadDroppedWrites(data, findings, plan));
+  Loss& loss = plan.loss;
+  const AffectedKeys& keys = plan.affected_keys;
+  const bool has_lost_entries =
+      loss.entries > dropped.entries ||
+      (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean && loss.chosen == 0);
+  loss.is_unbounded =
+      loss.is_unbounded || has_lost_entries || dropped.has_unnamed_keys || !keys.is_complete;
+  if (loss.has_upper_bound()) {
+    const std::uint64_t in_database = findings.recovery.loss.keys.names.size();
+    loss.keys = keys.names.size();
+    loss.writes = dropped.possible + std::max(loss.records, std::min(in_database, loss.keys));
+  } else {
+    loss.keys = keys.CountCertain();
+    loss.writes = dropped.certain + loss.records;
+  }
   return {};
 }
 
@@ -42,14 +92,19 @@ bool IsAcknowledged(const Loss& loss) {
          loss.skipped || loss.diverged || loss.newer_data || loss.unproven;
 }
 
-std::string MainCause(const Findings& findings, const Loss& loss) {
+std::string MainCause(const Findings& findings, const Plan& plan) {
+  const Loss& loss = plan.loss;
+  const bool has_unverified = plan.affected_keys.Count(Harm::kUnverified) > 0;
   if (loss.diverged) return "the WAL and the database have diverged";
+  if (loss.pages > 0 || loss.unproven) {
+    return "the database is corrupt, so keys may be missing or outdated, corrupt, or back after "
+           "their deletion";
+  }
   if (loss.newer_data) return "the data directory has files that are newer than the member's data";
-  if (loss.skipped)
-    return "the database is missing some writes, possibly because etcd skipped them";
-  if (loss.pages > 0 || loss.records > 0 || loss.unproven) {
-    return "the database is corrupt, so keys may be missing or outdated, and deleted keys may "
-           "reappear";
+  if (loss.skipped || loss.records > 0) return "the database is missing some writes";
+  if (loss.entries > loss.chosen && has_unverified) {
+    return "the WAL is corrupt, so keys may be missing or outdated, and large values may be "
+           "corrupt";
   }
   if (loss.entries > loss.chosen) return "the WAL is corrupt or incomplete";
   if (loss.chosen > 0) return "--commit known drops them";
@@ -62,29 +117,78 @@ std::string MainCause(const Findings& findings, const Loss& loss) {
 
 std::string ErrorCodeOf(const Findings& findings, const Loss& loss) {
   const bool is_scanned = findings.recovery.method == Recovery::Method::kPageScan;
-  if (loss.pages == 0 && !is_scanned) return "loss-not-accepted";
+  if (!loss.unproven || !is_scanned) return "loss-not-accepted";
   return findings.missing_bytes > 0 ? "bolt-truncated" : "backend-damaged";
+}
+
+std::string DescribeGaps(std::span<const std::pair<std::uint64_t, std::uint64_t>> gaps) {
+  constexpr std::size_t kMaxNamed = 20;
+  std::vector<std::string> ranges;
+  for (const auto& [first, last] : gaps | std::views::take(kMaxNamed)) {
+    ranges.push_back(first == last ? std::to_string(first) : fmt::format("{} to {}", first, last));
+  }
+  if (gaps.size() > kMaxNamed) ranges.emplace_back("and others");
+  return fmt::format("neither the pages nor the WAL account for revisions {}",
+                     fmt::join(ranges, ", "));
+}
+
+void WarnOfValues(const Findings& findings, Plan& plan) {
+  constexpr std::size_t kMaxNamed = 3;
+  std::vector<std::string> corrupt;
+  for (const auto& [key, harm] : plan.affected_keys.names) {
+    if (harm == Harm::kCorrupt && corrupt.size() < kMaxNamed)
+      corrupt.push_back(Printable(key, 200));
+  }
+  if (const std::uint64_t count = plan.affected_keys.Count(Harm::kCorrupt); count > 0) {
+    plan.AddLastingWarning(fmt::format(
+        "restore or delete the corrupt {} of {}{}. An API server cannot list a resource that has a "
+        "corrupt object",
+        count == 1 ? "value" : "values", fmt::join(corrupt, ", "),
+        count > kMaxNamed ? fmt::format(" and {} more (-v lists them)", count - kMaxNamed) : ""));
+  }
+  if (const std::uint64_t count = plan.affected_keys.Count(Harm::kUnverified); count > 0) {
+    plan.warnings.push_back(
+        fmt::format("{} cannot be verified and may be corrupt, because neither the WAL nor another "
+                    "page has a copy (-v lists the keys)",
+                    Counted(count, "large value")));
+  } else if (findings.recovery.method == Recovery::Method::kPreviousCommit &&
+             !findings.full_replay) {
+    plan.warnings.emplace_back(
+        "large values that are older than the WAL cannot be verified. They may be corrupt if the "
+        "disk has lost more than the last commit");
+  }
 }
 
 }  // namespace
 
 void AddDatabaseLoss(const Findings& findings, Plan& plan) {
   const Recovery& recovery = findings.recovery;
+  const DatabaseLoss& lacking = recovery.loss;
   Loss& loss = plan.loss;
-  loss.unproven = !recovery.doubts.empty() || findings.mended.unproven > 0;
-  std::ranges::copy(recovery.doubts, std::back_inserter(plan.warnings));
-  if (!recovery.gaps.empty() && !findings.mended.is_whole() && recovery.original_check) {
-    loss.pages += recovery.original_check->problem_count;
+  plan.affected_keys = lacking.keys;
+  WarnOfValues(findings, plan);
+  if (!lacking.none()) {
+    loss.unproven = true;
+    loss.records = lacking.writes;
+    loss.pages = recovery.original_check ? recovery.original_check->problem_count : 0;
+    loss.is_unbounded = lacking.has_gaps || !lacking.doubts.empty();
+    plan.lost.push_back(recovery.cause.empty() ? "some keys are in doubt" : recovery.cause);
+    if (!lacking.gaps.empty()) plan.lost.push_back(DescribeGaps(lacking.gaps));
+    std::ranges::copy(lacking.doubts, std::back_inserter(plan.warnings));
   }
-  // The same write may have been missed by several checks.
-  std::uint64_t missing = recovery.missing_writes;
-  if (missing > 0) plan.lost.push_back(recovery.cause);
+  if (const std::uint64_t changed = findings.ChangedRevisions(); changed > 0) {
+    // The same write may have been found by several checks.
+    loss.records = std::max(loss.records, changed);
+    loss.unproven = loss.is_unbounded = true;
+    plan.lost.push_back(
+        fmt::format("{} database records differ from the writes in the WAL", changed));
+  }
   if (!findings.newer_past.empty()) {
     (findings.has_skipped ? loss.skipped : loss.newer_data) = true;
+    loss.is_unbounded = true;
     plan.warnings.push_back(findings.newer_past);
-    missing = std::max(missing, findings.newer_writes);
+    if (findings.has_skipped) loss.records = std::max(loss.records, findings.history->missing);
   }
-  loss.records = std::max(loss.records, missing);
 }
 
 Status SummarizeLoss(const FileView& data, const Findings& findings, Plan& plan) {
@@ -93,17 +197,18 @@ Status SummarizeLoss(const FileView& data, const Findings& findings, Plan& plan)
   // A missing WAL leaves nothing to count, and its one line says so.
   if (!IsAcknowledged(plan.loss) && plan.loss.writes == 0) return {};
   plan.lost_details = std::exchange(plan.lost, {});
-  plan.lost.push_back(fmt::format("{}: {}{}", Describe(plan.loss), MainCause(findings, plan.loss),
-                                  plan.lost_details.empty() ? "" : " (details: -v)"));
+  const bool has_details = !plan.lost_details.empty() || !plan.affected_keys.names.empty();
+  plan.lost.push_back(fmt::format("{}: {}{}", Describe(plan.loss), MainCause(findings, plan),
+                                  has_details ? " (details: -v)" : ""));
   return {};
 }
 
 Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, const Plan& plan) {
   if (options.accept_loss || !IsAcknowledged(plan.loss)) return {};
-  const bool has_unreadable =
-      findings.check && findings.check->unreadable_count > 0 && plan.loss.records > 0;
+  const auto& check = findings.CheckAsFound();
+  const bool has_unreadable = check && check->unreadable_count > 0 && plan.loss.unproven;
   const std::string example =
-      has_unreadable ? "; etcd cannot read " + findings.check->unreadable.front().reason : "";
+      has_unreadable ? "; etcd cannot read " + check->unreadable.front().reason : "";
   return Unsuitable(plan.strategy,
                     has_unreadable ? "record-unreadable" : ErrorCodeOf(findings, plan.loss),
                     fmt::format("it would lose {}{}", plan.lost.front(), example),
@@ -113,17 +218,18 @@ Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, co
 
 std::string Describe(const Loss& loss) {
   std::vector<std::string> parts;
-  const std::uint64_t writes = std::max(loss.writes, loss.revisions);
-  if (writes > 0) {
-    parts.push_back("up to " + Counted(writes, "write"));
-    if (loss.keys > 0) parts.back() += " to " + Counted(loss.keys, "key");
+  const std::string keys = loss.keys > 0 ? Counted(loss.keys, "key") : "an unknown number of keys";
+  if (!loss.has_upper_bound()) {
+    parts.push_back(loss.writes == 0
+                        ? "an unknown number of writes and keys"
+                        : fmt::format("at least {} to {}", Counted(loss.writes, "write"), keys));
+  } else if (loss.writes > 0) {
+    parts.push_back("up to " + Counted(loss.writes, "write") +
+                    (loss.keys > 0 ? " to " + keys : ""));
   } else if (loss.entries > 0) {
     parts.push_back(fmt::format("{} WAL entries", loss.entries));
   }
   if (loss.v2_keys) parts.emplace_back("all keys of the v2 API");
-  if (loss.unknown || loss.unproven || (parts.empty() && !loss.none())) {
-    parts.emplace_back(parts.empty() ? "an unknown number of writes and keys" : "possibly more");
-  }
   return parts.empty() ? "nothing that reached this disk"
                        : fmt::format("{}", fmt::join(parts, ", and "));
 }

@@ -5,6 +5,7 @@
 #include "rescue/base/step_list.h"
 #include "rescue/base/watched_view.h"
 #include "rescue/edit/overlay.h"
+#include "rescue/etcd/mvcc/record_check.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
@@ -278,7 +279,7 @@ Alternative Try(const FileView& data, const Findings& findings, const PlanOption
     if (code == "log-tail-unlike-torn" && !options.accept_cut_tail) {
       options.accept_cut_tail = true;
     } else if ((code == "loss-not-accepted" || code == "backend-damaged" ||
-                code == "record-unreadable") &&
+                code == "bolt-truncated" || code == "record-unreadable") &&
                !options.accept_loss) {
       options.accept_loss = true;
     } else if (CheckAcceptable(code) && !options.accepted.contains(code)) {
@@ -397,9 +398,8 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
 
 bool OnlyCommitIsNew(const Findings& before, const Plan& plan) {
   return before.check && before.check->clean() && before.check->unreadable_count == 0 &&
-         before.check->unreadable_free.empty() && before.mended.records.empty() &&
-         before.mended.corrected + before.mended.changed == 0 && before.amends.empty() &&
-         plan.strategy != Strategy::kRebuild;
+         before.check->unreadable_free.empty() && before.ChangedRevisions() == 0 &&
+         before.amends.empty() && plan.strategy != Strategy::kRebuild;
 }
 
 Status VerifyBackend(const Findings& findings) {
@@ -425,7 +425,11 @@ Status VerifyBackend(const Findings& findings) {
                               fmt::format("etcd would exit at startup because it cannot read {}",
                                           findings.check->unreadable.front().reason));
   }
-  if (findings.mended.corrected + findings.mended.changed > 0) {
+  if (const std::string foreign = findings.check ? FindForeignBucket(*findings.check) : "";
+      !foreign.empty()) {
+    return VerificationFailed("backend-damaged", "the database is corrupt: " + foreign);
+  }
+  if (findings.ChangedRevisions() > 0) {
     return VerificationFailed("values-damaged",
                               "some records in the database differ from the writes in the WAL");
   }

@@ -102,8 +102,8 @@ struct Loss {
   std::uint64_t entries = 0;    // committed or possibly committed log entries that are not kept
   std::uint64_t chosen = 0;     // of these, dropped because CommitLimit::kKnown was asked for
   std::uint64_t revisions = 0;  // that these may have made, at most
-  std::uint64_t pages = 0;      // damaged pages of the backend that are dropped
-  std::uint64_t records = 0;    // of the backend, that etcd cannot read
+  std::uint64_t pages = 0;      // corrupt pages of the database, if it loses anything
+  std::uint64_t records = 0;    // that are missing from the database, or corrupt
   bool unknown = false;         // more may be gone, which cannot be counted from here
   bool v2_keys = false;         // keys of the v2 API
   // Etcd itself has skipped writes: they are not there, whatever is done but for a rebuild.
@@ -111,9 +111,11 @@ struct Loss {
   bool diverged = false;    // The WAL and the database each hold writes, and one side is dropped.
   bool newer_data = false;  // Other files in the directory show a newer state.
   bool unproven = false;    // Some of what is kept may be outdated or corrupt.
-  // All of the above that can be counted, at most.
+  // All of the above, as upper bounds. If there is none, they count only what is certain.
   std::uint64_t writes = 0;
   std::uint64_t keys = 0;
+  bool is_unbounded = false;
+  bool has_upper_bound() const { return !is_unbounded && !unknown; }
   bool none() const { return *this == Loss(); }
   bool operator==(const Loss&) const = default;
 };
@@ -179,6 +181,7 @@ struct Plan {
   // New data for entries that the database has not applied, by index. Renumbering comes after this.
   std::map<std::uint64_t, Bytes> replaced_entries;
   Loss loss;
+  AffectedKeys affected_keys;
   std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
 
   // One line each, for people.
@@ -271,7 +274,7 @@ struct Advice {
 Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,
                       bool all = false);
 
-// "nothing that reached this disk", "up to 12 writes to 7 keys".
+// "nothing that reached this disk", "up to 12 writes to 7 keys", "at least 3 writes to 2 keys".
 std::string Describe(const Loss& loss);
 
 }  // namespace rescue::etcd

@@ -11,24 +11,6 @@ namespace {
 
 Bytes TextBytes(std::string_view text) { return ToBytes(AsBytes(text)); }
 
-// "revisions 120 to 160" for the bucket of keys, else the range as it is.
-std::string DescribeRange(const bolt::PageProblem& problem) {
-  const bool keys = problem.bucket == "key";
-  const auto limit = [&](const Bytes& key, std::string_view open) -> std::string {
-    if (key.empty()) return std::string(open);
-    const auto revision = keys ? DecodeRevision(key) : std::nullopt;
-    return revision ? std::to_string(revision->main) : Printable(key, 40);
-  };
-  return fmt::format("{} from {} to {}", keys ? "revisions" : "keys",
-                     limit(problem.from, "the first"), limit(problem.until, "the last"));
-}
-
-std::string DescribeProblem(const bolt::PageProblem& problem) {
-  return fmt::format("page {}{}: {}; it held {}", problem.page,
-                     problem.bucket.empty() ? "" : " of bucket " + problem.bucket, problem.reason,
-                     DescribeRange(problem));
-}
-
 // An AlarmMember message, as the keys of bucket alarm hold it.
 Bytes EncodeAlarmKey(const Alarm& alarm) {
   std::string encoded;
@@ -91,67 +73,6 @@ bool HasAllThatWasAcknowledged(const Findings& findings) {
          findings.log->end.kind == raftlog::LogEndKind::kClean;
 }
 
-// etcd ends at a record that it cannot read, so it has to go.
-Status AddRecordRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
-                       bolt::TransactionRequest& request) {
-  const auto& check = *findings.check;
-  const auto is_mended = [&](const bolt::UnreadableRecord& record) {
-    return std::ranges::contains(findings.mended.records, record.key, &bolt::KeyChange::key);
-  };
-  if (std::ranges::all_of(check.unreadable, is_mended) &&
-      check.unreadable_count == check.unreadable.size()) {
-    return {};
-  }
-  const std::string first = check.unreadable.front().reason;
-  const std::string message =
-      fmt::format("etcd exits at startup because {} database records are unreadable, including {}",
-                  check.unreadable_count, first);
-  const bool listed = check.unreadable_count == check.unreadable.size();
-  // Of the index without which nothing fits together, and the like.
-  const bool needed =
-      std::ranges::contains(check.unreadable, "meta", &bolt::UnreadableRecord::bucket);
-  if (!listed || needed) {
-    return Unsuitable(options.strategy, "record-unreadable", message,
-                      "restore from a backup (--from), or use another survivor");
-  }
-  for (const auto& record : check.unreadable) {
-    if (is_mended(record)) continue;
-    ++plan.loss.records;
-    plan.lost.push_back(record.reason +
-                        "; this record is unreadable, so an older value may take its place");
-    // No revision may be given out twice, so something has to stay in the place of the newest one.
-    const auto revision = DecodeRevision(record.key);
-    const bool newest = record.bucket == kKeyBucket && revision == findings.backend->latest;
-    SetKey(request, record.bucket, record.key, newest ? std::optional(ByteView()) : std::nullopt);
-  }
-  return {};
-}
-
-// What becomes of the keys on damaged pages.
-void AddMendedKeys(const Findings& findings, Plan& plan, bolt::TransactionRequest& request) {
-  const MendedKeys& mended = findings.mended;
-  if (!mended.records.empty()) {
-    request.buckets.push_back({std::string(kKeyBucket), false, mended.records});
-  }
-  plan.loss.records += mended.lost + mended.changed;
-  if (mended.changed > 0) {
-    plan.lost.push_back(
-        fmt::format("{} database records differ from the writes in the WAL: either a key or "
-                    "value is corrupt, or etcd skipped writes (a bug in 3.5.0 to 3.5.2)",
-                    mended.changed));
-  } else if (!mended.is_whole()) {
-    plan.lost.push_back(
-        fmt::format("up to {} revisions on corrupt pages are lost; {} records were recovered from "
-                    "those pages or the WAL, and {} of them have unverified values",
-                    mended.lost, mended.records.size(), mended.unproven));
-  } else if (!mended.records.empty()) {
-    plan.warnings.push_back(
-        fmt::format("the database is corrupt; the plan restores all {} affected records from the "
-                    "WAL. The disk may be failing: replace it soon",
-                    mended.records.size()));
-  }
-}
-
 bool ClientsMayKnowMore(const Findings& findings, const Plan& plan) {
   if (!plan.loss.none()) return true;
   // Who leads alone already has decided before what counts.
@@ -204,10 +125,10 @@ std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
   const std::uint64_t replayed = findings.tail.entries;
   return fmt::format(
-      "the database is corrupt, possibly from a power cut: {}. {}{}", recovery.cause,
+      "the database is corrupt: {}. {}{}", recovery.cause,
       recovery.method == Recovery::Method::kPreviousCommit
           ? "The plan uses the database's previous commit, which is intact"
-          : "The plan reassembles the database from its pages",
+          : "The plan reassembles the database from its pages and the WAL",
       replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at startup", replayed));
 }
 
@@ -315,44 +236,16 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
                   findings.LastIndex(), tail.cut_bytes()));
 }
 
-Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
-                       bolt::TransactionRequest& request) {
-  if (!findings.check) {
-    AddDatabaseLoss(findings, plan);
-    return {};
-  }
-  const auto& check = *findings.check;
-  bool freelist = false;
-  bool damaged = false;
-  for (const auto& problem : check.problems) {
-    request.drop_pages.push_back(problem.drop_page);
-    if (!problem.is_damage()) {
-      freelist = true;
-      continue;
-    }
-    damaged = true;
-    if (problem.bucket == kKeyBucket && findings.mended.is_whole()) continue;
-    ++plan.loss.pages;
-    plan.lost.push_back(DescribeProblem(problem));
-  }
-  AddMendedKeys(findings, plan, request);
-  RETURN_IF_ERROR(AddRecordRepair(findings, options, plan, request));
+void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionRequest& request) {
   AddDatabaseLoss(findings, plan);
-  // Below a damaged page nothing can be reached and all counts as free: what may still be salvaged
-  // from there by hand is not written over.
-  if (!damaged && plan.loss.none()) request.free_runs = check.free_runs;
-  if (check.problem_count > check.problems.size()) {
-    return Unsuitable(
-        options.strategy, "backend-damaged",
-        fmt::format("the database has {} corrupt areas, too many to repair", check.problem_count),
-        "restore from a backup, or use another survivor");
-  }
-  // Any commit leaves the list out, and etcd finds the free pages by itself.
-  if (freelist) {
-    plan.warnings.emplace_back(
-        "the database's freelist is invalid; the plan drops it, and etcd rebuilds it");
-  }
-  return {};
+  if (!findings.check) return;
+  // Free pages may hold what is left of lost keys, so they are not overwritten.
+  if (plan.loss.none() && findings.amends.empty()) request.free_runs = findings.check->free_runs;
+  // After a recovery, only the freelist can be invalid. Every commit leaves it out.
+  if (findings.check->clean()) return;
+  request.drops_freelist = true;
+  plan.warnings.emplace_back(
+      "the database's freelist is invalid; the plan drops it, and etcd rebuilds it");
 }
 
 Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
@@ -452,7 +345,7 @@ void AddMembership(const std::vector<raftlog::Member>& members,
 
 Result<bolt::CommitPlan> PlanBackend(const FileView& data, const Findings& findings,
                                      const bolt::TransactionRequest& request, Plan& plan) {
-  if (request.buckets.empty() && request.drop_pages.empty()) return bolt::CommitPlan{};
+  if (request.buckets.empty() && !request.drops_freelist) return bolt::CommitPlan{};
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   auto commit = bolt::PlanCommit(*file, findings.backend_path, request);
   if (!commit)

@@ -25,9 +25,8 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options);
 void SetKey(bolt::TransactionRequest& request, std::string_view bucket, ByteView key,
             std::optional<ByteView> value);
 
-// Damaged pages leave the tree, and a wrong list of free pages is dropped. Adds to the request and to the plan's losses.
-Status AddDamageRepair(const Findings& findings, const PlanOptions& options, Plan& plan,
-                       bolt::TransactionRequest& request);
+// Adds what the database lacks to the plan's loss, and drops an invalid freelist.
+void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionRequest& request);
 // Raises the backend's newest revision: by what was asked for, or where it is needed
 // (PlanOptions::bump_revision). Also decides whether the term is bumped. The plan's losses and
 // removed members are known by now. Error: kUsage "bad-bump".

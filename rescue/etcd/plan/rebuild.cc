@@ -2,7 +2,7 @@
 #include "rescue/bolt/node.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/etcd/inspect/wal_check.h"
+#include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/raftlog/continuation.h"
@@ -61,7 +61,7 @@ Status CheckRevisions(const FileView& data, const Findings& findings) {
     // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
     // is of another past, and the backend has what counts.
     const bool is_last_applied =
-        findings.backend && !findings.mended.is_end_guessed() &&
+        findings.backend &&
         ref.index == (LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex());
     if (is_last_applied && without_bumps(findings.backend->latest.main) > reachable) {
       return lacks(ref.index,
@@ -107,7 +107,8 @@ Status NeedWholeLog(const FileView& data, const Findings& findings) {
                       "use the restore strategy, which keeps the readable part of the database");
   }
   // Whoever sent a request may have been wrong about revisions.
-  return findings.mended.log_is_whole ? Status() : CheckRevisions(data, findings);
+  const bool is_complete = findings.full_replay && findings.full_replay->is_complete;
+  return is_complete ? Status() : CheckRevisions(data, findings);
 }
 
 // A bbolt file whose only bucket is an empty key space, as etcd itself starts with.
@@ -265,27 +266,35 @@ bool WasRebuilt(const Findings& findings) {
 Status AddDivergedWrites(const FileView& data, const Findings& findings, Plan& plan) {
   if (!LogIsForeign(findings) || findings.backend_error) return {};
   constexpr WindowLimits kCompared{10'000, 16 * kMiB};
+  constexpr std::size_t kComparedRevisions = 1000;
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   const auto database = bolt::Database::Open(*file);
-  const auto revisions =
-      database ? ReadNewestRevisions(*database, {1000, kMiB}) : Fail(database.error());
-  if (!revisions) return {};
-  ASSIGN_OR_RETURN(const auto window,
-                   ReadWalWindow(data, *findings.log, findings.LastIndex(), kCompared));
+  const auto alignment =
+      database ? Align(data, *findings.log, *database, findings.LastIndex(), kCompared)
+               : Fail(database.error());
+  if (!alignment) return {};
   std::vector<NamedWrites> writes;
-  writes.reserve(window.size());
-  for (const WalRequest& it : window) writes.emplace_back(it.request);
-  const auto own = std::ranges::count_if(*revisions, [&](const RevisionRecords& revision) {
-    return !revision.is_bump() && std::ranges::none_of(writes, [&](const NamedWrites& write) {
-      return write.MayLeaveAll(revision.records);
-    });
-  });
-  // A single one is a corrupt record, and so may be more where pages are corrupt.
-  if (own < 2 || (findings.check && !findings.check->clean())) return {};
+  writes.reserve(alignment->window.size());
+  for (const WalRequest& it : alignment->window) writes.emplace_back(it.request);
+  const auto newest = alignment->revisions | std::views::take(kComparedRevisions);
+  std::uint64_t own = 0;
+  AffectedKeys keys;
+  for (const RevisionRecords& revision : newest) {
+    const auto is_writer = [&](const NamedWrites& it) { return it.MayLeaveAll(revision.records); };
+    if (revision.is_bump() || revision.writer || std::ranges::any_of(writes, is_writer)) continue;
+    ++own;
+    for (const HeldRecord& record : revision.records) keys.Add(record.key, Harm::kLost);
+  }
+  // A single one is a corrupt record.
+  if (own < 2) return {};
   plan.loss.diverged = true;
-  plan.loss.records = static_cast<std::uint64_t>(own);
+  plan.loss.records = own;
+  plan.loss.is_unbounded = !alignment->has_all_revisions ||
+                           newest.size() < alignment->revisions.size() ||
+                           findings.backend->compacted > 0;
+  plan.affected_keys = std::move(keys);
   plan.lost = {fmt::format("{} of the newest {} revisions of the database are not in the WAL", own,
-                           revisions->size())};
+                           newest.size())};
   return {};
 }
 
@@ -299,7 +308,7 @@ PlanOptions Onward(PlanOptions options) {
 bool BackendIsLost(const Findings& findings) {
   if (findings.backend_error || LogIsForeign(findings)) return true;
   if (findings.check && findings.check->unreadable_count > 0) return true;
-  if (findings.mended.changed > 0 || findings.has_skipped) return true;
+  if (findings.ChangedRevisions() > 0 || findings.has_skipped) return true;
   if (!findings.recovery.cause.empty()) return true;
   return findings.check &&
          std::ranges::any_of(findings.check->problems, &bolt::PageProblem::is_damage);
@@ -330,8 +339,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   PlanOptions options = given;
   // What was written since a former rescue has its numbers from there; now all before it gets them.
   const bool was_raised = WasRescuedBefore(findings);
-  if (findings.backend && !findings.mended.is_end_guessed() &&
-      findings.backend->latest.main < kRevisionLimit) {
+  if (findings.backend && findings.backend->latest.main < kRevisionLimit) {
     std::uint64_t& highest = options.bump_basis.highest_revision;
     highest = std::max(highest, findings.backend->latest.main);
   }

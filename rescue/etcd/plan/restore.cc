@@ -154,7 +154,7 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
   }
   const bool damaged =
       findings.check && (findings.check->problem_count + findings.check->unreadable_count > 0 ||
-                         !findings.mended.records.empty() || !findings.mended.is_whole());
+                         findings.ChangedRevisions() > 0);
   const bool renames = !options.name.empty() && options.name != identity.self.name;
   const bool moves = !options.peer_urls.empty() && options.peer_urls != identity.self.peer_urls;
   const bool alarms = options.clear_alarms &&
@@ -285,7 +285,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   carry.replaced = plan.replaced_entries;
   if (tail.needs_alarm) carry.without_alarms = false;
   bolt::TransactionRequest request;
-  RETURN_IF_ERROR(AddDamageRepair(findings, options, plan, request));
+  AddDatabaseState(findings, plan, request);
   const std::vector<std::uint64_t> removed = RemovedAfter(options, identity);
   AddMembership({plan.survivor}, removed, request);
   AddMetaChanges(findings, base, ids, request);

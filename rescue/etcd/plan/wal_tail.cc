@@ -24,10 +24,16 @@ std::string WhyNotCarried(const Findings& findings) {
 
 namespace {
 
+std::uint64_t LastEntryAfterEnd(const Findings& findings) {
+  const auto& entries = findings.entries_after_end;
+  return std::max(findings.log->end.last_index_after_end,
+                  entries.empty() ? 0 : entries.back().index);
+}
+
 void NoteLossWithoutLog(const Findings& findings, const std::string& reason, CarriedTail& carried) {
   const std::uint64_t ci = findings.ConsistentIndex();
   std::uint64_t last = std::max(findings.LastIndex(), findings.CommitIndex());
-  if (findings.log) last = std::max(last, findings.log->end.last_index_after_end);
+  if (findings.log) last = std::max(last, LastEntryAfterEnd(findings));
   const bool foreign = findings.log && LogIsForeign(findings);
   if (findings.log && !foreign && last > ci) {
     carried.loss.entries = last - ci;
@@ -60,7 +66,7 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
 void NoteDamagedEnd(const Findings& findings, CarriedTail& carried) {
   const auto& tail = findings.log->end;
   const std::uint64_t last = findings.LastIndex();
-  const std::uint64_t known = std::max(findings.CommitIndex(), tail.last_index_after_end);
+  const std::uint64_t known = std::max(findings.CommitIndex(), LastEntryAfterEnd(findings));
   if (known > last) {
     carried.loss.entries += known - last;
     carried.loss.revisions += known - last;

@@ -1,11 +1,12 @@
 // Every leaf of a real backend loses each of its sectors in turn.
-#include "rescue/etcd/inspect/key_repair.h"
+#include "rescue/etcd/inspect/reconstruct.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
 #include "rescue/base/proto.h"
 #include "rescue/bolt/page.h"
+#include "rescue/bolt/transaction.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/history_testing.h"
@@ -46,18 +47,15 @@ std::vector<std::uint64_t> LeavesOf(const Unpacked& survivor) {
 struct Outcome {
   std::uint64_t wrong = 0;  // records that were never there
   std::size_t missing = 0;  // revisions that were there, and are not put back
-  MendedKeys mended;
+  Recovery recovery;
 };
 
 // What becomes of a survivor with these records after damage.
 Outcome Rescue(const FileView& files, const Records& before) {
   const Findings findings = Inspect(files).value();
-  Outcome outcome{0, 0, findings.mended};
+  Outcome outcome{0, 0, findings.recovery};
   // Nothing can tell, or only free room was hit.
-  if (findings.check->clean() && findings.check->unreadable_count == 0 &&
-      findings.mended.records.empty()) {
-    return outcome;
-  }
+  if (findings.amends.empty()) return outcome;
   PlanOptions options;
   options.accept_loss = true;
   const auto plan = MakePlan(files, findings, options);
@@ -81,8 +79,9 @@ Outcome Rescue(const FileView& files, const Records& before) {
   }
   std::set<std::uint64_t> missing;
   for (const auto& [key, value] : before) {
-    if (after.contains(key)) continue;
     const auto record = DecodeKeyRecord(key, value).value();
+    // etcd replays the revisions after the last one.
+    if (after.contains(key) || record.revision.main > findings.backend->latest.main) continue;
     const bool is_old =
         record.revision.main <= compacted &&
         (record.tombstone || newest.at(std::string(AsText(record.key))) != record.revision);
@@ -116,13 +115,13 @@ TEST_CASE("WhatDamageTookIsInTheLog") {
         INFO(name << ", page " << page << ", sector " << at % kPage / 512);
         const Outcome outcome = Damage(survivor, at, Bytes(512));
         CHECK(outcome.wrong == 0);
-        CHECK(outcome.missing <= outcome.mended.lost);
+        CHECK(outcome.missing == 0);
       }
     }
   }
 }
 
-TEST_CASE("WhatHungOnALostRootIsCounted") {
+TEST_CASE("WhatHungOnALostRootIsFound") {
   for (const char* name : {"3423-leader-snap", "3530-learner", "371-leader-snap"}) {
     const Unpacked survivor(name);
     const auto file =
@@ -132,12 +131,11 @@ TEST_CASE("WhatHungOnALostRootIsCounted") {
     const Outcome outcome = Damage(survivor, keys->root_page() * kPage, Bytes(kPage));
     INFO(name);
     CHECK(outcome.wrong == 0);
-    CHECK(outcome.missing <= outcome.mended.lost);
+    CHECK(outcome.missing == 0);
   }
 }
 
-// The log also has requests that etcd refused: what looks sound is never written over from it.
-TEST_CASE("ABackendWithoutOtherDamageStaysAsItIs") {
+TEST_CASE("ACorruptValueIsTakenFromTheWal") {
   const Unpacked survivor("3516-leader");
   const Bytes whole = rescue::testing::ReadFileBytes(survivor.backend());
   const Records records = RecordsOf(*survivor.Files());
@@ -147,9 +145,9 @@ TEST_CASE("ABackendWithoutOtherDamageStaysAsItIs") {
   const std::size_t at = AsText(whole).find(std::string(AsText(key)) + std::string(AsText(raw)));
   const auto inside = static_cast<std::size_t>(record.value.data() - raw.data()) + 2;
   const Outcome outcome = Damage(survivor, at + key.size() + inside, Bytes(4, std::byte{0x55}));
-  CHECK(outcome.mended.records.empty());
-  CHECK(outcome.mended.changed > 0);
-  CHECK(outcome.mended.log_is_whole);
+  CHECK(outcome.recovery.method == Recovery::Method::kPageScan);
+  CHECK(outcome.recovery.is_lossless());
+  CHECK(outcome.wrong + outcome.missing == 0);
 }
 
 // Also where the member leads alone already, so that no strategy has anything else to do.
@@ -163,7 +161,7 @@ TEST_CASE("ARecordThatDamageChangedIsNotNothingToDo") {
   options.strategy = Strategy::kRestore;
   options.keep_ids = true;
   CHECK(MakePlan(**alone, findings, options).value().nothing_to_do());
-  findings.mended.changed = 1;
+  findings.full_replay = FullReplay{.changed = 1};
   const auto plan = MakePlan(**alone, findings, options);
   REQUIRE_FALSE(plan);
   CHECK(plan.error().code == "loss-not-accepted");
@@ -183,10 +181,15 @@ std::string RequestFor(char key) {
   return field(6, field(1, field(3, "0") + field(64, "9")) + field(2, field(2, put)));
 }
 
+struct Restored {
+  std::string keys;  // that the result has after those of `kept`, and that etcd then replays
+  bool is_lossless = false;
+};
+
 // A request for each letter of `kept`, `lost` and `later`, seven records on a leaf; those of `lost`
 // are zeros. The log has all from `logged` on.
-MendedKeys WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
-                         const std::string& later = "") {
+Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
+                       const std::string& later = "") {
   const std::string keys = kept + lost + later;
   testing::History history;
   raftlog::FreshLog log;
@@ -204,34 +207,40 @@ MendedKeys WithoutLeaves(const std::string& kept, const std::string& lost, std::
   rescue::testing::MemoryFileSystem files;
   files.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
                 raftlog::EncodeFreshLog(log).value());
-  files.AddFile(std::string(kBackendPath), testing::MakeBackend(history).bytes());
+  Bytes database = testing::MakeBackend(history).bytes();
+  bolt::TransactionRequest applied;
+  applied.buckets.push_back(
+      {"meta",
+       false,
+       {{ToBytes(AsBytes("consistent_index")), ToBytes(BytesOf(ub64(keys.size())))}}});
+  files.AddFile(std::string(kBackendPath), database);
+  const auto commit = bolt::PlanCommit(*files.Open(kBackendPath).value(), "db", applied).value();
+  for (const edit::Edit& edit : commit.edits) {
+    const auto& write = std::get<edit::WriteRange>(edit);
+    REQUIRE(files.WriteAt(kBackendPath, write.offset, write.bytes));
+  }
   REQUIRE(
       files.WriteAt(kBackendPath, (2 + kept.size() / 7) * kPage, Bytes(lost.size() / 7 * kPage)));
   Findings findings;
   findings.backend_path = kBackendPath;
-  findings.backend = ReadBackend(files, kBackendPath).value();
-  findings.backend->consistent_index = keys.size();
-  bolt::CheckOptions all;
-  all.max_problems = 1000;
-  findings.check = bolt::Check(*files.Open(kBackendPath).value(), all).value();
   findings.log = raftlog::ReadLog(files, kLogDirectory).value();
-  findings.applied_requests = log.entries.size();
-  return MendKeys(files, findings).value();
-}
-
-std::string KeysOf(const MendedKeys& mended) {
-  std::string keys;
-  for (const auto& it : mended.records) {
-    if (!it.value->empty()) keys += AsText(DecodeKeyRecord(it.key, *it.value).value().key);
+  const Reconstruction result = Reconstruct(files, findings).value().value();
+  const auto after = edit::MakeOverlay(files, result.edits).value();
+  Restored restored{"", !result.loss.has_gaps && result.loss.keys.names.empty()};
+  for (const auto& [key, value] : RecordsOf(*after)) {
+    restored.keys += AsText(DecodeKeyRecord(key, value).value().key);
   }
-  return keys;
+  restored.keys += keys.substr(ReadBackend(*after, kBackendPath).value().consistent_index);
+  restored.keys.erase(0, kept.size());
+  std::erase(restored.keys, '.');
+  return restored;
 }
 
 TEST_CASE("EqualWritesDoNotHideWhatLayBetweenThem") {
   for (const char* lost : {"hXhhhhh", "hhhhhXhhhhhhhh", "XhahbhchdhehfhghihYhh"}) {
-    const MendedKeys mended = WithoutLeaves("abcdefgijklmnhhhhhhhh", lost, 1);
-    CHECK(KeysOf(mended) == lost);
-    CHECK(mended.is_whole());
+    const Restored restored = WithoutLeaves("abcdefgijklmnhhhhhhhh", lost, 1);
+    CHECK(restored.keys == lost);
+    CHECK(restored.is_lossless);
   }
 }
 
@@ -240,35 +249,32 @@ constexpr const char* kEndsWithHi = "ABCDEFGHIJKLMNOPQRSabcdefghi";
 
 TEST_CASE("AGapsPlaceIsFoundHoweverManyRequestsEtcdRefusedSince") {
   const std::string refused(1500, '.');
-  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "WXYZhij", 1, refused);
-  CHECK(KeysOf(mended) == "WXYZhij");
-  CHECK(mended.is_whole());
+  const Restored restored = WithoutLeaves(kEndsWithHi, "WXYZhij", 1, refused);
+  CHECK(restored.keys == "WXYZhij");
+  CHECK(restored.is_lossless);
 }
 
 TEST_CASE("AGapsPlaceIsFoundHoweverLongTheGapIs") {
   const std::string lost = std::string(1400, 'X') + "WXYZhij";
-  const MendedKeys mended = WithoutLeaves(kEndsWithHi, lost, 1);
-  CHECK(KeysOf(mended) == lost);
-  CHECK(mended.is_whole());
+  const Restored restored = WithoutLeaves(kEndsWithHi, lost, 1);
+  CHECK(restored.keys == lost);
+  CHECK(restored.is_lossless);
 }
 
-TEST_CASE("AnotherPlaceIsNotTakenBecauseTheLogCannotTellOfTheRightOne") {
-  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "W?YZhij", 1);
-  CHECK(KeysOf(mended).empty());
-  CHECK(mended.lost >= 7);
+TEST_CASE("ARequestThatOnlyEtcdCanDecideIsLeftToIt") {
+  const Restored restored = WithoutLeaves(kEndsWithHi, "W?YZhij", 1);
+  CHECK(restored.keys == "W?YZhij");
+  CHECK(restored.is_lossless);
 }
 
 TEST_CASE("AnotherPlaceIsNotTakenBecauseTheLogBeginsAfterTheRightOne") {
-  const MendedKeys mended = WithoutLeaves(kEndsWithHi, "WXYZhij", 30);
-  CHECK(KeysOf(mended).empty());
-  CHECK_FALSE(mended.is_whole());
+  CHECK_FALSE(WithoutLeaves(kEndsWithHi, "WXYZhij", 30).is_lossless);
 }
 
 TEST_CASE("WhereAllWritesAreEqualTheLogCannotTellHowManyAreLost") {
   for (std::size_t logged = 1; logged < 14; ++logged) {
     INFO(logged);
-    const MendedKeys mended = WithoutLeaves(std::string(14, 'h'), "hhhhhhh", logged);
-    CHECK(mended.lost >= 7);
+    CHECK_FALSE(WithoutLeaves(std::string(14, 'h'), "hhhhhhh", logged).is_lossless);
   }
 }
 
@@ -285,7 +291,7 @@ TEST_CASE("WhatACutCopyLacksIsInTheLog") {
     REQUIRE(files->Truncate(kBackendPath, used - missing));
     const Outcome outcome = Rescue(*files, before);
     CHECK(outcome.wrong == 0);
-    CHECK(outcome.missing <= outcome.mended.lost);
+    CHECK(outcome.missing == 0);
     std::ofstream(survivor.backend(), std::ios::binary)
         .write(reinterpret_cast<const char*>(whole.data()),
                static_cast<std::streamsize>(whole.size()));

@@ -1,0 +1,49 @@
+// The keys that a recovery cannot vouch for, by name.
+#pragma once
+
+#include <ranges>
+
+#include "rescue/base/base.h"
+
+namespace rescue::etcd {
+
+// From the mildest to the worst.
+enum class Harm : std::uint8_t {
+  kUnverified,  // The value is kept, but neither the WAL nor a second copy confirms it.
+  kUncertain,   // It may be outdated or missing, or it may have been deleted.
+  kLost,        // A newer write is proven, and is not in the result.
+  kCorrupt,     // Its newest value is corrupt.
+};
+
+inline constexpr Harm kHarms[] = {Harm::kCorrupt, Harm::kLost, Harm::kUncertain, Harm::kUnverified};
+
+inline std::string_view Name(Harm harm) {
+  return WordFor(harm, {"unverified", "uncertain", "lost", "corrupt"});
+}
+
+struct AffectedKeys {
+  // More keys than these are not named.
+  static constexpr std::size_t kMaxNames = 100'000;
+
+  std::map<std::string, Harm, std::less<>> names;
+  bool is_complete = true;
+
+  void Add(std::string_view key, Harm harm) {
+    if (const auto found = names.find(key); found != names.end()) {
+      found->second = std::max(found->second, harm);
+    } else if (names.size() < (harm >= Harm::kLost ? 2 : 1) * kMaxNames) {
+      names.emplace(key, harm);
+    } else {
+      is_complete = false;
+    }
+  }
+
+  std::uint64_t Count(Harm harm) const {
+    return static_cast<std::uint64_t>(std::ranges::count(names | std::views::values, harm));
+  }
+
+  // Keys that are certainly not what they were.
+  std::uint64_t CountCertain() const { return Count(Harm::kLost) + Count(Harm::kCorrupt); }
+};
+
+}  // namespace rescue::etcd

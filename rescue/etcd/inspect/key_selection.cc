@@ -1,0 +1,301 @@
+#include "rescue/etcd/inspect/key_selection.h"
+
+#include <unordered_map>
+
+#include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/key_table.h"
+#include "rescue/kubernetes/object.h"
+
+namespace rescue::etcd {
+namespace {
+
+// Records that cannot stay in their page are held in the plan and in the journal.
+constexpr std::uint64_t kMaxCopiedBytes = 256 * kMiB;
+// Beyond this, leaves are no longer copied only to finish a compaction.
+constexpr std::uint64_t kMaxCompactionBytes = 32 * kMiB;
+// Decoding is slow. Beyond this, only values with some sign of damage are decoded.
+constexpr std::uint64_t kMaxDecodedBytes = 256 * kMiB;
+
+// Builds the tree from ascending records. A leaf whose records all follow each other is not copied.
+class KeyTreeBuilder {
+ public:
+  explicit KeyTreeBuilder(const ScannedFile& database) : database_(database) {}
+
+  void Add(const MergedRecord& it) {
+    if (it.source.leaf != source_.leaf) Flush();
+    if (it.source.leaf == nullptr) return Copy(it.record);
+    if (positions_.empty()) first_key_ = ToBytes(it.record.raw_key);
+    source_ = it.source;
+    positions_.push_back(it.position);
+  }
+
+  std::uint64_t copied_bytes() const { return copied_bytes_; }
+
+  Result<std::unique_ptr<bolt::Tree>> Finish() {
+    Flush();
+    RETURN_IF_ERROR(status_);
+    return tree_.Finish();
+  }
+
+ private:
+  void Flush() {
+    const LeafInFile source = std::exchange(source_, {});
+    if (source.leaf == nullptr) return;
+    if (source.file == &database_ && source.leaf->is_whole &&
+        positions_.size() == source.leaf->count) {
+      tree_.AddLeafPage(source.leaf->page, std::move(first_key_));
+    } else if (const auto content =
+                   ReadKeyLeaf(*source.file->file, source.file->meta.page_size, *source.leaf)) {
+      for (const std::uint32_t position : positions_) Copy(content->records[position].record);
+    } else {
+      status_ = Fail(content.error());
+    }
+    positions_.clear();
+  }
+
+  void Copy(const KeyRecord& record) {
+    copied_bytes_ += record.raw_value.size();
+    if (copied_bytes_ <= kMaxCopiedBytes) {
+      tree_.AddRecord(ToBytes(record.raw_key), ToBytes(record.raw_value));
+    } else if (status_) {
+      status_ = TooManyRecords("too many records would have to be copied");
+    }
+  }
+
+  const ScannedFile& database_;
+  bolt::TreeBuilder tree_;
+  LeafInFile source_;  // of the records that are not in the tree yet
+  std::vector<std::uint32_t> positions_;
+  Bytes first_key_;
+  std::uint64_t copied_bytes_ = 0;
+  Status status_;
+};
+
+// The doubts about keys that no later record has settled yet.
+class OpenDoubts {
+ public:
+  void Add(std::string_view key, std::uint64_t revision, Harm harm) {
+    if (harm < Harm::kLost && doubts_.size() >= AffectedKeys::kMaxNames) {
+      is_complete_ = false;
+      return;
+    }
+    hashes_[QuickHash(key) % hashes_.size()] = true;
+    doubts_[std::string(key)].push_back({revision, harm});
+  }
+
+  // Returns true if the key is known to have been written after this revision.
+  bool HasLostWriteAfter(std::string_view key, std::uint64_t revision) {
+    const auto found = Find(key);
+    return found != doubts_.end() && std::ranges::any_of(found->second, [&](const Doubt& it) {
+             return it.harm >= Harm::kLost && it.revision > revision;
+           });
+  }
+
+  void Settle(std::string_view key, std::uint64_t revision) {
+    const auto found = Find(key);
+    if (found == doubts_.end()) return;
+    std::erase_if(found->second, [&](const Doubt& it) { return it.revision <= revision; });
+    if (found->second.empty()) doubts_.erase(found);
+  }
+
+  void Report(SelectedKeys& selected) const {
+    std::set<std::uint64_t> lost_revisions;
+    for (const auto& [key, doubts] : doubts_) {
+      const Doubt worst = std::ranges::max(doubts, {}, &Doubt::harm);
+      selected.affected.Add(key, worst.harm);
+      if (worst.harm >= Harm::kLost) lost_revisions.insert(worst.revision);
+    }
+    selected.lost_revisions = lost_revisions.size();
+    selected.affected.is_complete = selected.affected.is_complete && is_complete_;
+  }
+
+ private:
+  struct Doubt {
+    std::uint64_t revision = 0;  // A record of the key from this revision on settles it.
+    Harm harm = Harm::kUnverified;
+  };
+  using Doubts = std::map<std::string, std::vector<Doubt>, std::less<>>;
+
+  Doubts::iterator Find(std::string_view key) {
+    const bool may_be_there = !doubts_.empty() && hashes_[QuickHash(key) % hashes_.size()];
+    return may_be_there ? doubts_.find(key) : doubts_.end();
+  }
+
+  Doubts doubts_;
+  std::vector<bool> hashes_ = std::vector<bool>(std::size_t{1} << 22);
+  bool is_complete_ = true;
+};
+
+class KeySelector {
+ public:
+  KeySelector(const ScannedFile& database, const KeyMerge& pages, const Coverage& coverage,
+              const WalFill& fill)
+      : pages_(pages), coverage_(coverage), fill_(fill), tree_(database) {}
+
+  Result<SelectedKeys> Select() {
+    for (const KeyDoubt& it : fill_.doubts) doubts_.Add(it.key, it.revision, it.harm);
+    RETURN_IF_ERROR(FindSuperseded());
+    RETURN_IF_ERROR(
+        ForEachRecord(fill_.last_revision, [this](const MergedRecord& it) { Take(it); }));
+    ASSIGN_OR_RETURN(selected_.tree, tree_.Finish());
+    doubts_.Report(selected_);
+    for (const auto& [hash, lease] : leases_) selected_.leases.insert(lease);
+    return std::move(selected_);
+  }
+
+ private:
+  std::uint64_t compacted() const { return pages_.compacted(); }
+
+  // Visits the records on the pages together with those from the WAL.
+  Status ForEachRecord(std::uint64_t last, const std::function<void(const MergedRecord&)>& visit) {
+    auto supplied = fill_.records.begin();
+    const auto supply = [&](bool is_compacted) {
+      const SuppliedRecord& record = (supplied++)->second;
+      if (record.key.empty()) return;
+      visit({.record = *DecodeKeyRecord(record.key, record.value),
+             .source = {},
+             .is_disputed = !record.is_exact,
+             .is_compacted = is_compacted});
+    };
+    const auto supply_before = [&](const Revision& until) {
+      while (supplied != fill_.records.end() && supplied->first < until) {
+        const std::uint64_t main = supplied->first.main;
+        supply(main <= compacted() && !coverage_.holes.Contains(main));
+      }
+    };
+    RETURN_IF_ERROR(pages_.ForEach(0, last, [&](const MergedRecord& it) {
+      supply_before(it.record.revision);
+      if (supplied == fill_.records.end() || supplied->first != it.record.revision) return visit(it);
+      selected_.drops_linked = selected_.drops_linked || it.is_linked;
+      supply(it.is_compacted);
+    }));
+    supply_before({last + 1, 0});
+    return {};
+  }
+
+  // A compaction keeps only the last record of each key.
+  Status FindSuperseded() {
+    KeyTable last_records;
+    bool is_full = false;
+    const auto visit = [&](const MergedRecord& it) {
+      const std::uint64_t position = is_superseded_.size();
+      is_superseded_.push_back(false);
+      if (it.trust == Trust::kCorrupt && !it.is_compacted) {
+        return doubts_.Add(AsText(it.record.key), it.record.revision.main, Harm::kCorrupt);
+      }
+      std::uint64_t* const last = it.record.key.empty() ? nullptr : last_records.At(it.record.key);
+      is_full = is_full || (last == nullptr && !it.record.key.empty());
+      if (last == nullptr) return;
+      if (*last != KeyTable::kNone) is_superseded_[*last] = true;
+      *last = position;
+    };
+    if (compacted() > 0) {
+      RETURN_IF_ERROR(ForEachRecord(std::min(compacted(), fill_.last_revision), visit));
+    }
+    return is_full ? TooManyKeys("reassemble the database") : Status();
+  }
+
+  // Returns true if the WAL shows every write between the record and the compaction.
+  bool IsFollowedByWal(const MergedRecord& it) const {
+    const std::uint64_t since = std::max(it.record.revision.main, it.survived);
+    return fill_.explained.ContainsAll(since + 1, compacted());
+  }
+
+  // Of a key's last record up to the compaction. If a later write of the key is lost, an older value
+  // is better than none.
+  bool IsDeleted(const MergedRecord& it) {
+    const std::uint64_t main = it.record.revision.main;
+    if (it.record.tombstone) return main < compacted() || it.is_compacted;
+    return it.is_compacted && !fill_.explained.ContainsAll(main, compacted()) &&
+           !doubts_.HasLostWriteAfter(AsText(it.record.key), main);
+  }
+
+  void Take(const MergedRecord& it) {
+    const std::string_view key = AsText(it.record.key);
+    const std::uint64_t main = it.record.revision.main;
+    const bool is_old = main <= compacted();
+    const bool is_superseded = is_old && is_superseded_[position_++];
+    if (it.trust == Trust::kCorrupt) {
+      if (!is_old) doubts_.Add(key, main, Harm::kCorrupt);
+      selected_.drops_linked = selected_.drops_linked || it.is_linked;
+      return;
+    }
+    if (is_superseded || (is_old && IsDeleted(it))) {
+      if (!is_superseded) doubts_.Settle(key, main);
+      return TakeObsolete(it, is_superseded || it.record.tombstone);
+    }
+    doubts_.Settle(key, main);
+    if (!JudgeValue(it)) return;
+    if (is_old && !key.empty() && !it.record.tombstone && !IsFollowedByWal(it)) {
+      doubts_.Add(key, main + 1, Harm::kUncertain);
+    }
+    if (!it.is_linked && !selected_.first_restored) selected_.first_restored = main;
+    if (is_old && !it.is_linked && it.survived < compacted()) selected_.has_old_damage = true;
+    if (it.record.lease != 0 || !leases_.empty()) NoteLease(key, it.record.lease);
+    ++selected_.records;
+    tree_.Add(it);
+  }
+
+  // `is_harmless`: etcd removes it when it resumes the compaction.
+  void TakeObsolete(const MergedRecord& it, bool is_harmless) {
+    if (!it.is_linked) return;
+    if (!is_harmless) {
+      selected_.drops_linked = true;
+    } else if (tree_.copied_bytes() > kMaxCompactionBytes) {
+      selected_.finishes_compaction = false;
+      tree_.Add(it);
+    }
+  }
+
+  // Notes what is in doubt about the value. Returns false if two signs agree that it is corrupt.
+  bool JudgeValue(const MergedRecord& it) {
+    const std::string_view key = AsText(it.record.key);
+    const std::uint64_t main = it.record.revision.main;
+    const bool is_from_wal = it.source.leaf == nullptr;
+    const bool is_doubted = it.is_disputed || (it.trust == Trust::kSuspect && !it.has_second_copy);
+    const bool is_plausible = it.trust == Trust::kCertain || it.has_second_copy;
+    if ((is_plausible && !is_doubted) || (!is_from_wal && fill_.verified.Contains(main)))
+      return true;
+    selected_.has_old_damage = selected_.has_old_damage || is_doubted;
+    decoded_bytes_ += it.record.value.size();
+    const bool is_decoded =
+        !is_from_wal && (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
+    const bool is_corrupt = is_decoded && kubernetes::IsCorrupt(it.record.value);
+    doubts_.Add(key, main + 1,
+                is_corrupt   ? Harm::kCorrupt
+                : is_doubted ? Harm::kUncertain
+                             : Harm::kUnverified);
+    const bool is_dropped = is_corrupt && it.trust == Trust::kSuspect;
+    selected_.drops_linked = selected_.drops_linked || (is_dropped && it.is_linked);
+    return !is_dropped;
+  }
+
+  void NoteLease(std::string_view key, std::uint64_t lease) {
+    const std::size_t hash = std::hash<std::string_view>()(key);
+    if (lease != 0) {
+      leases_[hash] = lease;
+    } else {
+      leases_.erase(hash);
+    }
+  }
+
+  const KeyMerge& pages_;
+  const Coverage& coverage_;
+  const WalFill& fill_;
+  std::vector<bool> is_superseded_;  // for each record up to the compaction
+  std::size_t position_ = 0;
+  OpenDoubts doubts_;
+  std::unordered_map<std::size_t, std::uint64_t> leases_;  // by the hash of the key
+  std::uint64_t decoded_bytes_ = 0;
+  KeyTreeBuilder tree_;
+  SelectedKeys selected_;
+};
+
+}  // namespace
+
+Result<SelectedKeys> SelectKeys(const ScannedFile& database, const KeyMerge& pages,
+                                const Coverage& coverage, const WalFill& fill) {
+  return KeySelector(database, pages, coverage, fill).Select();
+}
+
+}  // namespace rescue::etcd

@@ -1,0 +1,18 @@
+// Checks the database of a running etcd, as Inspect does for a stopped one: its structure, its values,
+// and its newest records against the WAL.
+#pragma once
+
+#include "rescue/etcd/inspect/findings.h"
+
+namespace rescue::etcd {
+
+struct OnlineVerdict {
+  std::string damage;  // one line; empty if none was found
+  // False: etcd kept committing, so the content could not be compared with the WAL.
+  bool is_complete = true;
+};
+
+// `findings` are those of a quick inspection of `data`.
+Result<OnlineVerdict> CheckBesideEtcd(const FileView& data, const Findings& findings);
+
+}  // namespace rescue::etcd
