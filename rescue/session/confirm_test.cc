@@ -98,7 +98,7 @@ TEST_CASE("ASectorLostInsideAValueIsAlsoMendedByThePlanThatIsMadeAgain") {
     REQUIRE(files->WriteAt(etcd::kBackendPath, (at / 512 + 2) * 512, Bytes(512)));
   }
   REQUIRE(asking.Do(Command::kApply));
-  CHECK(asking.outcome.findings->mended.corrected == 1);
+  CHECK(asking.outcome.findings->recovery.method == etcd::Recovery::Method::kPageScan);
   CHECK(long_record() == record);
 }
 

@@ -125,7 +125,8 @@ std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
   const std::uint64_t replayed = findings.tail.entries;
   return fmt::format(
-      "the database is corrupt: {}. {}{}", recovery.cause,
+      "the database is corrupt: {}. {}{}. Unless a power cut explains this, replace the disk soon",
+      recovery.cause,
       recovery.method == Recovery::Method::kPreviousCommit
           ? "The plan uses the database's previous commit, which is intact"
           : "The plan reassembles the database from its pages and the WAL",
