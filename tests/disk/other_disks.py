@@ -112,7 +112,7 @@ look %(disk)s %(name)s-undone
         check(not left, "%s: undo did not give everything back: %s" % (name, "; ".join(left)))
     check(data + "/tombstone" not in read_fingerprints(bench, "tombstone-applied"), "the tombstone is still there")
     warnings = " ".join(steps["mended-apply"].json()["plan"]["warnings"])
-    check("reassembles the database from its pages and the WAL" in warnings, "nothing was mended: " + warnings)
+    check("reassembles it from its pages and the WAL" in warnings, "nothing was mended: " + warnings)
     applied = steps["both-apply"].json()
     check(applied["plan"]["carried_entries"] > 0 and not applied["plan"]["loss"]["unknown"], "the log was left out")
     return ", ".join(ways)

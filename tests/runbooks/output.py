@@ -14,7 +14,6 @@ VARIABLE = {
     "PROCESS": r"(?<=process )\d+",
     "TERM": r"(?<=term )\d+",
     "PAGE": r"(?<=page )[1-9]\d*|(?<=expected to be: )\d+",
-    "RECORDS": r"\d+(?= (affected )?records?\b)",  # that were on the corrupt page
 }
 MEMBER = r"cp-\d(?: \(here\))?"
 

@@ -1,5 +1,6 @@
 #include "rescue/etcd/inspect/online_inspection.h"
 
+#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/overflow_check.h"
 #include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/stable_read.h"
@@ -11,6 +12,28 @@ namespace {
 constexpr WindowLimits kFirstOnlineComparison{10'000, 16 * kMiB};
 constexpr WindowLimits kLaterOnlineComparison{1000, kMiB};
 constexpr int kMaxOnlineComparisons = 20;
+constexpr std::size_t kMaxOnlineLookups = 256;
+
+// An etcd that starts from an outdated tree uses its lost revisions again, so they leave no gap. But
+// the guards in the WAL still show which keys had them. A single guard may be a client's mistake.
+Result<std::string> FindReusedRevisions(const raftlog::Log& log, const bolt::Database& database,
+                                        std::uint64_t compacted, const Alignment& alignment) {
+  const std::vector<Anchor> anchors = FindAnchors(alignment.window, alignment.revisions);
+  const std::uint64_t rescued_at = LastEntryBeforeRescue(log);
+  std::set<std::string_view> keys;
+  for (const Anchor& anchor : anchors | std::views::reverse | std::views::take(kMaxOnlineLookups)) {
+    const WalRequest& writer = alignment.window[anchor.position];
+    if (anchor.revision <= compacted || writer.entry.index <= rescued_at) break;
+    const auto guard = FindGuard(writer.request);
+    if (!guard) continue;
+    ASSIGN_OR_RETURN(const auto is_there, HoldsRecord(database, {guard->key, anchor.revision}));
+    if (is_there == false) keys.insert(guard->key);
+    if (keys.size() > 1) {
+      return fmt::format("the write of WAL entry {} is missing", writer.entry.index);
+    }
+  }
+  return std::string();
+}
 
 Result<std::string> FindMismatch(const FileView& data, const Findings& findings,
                                  const ReadableFile& file, const bolt::Database& database,
@@ -20,7 +43,8 @@ Result<std::string> FindMismatch(const FileView& data, const Findings& findings,
                    Align(data, *findings.log, database, backend.consistent_index, limits));
   ASSIGN_OR_RETURN(const auto mismatches,
                    CheckAgainstWal(*findings.log, database, backend, alignment));
-  return mismatches.empty() ? "" : mismatches.front().reason;
+  if (!mismatches.empty()) return mismatches.front().reason;
+  return FindReusedRevisions(*findings.log, database, backend.compacted, alignment);
 }
 
 Result<OnlineVerdict> CompareBetweenCommits(const FileView& data, const Findings& findings) {

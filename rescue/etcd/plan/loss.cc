@@ -218,14 +218,15 @@ Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, co
 
 std::string Describe(const Loss& loss) {
   std::vector<std::string> parts;
-  const std::string keys = loss.keys > 0 ? Counted(loss.keys, "key") : "an unknown number of keys";
   if (!loss.has_upper_bound()) {
+    const std::string keys =
+        loss.keys > 0 ? fmt::format("{} or more keys", loss.keys) : "an unknown number of keys";
     parts.push_back(loss.writes == 0
                         ? "an unknown number of writes and keys"
                         : fmt::format("at least {} to {}", Counted(loss.writes, "write"), keys));
   } else if (loss.writes > 0) {
     parts.push_back("up to " + Counted(loss.writes, "write") +
-                    (loss.keys > 0 ? " to " + keys : ""));
+                    (loss.keys > 0 ? " to " + Counted(loss.keys, "key") : ""));
   } else if (loss.entries > 0) {
     parts.push_back(fmt::format("{} WAL entries", loss.entries));
   }

@@ -123,13 +123,15 @@ std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
 
 std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
+  if (recovery.method == Recovery::Method::kPageScan) {
+    return "the database is corrupt, so the plan reassembles it from its pages and the WAL. Unless "
+           "a power cut explains this, replace the disk soon";
+  }
   const std::uint64_t replayed = findings.tail.entries;
   return fmt::format(
-      "the database is corrupt: {}. {}{}. Unless a power cut explains this, replace the disk soon",
+      "the database's last commit is corrupt: {}. The plan uses the database's previous commit, "
+      "which is intact{}",
       recovery.cause,
-      recovery.method == Recovery::Method::kPreviousCommit
-          ? "The plan uses the database's previous commit, which is intact"
-          : "The plan reassembles the database from its pages and the WAL",
       replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at startup", replayed));
 }
 
