@@ -55,7 +55,8 @@ std::string Launch(const Commands& commands, const Steps& steps) {
     return step.action >= Action::kDiagnose && !step.command.empty();
   });
   if (commands.launcher.empty() || own == steps.end()) return {};
-  std::string arguments = own->command.substr(own->command.find(' '));
+  constexpr std::string_view kProgram = "etcd-rescue";
+  std::string arguments = own->command.substr(std::min(kProgram.size(), own->command.size()));
   const bool is_local = own->place == StepPlace() || own->place == StepPlace::Here();
   if (!is_local || own->action == Action::kCompare || arguments.contains('\'')) {
     return commands.launcher + ",ARGUMENTS (with the address of the node in question)";

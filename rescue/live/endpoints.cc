@@ -73,7 +73,9 @@ void CompleteFromClientPorts(const datadir::Target& target, const std::vector<Pe
   std::vector<std::string> urls;
   for (Peer& peer : peers) {
     const bool responds = peer.contact == Contact::kRejected || !peer.has_leader.is_unknown();
-    if (peer.contact != Contact::kAnswered && !TakeAnswer(endpoints, peer) && responds) {
+    // Its peer URL cannot be used from here, which may be why the operator has named endpoints.
+    const bool was_not_tried = !endpoints.empty() && peer.contact == Contact::kUnknown && !peer.is_unreachable;
+    if (peer.contact != Contact::kAnswered && !TakeAnswer(endpoints, peer) && (responds || was_not_tried)) {
       std::ranges::copy(peer.client_urls, std::back_inserter(urls));
     }
   }

@@ -21,7 +21,7 @@ FAULT = re.compile(rf"{TEXT}(?:{SEARCH}|{COMPARISON})")
 
 EXEMPT = {
     # etcd distinguishes its errors only by their text.
-    ("rescue/rejoin/etcd_client.cc", ".message.contains("),
+    ("rescue/live/etcd_client.cc", ".message.contains("),
     # WithFields decides nothing: it renders each option name in a hint as the job's field.
     ("rescue/unattended/job_run.cc", "hint.find("),
     ("rescue/unattended/job_run.cc", "hint.find_first_not_of("),
