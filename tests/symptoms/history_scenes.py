@@ -1,6 +1,5 @@
 """Scenes in which members that should share one history or one role do not."""
 
-import os
 import shutil
 
 from etcdlab import check, folder
@@ -32,12 +31,13 @@ def histories_differ(lab):
     folder.copy_folder(third.data, member.data)
     third.restart()
     cause = expect(lab, "cloned-member", "rejoin", others_lead=True, names="must not be started")
-    follow(lab, cause, may_start=lambda: not os.path.exists(member.file("snap")))
+    follow(lab, cause, is_stopped=True)
 
     member.stop()
     forced = lab.rescue.run("apply", member.data, "--yes", "--accept", "members-answer", "--bump-revision", "0")
     check(forced.status == 0, forced.describe())
-    follow(lab, expect(lab, "cluster-split", "rejoin", others_lead=True))
+    # If m1 started on this data, it would tell m2 and m3 that they were removed, and both would exit.
+    follow(lab, expect(lab, "cluster-split", "rejoin", others_lead=True), is_stopped=True)
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))

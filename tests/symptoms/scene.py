@@ -2,15 +2,18 @@
 
 import collections
 import functools
+import glob
 import os
 import re
 import shlex
 import subprocess
+import time
 
 from etcdlab import check, folder, tier, versions
 from lab import Lab
 
 PAGE = os.path.join(tier.REPOSITORY, "rescue", "manual", "troubleshooting.md")
+CURE_SECONDS = 180
 REFUSED = 7  # an exit status
 # The error codes with which each cure says that it is the wrong one.
 REFUSALS = {"apply": ("members-answer", "in-use"),
@@ -128,18 +131,27 @@ def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=Fa
     return cause
 
 
-def follow(lab, cause, may_start=lambda: True):
-    """Runs the cure as printed, restarts m1 as a supervisor would, and checks the cluster."""
+def follow(lab, cause, is_stopped=False):
+    """Runs the cure as printed, restarts m1 as a supervisor would, and checks the cluster.
+
+    With `is_stopped`, nothing starts etcd until `rejoin` has moved the old data.
+    """
     program, *words = shlex.split(cause["next"])
     check(program == "etcd-rescue", "not a command: " + cause["next"])
     local = lab.members[0]
+    is_supervised = words[0] == "rejoin" or local.runs()
+    old_data = os.path.join(local.data, "before-rejoin-*", "member", "snap")
+    moved_before = glob.glob(old_data)
+    deadline = time.monotonic() + CURE_SECONDS
     with subprocess.Popen([lab.program, *words, "--yes"], stdin=subprocess.DEVNULL) as cure:
-        is_supervised = words[0] == "rejoin" or local.runs()
         while cure.poll() is None:
             try:
                 cure.wait(1)
             except subprocess.TimeoutExpired:
-                if is_supervised and not local.runs() and may_start():
+                is_stopped = is_stopped and glob.glob(old_data) == moved_before
+                if time.monotonic() > deadline:
+                    cure.kill()
+                elif is_supervised and not is_stopped and not local.runs():
                     local.start()
     check(cure.returncode == 0, "%s exited with %d" % (cause["next"], cure.returncode))
     if not local.runs():
