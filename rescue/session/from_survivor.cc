@@ -38,6 +38,7 @@ etcd::PlanOptions CompleteOptions(const Context& context, const datadir::Target&
                                   const etcd::Findings& findings) {
   etcd::PlanOptions options = context.request.change.options;
   options.bump_basis = FindBumpBasis(target);
+  options.keys_read_first = target.places.kind->keys_read_first;
   // Without a log, only the node's manifest can tell which of the members this one was.
   const bool asks_node = options.strategy == etcd::Strategy::kRestore && !findings.log;
   if (asks_node) TakeFromNode(target, options);

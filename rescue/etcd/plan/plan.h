@@ -82,6 +82,8 @@ struct PlanOptions {
 
   // Not options of the operator: the caller and the strategies fill these in.
   BumpBasis bump_basis;
+  // The prefix of the keys that the node reads from the database file before it starts etcd.
+  std::string keys_read_first;
   bool wal_spans_bumps = false;  // The WAL was written across bumps that the database lacks.
   // From an earlier plan that differs only in the amount of the bump. Saves reading the database.
   std::shared_ptr<const LiveRecords> live_records;

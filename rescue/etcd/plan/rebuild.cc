@@ -4,6 +4,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/replayed_keys.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/raftlog/continuation.h"
 
@@ -201,15 +202,14 @@ std::uint64_t FoundingEntries(const Findings& findings) {
 }
 
 // Whoever joins has to start from a backend that was raised, too, so there must be a snapshot of it:
-// as it was when the cluster had its members, and no key.
+// as it was when the cluster had its members, and no key but those that `request` adds.
 Result<edit::EditList> PlanFounded(const FileView& data, const Findings& unapplied,
-                                   std::uint64_t founding) {
+                                   std::uint64_t founding, bolt::TransactionRequest request) {
   ASSIGN_OR_RETURN(const BootState state, Replay(unapplied, RuleFor(unapplied), founding));
   std::vector<raftlog::Member> members;
   members.reserve(state.store.members.size());
   for (const auto& [id, member] : state.store.members) members.push_back(member);
-  bolt::TransactionRequest request;
-  AddMembership(members, {}, request);
+  AddMembership(members, {state.store.removed.begin(), state.store.removed.end()}, request);
   const auto set = [&](std::string_view key, ByteView value) {
     SetKey(request, "meta", AsBytes(key), value);
   };
@@ -217,8 +217,11 @@ Result<edit::EditList> PlanFounded(const FileView& data, const Findings& unappli
   if (unapplied.MinorVersion() >= 3005) {
     set("term", BytesOf(ub64(unapplied.log->Find(founding)->term)));
     // As Go writes raftpb.ConfState.
-    set("confState", AsBytes(fmt::format(R"({{"voters":[{}],"auto_leave":false}})",
-                                         fmt::join(state.voters, ","))));
+    const std::string learners =
+        state.learners.empty() ? ""
+                               : fmt::format(R"("learners":[{}],)", fmt::join(state.learners, ","));
+    set("confState", AsBytes(fmt::format(R"({{"voters":[{}],{}"auto_leave":false}})",
+                                         fmt::join(state.voters, ","), learners)));
   }
   ASSIGN_OR_RETURN(const auto file, data.Open(kBackendPath));
   ASSIGN_OR_RETURN(auto commit, bolt::PlanCommit(*file, std::string(kBackendPath), request));
@@ -254,12 +257,13 @@ void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
 }
 
 // As this strategy leaves it, and no etcd was started since: there is nothing to do, or little.
-bool WasRebuilt(const Findings& findings) {
+bool WasRebuilt(const Findings& findings, const PlanOptions& options) {
   if (!findings.backend) return false;
   const Backend& backend = *findings.backend;
   const bool holds_no_key =
       backend.latest.main <= 1 || (backend.latest_is_marker && backend.raised_from == 0);
-  return holds_no_key && SimulateBoot(findings, RuleFor(findings)).leads_alone;
+  const bool may_hold_keys = !options.keys_read_first.empty();
+  return (holds_no_key || may_hold_keys) && SimulateBoot(findings, RuleFor(findings)).leads_alone;
 }
 
 // A database that has diverged from the WAL holds acknowledged writes of its own.
@@ -324,7 +328,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
                       "restore strategy, which keeps the database");
   }
   if (!BackendIsLost(findings)) {
-    if (WasRebuilt(findings)) return PlanForceNewCluster(data, findings, Onward(given));
+    if (WasRebuilt(findings, given)) return PlanForceNewCluster(data, findings, Onward(given));
     return Unsuitable(Strategy::kRebuild, "backend-sound",
                       "the database is intact, so there is nothing to rebuild",
                       "use the force-new-cluster strategy");
@@ -355,8 +359,16 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
         "an earlier rescue bumped the revisions in this WAL, and the WAL is too large to rewrite",
         kUseBackup);
   }
-  if (founding > 0) {
-    ASSIGN_OR_RETURN(auto founded, PlanFounded(*fresh, unapplied, founding));
+  ReplayedKeys replayed;
+  if (!options.keys_read_first.empty()) {
+    ASSIGN_OR_RETURN(replayed,
+                     ReplayKeysBelow(*fresh, unapplied, options.keys_read_first, kUseBackup));
+  }
+  // A WAL that is too long to be renumbered gets no bump by default.
+  if (founding == 0 && !options.bump_revision && !options.mark_compacted) options.bump_revision = 0;
+  if (const std::uint64_t applied = std::max(founding, replayed.through); applied > 0) {
+    ASSIGN_OR_RETURN(auto founded,
+                     PlanFounded(*fresh, unapplied, applied, std::move(replayed.request)));
     std::ranges::move(founded, std::back_inserter(emptied.edits));
     ASSIGN_OR_RETURN(fresh, edit::MakeOverlay(data, emptied.edits));
     ASSIGN_OR_RETURN(unapplied, Inspect(*fresh, quick));

@@ -5,6 +5,7 @@
 
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
@@ -52,6 +53,31 @@ TEST_CASE("ALostBackendComesOutOfAWholeLog") {
   const auto advice = Advise(*files, findings, {}).value();
   REQUIRE(advice.recommended);
   CHECK(advice.alternatives[*advice.recommended].flags == "--strategy rebuild");
+}
+
+TEST_CASE("KeysThatAreReadBeforeEtcdStartsAreInTheRebuiltDatabase") {
+  const std::string name = GENERATE("3423-leader-snap", "3516-leader", "371-leader-snap");
+  INFO(name);
+  const Unpacked survivor(name);
+  const auto files = survivor.Files();
+  const auto list = [](const FileView& data, const std::string& prefix) {
+    const auto file = data.Open(kBackendPath).value();
+    RangeRequest request;
+    request.prefix = prefix;
+    request.values = true;
+    return ListKeys(bolt::Database::Open(*file).value(), request).value().keys;
+  };
+  const auto oldest = std::ranges::min(list(*files, ""), {}, &ListedKey::mod_revision);
+  PlanOptions options = Rebuild();
+  options.keys_read_first = AsText(oldest.key);
+  REQUIRE(files->Remove(kBackendPath));
+  const Findings findings = Inspect(*files).value();
+  const auto plan = MakePlan(*files, findings, options);
+  if (!plan) FAIL(plan.error().message);
+  const auto rehearsed = Rehearse(*files, findings, *plan);
+  if (!rehearsed) FAIL(rehearsed.error().message);
+  const auto rebuilt = edit::MakeOverlay(*files, plan->edits).value();
+  CHECK(std::ranges::contains(list(*rebuilt, options.keys_read_first), oldest));
 }
 
 // What the log compares is raised as well, and whoever joins begins where the survivor did.
