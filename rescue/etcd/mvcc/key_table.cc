@@ -55,7 +55,7 @@ std::size_t KeyTable::Shard::Locate(const Fingerprint& key) const {
 }
 
 void KeyTable::Shard::Grow() {
-  const std::vector<Slot> old = std::exchange(slots, std::vector<Slot>(slots.size() * 3 / 2));
+  const std::vector<Slot> old = std::exchange(slots, std::vector<Slot>(slots.size() * 5 / 4));
   for (const Slot& slot : old) {
     if (slot.is_used()) slots[Locate(slot.key)] = slot;
   }
@@ -113,18 +113,13 @@ std::uint64_t KeyTable::Take(const Fingerprint& fingerprint) {
 }
 
 void KeyTable::MoveTo(std::vector<std::uint64_t>& numbers) {
-  // The shards are freed first, so that `numbers` can grow into their memory.
-  std::vector<std::vector<std::uint64_t>> parts;
+  numbers.reserve(numbers.size() + std::exchange(size_, 0));
   for (Shard& shard : shards_) {
-    std::vector<std::uint64_t>& part = parts.emplace_back();
-    part.reserve(shard.used);
     for (const Slot& slot : shard.slots) {
-      if (slot.is_used()) part.push_back(slot.number);
+      if (slot.is_used()) numbers.push_back(slot.number);
     }
     shard = {};
   }
-  numbers.reserve(numbers.size() + std::exchange(size_, 0));
-  for (const auto& part : parts) numbers.insert(numbers.end(), part.begin(), part.end());
 }
 
 std::unexpected<Error> TooManyKeys(std::string_view doing) {
