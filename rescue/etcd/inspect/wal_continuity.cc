@@ -258,7 +258,7 @@ class HistoryComparison {
     for (const LoggedWrite& it : writes_ | std::views::take(kMostSeen)) {
       for (const SeenRevision& seen : SeenBy(it.logged.request)) {
         ASSIGN_OR_RETURN(const auto is_true, WasSeen(seen));
-        Count(is_true);
+        Count(seen, is_true);
       }
     }
     return {};
@@ -279,7 +279,7 @@ class HistoryComparison {
         if (seen.revision <= latest_) {
           ASSIGN_OR_RETURN(is_true, WasSeen(seen));
         }
-        Count(is_true);
+        Count(seen, is_true);
       }
       ++rest_;
     }
@@ -292,8 +292,10 @@ class HistoryComparison {
     return is_there == false && seen.revision <= compacted_ ? std::nullopt : is_there;
   }
 
-  void Count(std::optional<bool> is_true) {
-    if (is_true) ++(*is_true ? true_ : false_);
+  // A client that repeats a wrong guard has made only one mistake.
+  void Count(const SeenRevision& seen, std::optional<bool> is_true) {
+    if (is_true == true) ++true_;
+    if (is_true == false && wrong_guards_.emplace(seen.key, seen.revision).second) ++false_;
   }
 
   void JudgeRest() {
@@ -343,6 +345,7 @@ class HistoryComparison {
   WriteTally tally_;
   std::uint64_t true_ = 0;  // of what requests say about revisions
   std::uint64_t false_ = 0;
+  std::set<std::pair<std::string, std::uint64_t>> wrong_guards_;
   std::uint64_t rest_ = 0;  // requests after applied_ that write
   HistoryVerdict history_;
 };

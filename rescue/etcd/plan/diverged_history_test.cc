@@ -69,7 +69,12 @@ TEST_CASE("WhoJoinsGetsTheBackendWhereTheLogWouldMakeAnother") {
   CHECK(snapshots(*plain) == 0);
 
   const auto first = etcd::Revision{findings.backend->latest.main - 1, 0};
-  const ChangedSurvivor survivor("3516-leader", "key", RecordKeyOf(first), std::nullopt);
+  ChangedSurvivor survivor("3516-leader", "key", RecordKeyOf(first), std::nullopt);
+  CHECK(snapshots(survivor.Rescue(options).value()) == 0);  // The WAL has the record.
+
+  InspectOptions as_it_is;
+  as_it_is.recover = false;
+  survivor.findings = Inspect(*survivor.data, as_it_is).value();
   options.accept_loss = true;
   const auto rescued = survivor.Rescue(options);
   REQUIRE(rescued);

@@ -424,7 +424,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
     ASSIGN_OR_RETURN(const auto replay,
                      findings.check ? findings.full_replay : ReplayWholeWal(data, findings));
-    joiner_needs_snapshot = !request.buckets.empty() ||
+    joiner_needs_snapshot = !request.buckets.empty() || !findings.recovery.is_lossless() ||
                             (replay ? !replay->is_reproducible : JoinerWouldLack(findings, state));
   }
   AddMembershipFix(state, plan, request, plan.warnings);

@@ -182,7 +182,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   ASSIGN_OR_RETURN(Findings after, Inspect(**overlay, options));
   if (after.backend_error) return RehearsalFailed(after.backend_error->message);
   if (!after.amends.empty()) {
-    return RehearsalFailed("the database would still be corrupt");
+    return RehearsalFailed("the database would still be corrupt: " + after.recovery.cause);
   }
   if (!options.check_backend) after.check = before.check;
   if (only_commit && plan.backend_pages > 0) {
