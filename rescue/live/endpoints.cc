@@ -74,8 +74,10 @@ void CompleteFromClientPorts(const datadir::Target& target, const std::vector<Pe
   for (Peer& peer : peers) {
     const bool responds = peer.contact == Contact::kRejected || !peer.has_leader.is_unknown();
     // Its peer URL cannot be used from here, which may be why the operator has named endpoints.
-    const bool was_not_tried = !endpoints.empty() && peer.contact == Contact::kUnknown && !peer.is_unreachable;
-    if (peer.contact != Contact::kAnswered && !TakeAnswer(endpoints, peer) && (responds || was_not_tried)) {
+    const bool was_not_tried =
+        !endpoints.empty() && peer.contact == Contact::kUnknown && !peer.is_unreachable;
+    if (peer.contact != Contact::kAnswered && !TakeAnswer(endpoints, peer) &&
+        (responds || was_not_tried)) {
       std::ranges::copy(peer.client_urls, std::back_inserter(urls));
     }
   }

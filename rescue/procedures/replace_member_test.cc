@@ -31,8 +31,8 @@ TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
   }
   CHECK(rejoining == std::set<std::string_view>{
                          "bare", "bitnami", "container", "debian", "etcd-member", "etcdadm",
-                         "kubeadm", "kubespray", "kubespray-events", "microk8s", "minikube", "openrc", "plain",
-                         "rpm", "service", "statefulset", "statefulset-volume"});
+                         "kubeadm", "kubespray", "kubespray-events", "microk8s", "minikube",
+                         "openrc", "plain", "rpm", "service", "statefulset", "statefulset-volume"});
 }
 
 TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {

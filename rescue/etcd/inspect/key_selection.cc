@@ -165,7 +165,8 @@ class KeySelector {
     };
     RETURN_IF_ERROR(pages_.ForEach(0, last, [&](const MergedRecord& it) {
       supply_before(it.record.revision);
-      if (supplied == fill_.records.end() || supplied->first != it.record.revision) return visit(it);
+      if (supplied == fill_.records.end() || supplied->first != it.record.revision)
+        return visit(it);
       selected_.drops_linked = selected_.drops_linked || it.is_linked;
       supply(it.is_compacted);
     }));

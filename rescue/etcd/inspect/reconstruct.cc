@@ -125,7 +125,8 @@ class Reconstructor {
     const Backend backend = ReadSmallBuckets(root.database());
     commit_.rules = RulesOf(backend);
     lists_other_members_ = findings_.log && !backend.members.empty() &&
-        !std::ranges::contains(backend.members, findings_.log->metadata.node_id, &raftlog::Member::id);
+                           !std::ranges::contains(backend.members, findings_.log->metadata.node_id,
+                                                  &raftlog::Member::id);
     commit_.last_revision = root.last_revision;
     ASSIGN_OR_RETURN(commit_.leases, ReadLeaseIds(root));
     return {};

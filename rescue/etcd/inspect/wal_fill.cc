@@ -132,7 +132,6 @@ class WindowFill {
 
   // Goes on after the last anchor, and sets the end of the result.
   void Finish() {
-    
     if (position_ && !leaves_rest_to_etcd_) ExplainTail();
     if (position_ && (position_->revision >= highest() || CanLeaveRestToEtcd())) {
       EndAtPosition();
