@@ -142,10 +142,11 @@ NodeKind K3sFamily() {
                                   "on the old server")),
                       Here("systemctl start k3s")},
       .renew = {At("on each server", Command("systemctl restart k3s"))},
-      .others = {Here("k3s kubectl delete node NODE --ignore-not-found"),
-                 Here("cat /var/lib/rancher/k3s/server/token"),
-                 There(
+      // A server that still runs would join by itself as soon as its node is deleted.
+      .others = {There(
                      "systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
+                 Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 Here("cat /var/lib/rancher/k3s/server/token"),
                  There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
                                 "above and `server` to https://HERE:6443 (and take --server and "
                                 "--cluster-init out of the unit)")),
@@ -191,11 +192,11 @@ NodeKind Rke2Family() {
                                   "/var/lib/rancher/rke2/server/token on the old server")),
                       Here("systemctl start rke2-server")},
       .renew = {At("on each server", Command("systemctl restart rke2-server"))},
-      .others = {Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
+      .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
+                       "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
+                 Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
                       "delete node NODE --ignore-not-found"),
                  Here("cat /var/lib/rancher/rke2/server/token"),
-                 There("systemctl stop rke2-server; rke2-killall.sh; mv "
-                       "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
                  There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
                                 "printed above and `server` to https://HERE:9345 (and take "
                                 "--server and --cluster-init out of the unit)")),
@@ -225,6 +226,17 @@ NodeKind Rke2Family() {
 }
 
 NodeKind K0sFamily() {
+  const Step reset = There("k0s stop; k0s reset");
+  const Steps join = {Here("k0s token create --role=controller"),
+                      There(Sentence("save the printed token in a file named token, and check that "
+                                     "port 2380 of HERE is reachable (before k0s 1.35.5 a new "
+                                     "member votes at once, so writes fail until it is running)")),
+                      There(Sentence("k0s install controller --token-file token, with its previous "
+                                     "flags (such as --enable-worker); k0s start"))};
+  const auto then_join = [&](Steps steps) {
+    Append(steps, join);
+    return steps;
+  };
   return {
       .data_directory = "/var/lib/k0s/etcd",
       .manifest = "/etc/k0s/k0s.yaml",
@@ -236,17 +248,12 @@ NodeKind K0sFamily() {
       .is_stopped = "systemctl is-active k0scontroller prints inactive",
       .start = "systemctl start k0scontroller",
       .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
-      .others = {There("k0s stop; k0s reset"), Here("k0s token create --role=controller"),
-                 There(Sentence("save the printed token in a file named token, and check that "
-                                "port 2380 of HERE is reachable (before k0s 1.35.5 a new member "
-                                "votes at once, so writes fail until it is running)")),
-                 There(Sentence("k0s install controller --token-file token, with its previous "
-                                "flags (such as --enable-worker); k0s start"))},
+      .others = then_join({reset}),
       .manager = {.name = "k0s",
-                  .replace = {Here("k0s etcd leave --peer-address ADDRESS"),
-                              Sentence("if it reports that the peer is not found, the member has "
-                                       "already been removed")},
-                  .continues_with_others = true},
+                  .replace = then_join(
+                      {reset, Here("k0s etcd leave --peer-address ADDRESS"),
+                       Sentence("if it reports that the peer is not found, the member has "
+                                "already been removed")})},
       .etcdctl =
           {.program = "etcdctl",
            .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "

@@ -260,10 +260,10 @@ std::vector<NodeKind> MakeKinds() {
             .start = "rc-service k3s start",
             .renew = {At("on each server", Command("rc-service k3s restart"))},
             .others =
-                {Here("k3s kubectl delete node NODE --ignore-not-found"),
-                 Here("cat /var/lib/rancher/k3s/server/token"),
-                 There(
+                {There(
                      "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
+                 Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 Here("cat /var/lib/rancher/k3s/server/token"),
                  There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
                                 "printed above and `server` to https://HERE:6443 (and take "
                                 "--server and --cluster-init out of /etc/init.d/k3s)")),
