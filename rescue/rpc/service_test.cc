@@ -399,16 +399,14 @@ TEST_CASE("ARetryThatCrossedItsAnswerDoesNotMakeTheNextCallBusy") {
     Fake fake;
     Service service(fake.MakeHooks());
     const json first = AnswerTo(Ask(service, 1, method), 1);
-    fake.instead = [](const session::Request& request) -> Status {
-      while (request.command != Command::kApply && !request.cancelled()) std::this_thread::yield();
-      return {};
-    };
+    fake.hold = true;
     Call(service, 1, method);
     REQUIRE(service.is_running());
     Call(service, 2, "run", ConsentTo(kUuid));
     const auto at_once = Sent(service);
     CHECK(AnswerTo(at_once, 1) == first);
     CHECK(Finals(at_once).empty());
+    fake.Release();
     Wait(service);
     const auto sent = Sent(service);
     CHECK(AnswerTo(sent, 2)["result"]["exit"] == 0);
