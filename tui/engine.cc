@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <thread>
 
 #include "rescue/base/exception.h"
 #include "rescue/report/report.h"
@@ -24,6 +25,17 @@ void StepBack() {
 
 // The slowest emulated machine needs a tenth of it.
 constexpr std::chrono::minutes kToStart(2);
+
+// It looks rarely, because the rest of the boot runs only while this process is idle.
+bool WaitForBoot(const std::string& file, const std::stop_token& stop) {
+  const auto deadline = std::chrono::steady_clock::now() + kToStart;
+  std::error_code error;
+  while (!std::filesystem::exists(file, error)) {
+    if (stop.stop_requested() || std::chrono::steady_clock::now() >= deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  }
+  return true;
+}
 
 Status SealToTpm(const secret::Secret& secret, const SecretBytes& pin) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
@@ -89,8 +101,7 @@ void Engine::Shutdown() {
 }
 
 Status Engine::Do(const FindTask& task, session::Observer&) {
-  const auto deadline = std::chrono::steady_clock::now() + kToStart;
-  if (!task.after.empty() && !disk::WaitForFile(task.after, deadline, shutdown_.get_token())) {
+  if (!task.after.empty() && !WaitForBoot(task.after, shutdown_.get_token())) {
     return Fail(
         ErrorKind::kOther, "machine-not-ready",
         fmt::format("cannot scan for disks: the machine has not finished booting ({} is missing)",
