@@ -55,7 +55,7 @@ def choose(screen, label):
     """Moves down to the item that begins with this text, and presses Enter."""
     picture = screen.wait(" " + label)
     while not re.search(r"> (\[.\] )?" + re.escape(label), picture):
-        focused = re.search(r"(?<= )> .{20}", picture)[0]
+        focused = re.search(r"(?<= )> .{45}", picture)[0]
         screen.press("Down")
         picture = screen.wait_gone(focused)
     screen.press("Enter")
