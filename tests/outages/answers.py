@@ -4,8 +4,8 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
-PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc|talosctl"
-            r"|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc"
+            r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?) {2,}(.*)")
 NUMBER = re.compile(r"\d+\. +")

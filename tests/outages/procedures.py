@@ -8,7 +8,8 @@ SET_SERVER = re.compile(
     r"in (\S+), set `token` to the token printed above and `server` to (\S+)")
 SAVE_TOKEN = re.compile(r"save the printed token in a file named (\w+)")
 PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
-IF_STILL_LISTED = re.compile(r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
+IF_STILL_LISTED = re.compile(
+    r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
 IF_LOST = re.compile(r"if the machine is lost: (.*)")
 NO_ETCDCTL = "etcdctl is not on this host: install it"
 DOES_NOT_APPLY = re.compile(

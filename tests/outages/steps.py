@@ -143,13 +143,17 @@ class Steps:
         repeated = self.named(" ".join(item for item in items if item.startswith(THE_SAME)))
         candidates = [each for each in self.named(heading) if each not in repeated]
         has_start = any(re.match(r"there: .*\bstart\b", step) for step in steps)
+        if not candidates:
+            self._note_unclear(heading)
+            return
         for subject in candidates + repeated:
             self._consoles.bring_back([subject], starts_etcd=not has_start)
             if not subject.is_on:
                 continue
             for step in steps:
                 self._procedures.subject = subject
-                place, text = self._place(machine, _for_another(step, candidates[0], subject), False)
+                item = _for_another(step, candidates[0], subject)
+                place, text = self._place(machine, item, is_plan=False)
                 if place:
                     self.do(place, text)
 

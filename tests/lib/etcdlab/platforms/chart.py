@@ -276,7 +276,8 @@ class Chart(Platform):
         self._must_store_id = True
         if settings["initial-cluster-state"] == "new":
             if self._set.published() < len(self.rack.machines):
-                raise Waiting("Waiting for the headless svc domain to have an IP per initial member")
+                raise Waiting("Waiting for the headless svc domain to have an IP per initial "
+                              "member")
             self._say("info", "Bootstrapping a new cluster")
             return settings
         cluster = self._healthy_cluster()

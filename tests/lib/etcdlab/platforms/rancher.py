@@ -210,7 +210,8 @@ class K3s(Server):
             self.machine.path(program).symlink_to(versions.program(self.rack.version, "etcd"))
         self._say("info", "Starting k3s v1.34.1+k3s1 (24fc436e)")
         return (f"{join_group(self.machine, 'system.slice/k3s.service')}\n"
-                f"ETCD_CONFIG_FILE={self.data}/config exec -a '/usr/local/bin/k3s server' {program}")
+                f"export ETCD_CONFIG_FILE={self.data}/config\n"
+                f"exec -a '/usr/local/bin/k3s server' {program}")
 
     def _format(self, line):
         if "the member has been permanently removed from the cluster" in line:
