@@ -15,6 +15,7 @@ constexpr std::uint64_t kMaxCopiedBytes = 256 * kMiB;
 constexpr std::uint64_t kMaxCompactionBytes = 32 * kMiB;
 // Decoding is slow. Beyond this, only values with some sign of damage are decoded.
 constexpr std::uint64_t kMaxDecodedBytes = 256 * kMiB;
+constexpr std::uint64_t kDecoderSamples = 200;
 
 // Builds the tree from ascending records. A leaf whose records all follow each other is not copied.
 class KeyTreeBuilder {
@@ -134,6 +135,7 @@ class KeySelector {
 
   Result<SelectedKeys> Select() {
     for (const KeyDoubt& it : fill_.doubts) doubts_.Add(it.key, it.revision, it.harm);
+    RETURN_IF_ERROR(TestDecoder());
     RETURN_IF_ERROR(FindSuperseded());
     RETURN_IF_ERROR(
         ForEachRecord(fill_.last_revision, [this](const MergedRecord& it) { Take(it); }));
@@ -165,11 +167,26 @@ class KeySelector {
     };
     RETURN_IF_ERROR(pages_.ForEach(0, last, [&](const MergedRecord& it) {
       supply_before(it.record.revision);
-      if (supplied == fill_.records.end() || supplied->first != it.record.revision) return visit(it);
+      if (supplied == fill_.records.end() || supplied->first != it.record.revision)
+        return visit(it);
       selected_.drops_linked = selected_.drops_linked || it.is_linked;
       supply(it.is_compacted);
     }));
     supply_before({last + 1, 0});
+    return {};
+  }
+
+  // A client may store values that only begin like Kubernetes objects. If intact values cannot be
+  // decoded either, that is no sign of damage.
+  Status TestDecoder() {
+    const std::uint64_t first = pages_.CountBack(coverage_.highest, kDecoderSamples);
+    std::uint64_t samples = 0;
+    std::uint64_t failures = 0;
+    RETURN_IF_ERROR(pages_.ForEach(first, coverage_.highest, [&](const MergedRecord& it) {
+      if (it.trust != Trust::kCertain || ++samples > kDecoderSamples) return;
+      if (kubernetes::IsCorrupt(it.record.value)) ++failures;
+    }));
+    trusts_decoder_ = failures <= 1;
     return {};
   }
 
@@ -258,8 +275,8 @@ class KeySelector {
       return true;
     selected_.has_old_damage = selected_.has_old_damage || is_doubted;
     decoded_bytes_ += it.record.value.size();
-    const bool is_decoded =
-        !is_from_wal && (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
+    const bool is_decoded = trusts_decoder_ && !is_from_wal &&
+                            (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
     const bool is_corrupt = is_decoded && kubernetes::IsCorrupt(it.record.value);
     doubts_.Add(key, main + 1,
                 is_corrupt   ? Harm::kCorrupt
@@ -286,6 +303,7 @@ class KeySelector {
   std::size_t position_ = 0;
   OpenDoubts doubts_;
   std::unordered_map<std::size_t, std::uint64_t> leases_;  // by the hash of the key
+  bool trusts_decoder_ = true;
   std::uint64_t decoded_bytes_ = 0;
   KeyTreeBuilder tree_;
   SelectedKeys selected_;

@@ -5,6 +5,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/key_selection.h"
 #include "rescue/etcd/inspect/root_state.h"
+#include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::etcd {
 namespace {
@@ -28,6 +29,13 @@ Result<bolt::Meta> ReadOrGuessMeta(const ReadableFile& file) {
     }
   }
   return bolt::Meta{.page_size = kUsualPageSize};
+}
+
+// Returns the root page of the key bucket that etcd would open, or 0.
+std::uint64_t FindCurrentKeyRoot(const ScannedFile& file) {
+  if (file.meta.root_page == 0) return 0;
+  const auto keys = bolt::Database::WithRoot(*file.file, file.meta).FindBucket(AsBytes(kKeyBucket));
+  return keys && *keys ? (*keys)->root_page() : 0;
 }
 
 class Reconstructor {
@@ -95,9 +103,7 @@ class Reconstructor {
       trees.push_back(root.keys);
       roots_.push_back(root);
     }
-    const auto opened =
-        bolt::Database::WithRoot(*file.file, file.meta).FindBucket(AsBytes(kKeyBucket));
-    LinkLeaves(file, trees, is_database && opened && *opened ? (*opened)->root_page() : 0);
+    LinkLeaves(file, trees, is_database ? FindCurrentKeyRoot(file) : 0);
     return {};
   }
 
@@ -125,7 +131,8 @@ class Reconstructor {
     const Backend backend = ReadSmallBuckets(root.database());
     commit_.rules = RulesOf(backend);
     lists_other_members_ = findings_.log && !backend.members.empty() &&
-        !std::ranges::contains(backend.members, findings_.log->metadata.node_id, &raftlog::Member::id);
+                           !std::ranges::contains(backend.members, findings_.log->metadata.node_id,
+                                                  &raftlog::Member::id);
     commit_.last_revision = root.last_revision;
     ASSIGN_OR_RETURN(commit_.leases, ReadLeaseIds(root));
     return {};
