@@ -1,6 +1,6 @@
 // Stores a number for each key, without storing the keys.
 //
-// A database may hold millions of keys with names of 100 bytes. Here a key costs 30 to 45 bytes,
+// A database may hold millions of keys with names of 100 bytes. Here a key costs 30 to 38 bytes,
 // whatever its length. Keys are identified by 127 bits of a hash with random seeds: for 10 million
 // keys the chance of any collision is below 10^-24.
 #pragma once
