@@ -227,7 +227,7 @@ TEST_CASE("ADamagedArchiveIsRefusedNeverWorse") {
           at_start ? whole.begin() : whole.end() - static_cast<std::ptrdiff_t>(changed.size()));
       const Lying folder;
       folder.Add("a", whole);
-      // An archive that is not refused must restore the same revision.
+      // An archive that is not refused must contain the same database.
       const auto restored = folder.Restored("a");
       if (!restored) {
         ++refusals;
@@ -235,6 +235,16 @@ TEST_CASE("ADamagedArchiveIsRefusedNeverWorse") {
         return;
       }
       CHECK(*restored == 4U);
+      const auto view = RealFileSystem::OpenRoot(folder.directory.path().string()).value();
+      const auto unpacked = OpenFull(*view, "a");
+      REQUIRE(unpacked);
+      Bytes content((*unpacked)->size());
+      REQUIRE((*unpacked)->ReadAt(0, content) == content.size());
+      // Without its checksum, a snapshot counts as a copy of the database.
+      const ByteView database = ByteView(full).first(full.size() - 32);
+      CAPTURE(content.size(), full.size());
+      REQUIRE(content.size() >= database.size());
+      CHECK(std::ranges::equal(ByteView(content).first(database.size()), database));
     };
     rescue::testing::ForRandomMutations(start, 1, 150, [&](ByteView b) { look(b, true); });
     rescue::testing::ForRandomMutations(end, 2, 150, [&](ByteView b) { look(b, false); });
