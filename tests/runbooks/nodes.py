@@ -27,6 +27,8 @@ PKI = "/etc/kubernetes/pki/etcd"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 OWN_DIRECTORIES = ("/etc", "/usr/local/bin", "/var/lib", "/var/log", "/var/backups", "/root")
 SIOCSIFADDR = 0x8916
+SIOCSIFFLAGS = 0x8914
+SIOCSIFNETMASK = 0x891C
 
 POD = """apiVersion: v1
 kind: Pod
@@ -94,10 +96,19 @@ class Node(Member):
         os.mkdir(self.path(DATA), 0o700)
         shutil.copytree(pki, self.path(PKI))
         shutil.copy(self.cluster.bench.program, self.path("/usr/local/bin/etcd-rescue"))
-        with socket.socket() as control:
-            fcntl.ioctl(control, SIOCSIFADDR, struct.pack(
-                "16sH2x4s16x", b"lo:" + self.name.encode(), socket.AF_INET, socket.inet_aton(self.address)))
         self.write_manifest("new")
+
+    def set_address(self, is_present):
+        """A machine that is off is unreachable. One that refuses connections counts as running."""
+        alias = b"lo:" + self.name.encode()
+        with socket.socket() as control:
+            if is_present:
+                fcntl.ioctl(control, SIOCSIFADDR, struct.pack(
+                    "16sH2x4s16x", alias, socket.AF_INET, socket.inet_aton(self.address)))
+                fcntl.ioctl(control, SIOCSIFNETMASK, struct.pack(
+                    "16sH2x4s16x", alias, socket.AF_INET, socket.inet_aton("255.255.255.255")))
+            else:
+                fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", alias, 0))
 
     def write_manifest(self, cluster_state):
         self.flags["initial-cluster-state"] = cluster_state
@@ -107,6 +118,7 @@ class Node(Member):
 
     def start(self):
         """Boots the node. Its kubelet starts etcd while the cluster is waited for."""
+        self.set_address(True)
         self.machine = subprocess.Popen(
             ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--uts", "--pid", "--mount-proc", "--kill-child",
              "sh", "-ec", BOOT, "boot", self.root, tier.REPOSITORY, self.name, *OWN_DIRECTORIES],
@@ -124,6 +136,7 @@ class Node(Member):
         if self.machine:
             self.machine.kill()
             self.machine.communicate()
+            self.set_address(False)
         if self.container:
             self.container.wait()
         self.machine = self.container = None

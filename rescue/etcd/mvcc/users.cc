@@ -5,7 +5,7 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr std::string_view kRoot = "root";  // the name of a user and of a role
+constexpr std::string_view kRootName = "root";  // the name of a user and of a role
 constexpr std::string_view kOpenEnd("\0", 1);
 
 // authpb.Permission{permType = 1, key = 2, range_end = 3}.
@@ -90,15 +90,15 @@ bool ChangeUser(Users& users, std::uint32_t field, const std::string& name,
   if (field == kUserAddField) return !name.empty() && users.roles_of_user.try_emplace(name).second;
   const auto user = users.roles_of_user.find(name);
   if (user == users.roles_of_user.end()) return false;
-  const bool is_protected = users.are_in_force && name == kRoot;
+  const bool is_protected = users.are_in_force && name == kRootName;
   switch (field) {
     case kUserDeleteField:
       return !is_protected && users.roles_of_user.erase(name) > 0;
     case kUserGrantRoleField:
-      return (role == kRoot || users.permissions_of_role.contains(role)) &&
+      return (role == kRootName || users.permissions_of_role.contains(role)) &&
              user->second.insert(role).second;
     case kUserRevokeRoleField:
-      return !(is_protected && role == kRoot) && user->second.erase(role) > 0;
+      return !(is_protected && role == kRootName) && user->second.erase(role) > 0;
     default:
       return true;  // a new password
   }
@@ -117,7 +117,7 @@ bool ChangeRole(Users& users, std::uint32_t field, const std::string& name,
              return it.key == permission.key && it.range_end == permission.range_end;
            }) > 0;
   }
-  if (users.are_in_force && name == kRoot) return false;
+  if (users.are_in_force && name == kRootName) return false;
   users.permissions_of_role.erase(role);
   for (auto& [user, roles] : users.roles_of_user) roles.erase(name);
   return true;
@@ -161,7 +161,7 @@ Fact Users::Permit(const KeyRequest& request) const {
 bool Users::Change(const KeyRequest& request) {
   const std::uint32_t field = request.auth_field;
   if (field == kAuthEnableField) {
-    are_in_force = are_in_force || administrators.contains(kRoot);
+    are_in_force = are_in_force || administrators.contains(kRootName);
     return true;
   }
   if (field == kAuthDisableField) {
@@ -185,7 +185,7 @@ bool Users::Change(const KeyRequest& request) {
   if (has_changed) ++revision;
   administrators.clear();
   for (const auto& [user, roles] : roles_of_user) {
-    if (roles.contains(std::string(kRoot))) administrators.insert(user);
+    if (roles.contains(std::string(kRootName))) administrators.insert(user);
   }
   return true;
 }
@@ -194,7 +194,7 @@ bool Users::Change(const KeyRequest& request) {
 bool Users::AddStoredUser(std::string_view name, ByteView record) {
   std::vector<std::string> roles;
   if (!ReadMessage(record, "user", Field{3, roles})) return false;
-  if (std::ranges::contains(roles, kRoot)) administrators.emplace(name);
+  if (std::ranges::contains(roles, kRootName)) administrators.emplace(name);
   roles_of_user[std::string(name)] = {roles.begin(), roles.end()};
   return true;
 }
