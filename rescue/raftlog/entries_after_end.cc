@@ -5,8 +5,8 @@
 namespace rescue::raftlog {
 namespace {
 
-// Each record stores the running checksum. So a record can be verified by the one before it, even if
-// that one's data is corrupt.
+// Each record stores the running checksum. So a record can be verified by the one before it, even
+// if that one's data is corrupt.
 class SegmentSearch {
  public:
   SegmentSearch(const ReadableFile& file, std::uint32_t segment, std::vector<EntryRef>& entries)

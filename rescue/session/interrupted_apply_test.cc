@@ -1,5 +1,4 @@
 // An apply is killed, etcd is started on what it has left, and undo or apply still work.
-#include "rescue/bolt/transaction.h"
 #include "rescue/datadir/interrupted_apply.h"
 
 #include <catch2/catch_test_macros.hpp>
@@ -8,6 +7,7 @@
 #include "rescue/bolt/check.h"
 #include "rescue/bolt/format.h"
 #include "rescue/bolt/meta.h"
+#include "rescue/bolt/transaction.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 

@@ -10,8 +10,8 @@ struct Findings;
 struct FullReplay {
   // The WAL accounts for every revision of the database, so etcd can rebuild the database from it.
   bool is_complete = false;
-  // Another member would get the same keys from this WAL. Without a snapshot, the leader sends a new
-  // member the WAL from entry 1, and etcd does not compare the result with the leader's data.
+  // Another member would get the same keys from this WAL. Without a snapshot, the leader sends a
+  // new member the WAL from entry 1, and etcd does not compare the result with the leader's data.
   bool is_reproducible = false;
   std::uint64_t changed = 0;  // revisions that differ from what their request wrote
 };

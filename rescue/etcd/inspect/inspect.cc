@@ -19,8 +19,8 @@ constexpr std::uint64_t kLargestMembershipEntry = 4 * kKiB;
 
 constexpr std::size_t kMostProblems = 1000;
 
-// How much of the WAL is compared with the database. etcd commits after 10,000 changes at the latest
-// (--backend-batch-limit).
+// How much of the WAL is compared with the database. etcd commits after 10,000 changes at the
+// latest (--backend-batch-limit).
 constexpr WindowLimits kQuickComparison{2000, 4 * kMiB};
 constexpr WindowLimits kFullComparison{10'000, 16 * kMiB};
 

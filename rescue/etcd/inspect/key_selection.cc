@@ -218,8 +218,8 @@ class KeySelector {
     return fill_.explained.ContainsAll(since + 1, compacted());
   }
 
-  // Of a key's last record up to the compaction. If a later write of the key is lost, an older value
-  // is better than none.
+  // Of a key's last record up to the compaction. If a later write of the key is lost, an older
+  // value is better than none.
   bool IsDeleted(const MergedRecord& it) {
     const std::uint64_t main = it.record.revision.main;
     if (it.record.tombstone) return main < compacted() || it.is_compacted;

@@ -14,8 +14,9 @@ constexpr WindowLimits kLaterOnlineComparison{1000, kMiB};
 constexpr int kMaxOnlineComparisons = 20;
 constexpr std::size_t kMaxOnlineLookups = 256;
 
-// An etcd that starts from an outdated tree uses its lost revisions again, so they leave no gap. But
-// the guards in the WAL still show which keys had them. A single guard may be a client's mistake.
+// An etcd that starts from an outdated tree uses its lost revisions again, so they leave no gap.
+// But the guards in the WAL still show which keys had them. A single guard may be a client's
+// mistake.
 Result<std::string> FindReusedRevisions(const raftlog::Log& log, const bolt::Database& database,
                                         std::uint64_t compacted, const Alignment& alignment) {
   const std::vector<Anchor> anchors = FindAnchors(alignment.window, alignment.revisions);

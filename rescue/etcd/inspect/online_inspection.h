@@ -1,5 +1,5 @@
-// Checks the database of a running etcd, as Inspect does for a stopped one: its structure, its values,
-// and its newest records against the WAL.
+// Checks the database of a running etcd, as Inspect does for a stopped one: its structure, its
+// values, and its newest records against the WAL.
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"

@@ -169,7 +169,8 @@ class Recoverer {
     if (!IsImprovement(*result, is_suspect)) {
       // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
       for (const auto& [key, harm] : result->loss.keys.names) {
-        if (harm == Harm::kUnverified || harm == Harm::kCorrupt) found_.recovery.loss.keys.Add(key, harm);
+        if (harm == Harm::kUnverified || harm == Harm::kCorrupt)
+          found_.recovery.loss.keys.Add(key, harm);
       }
       return std::nullopt;
     }

@@ -1,8 +1,8 @@
 // Works out what consecutive requests wrote, from the rules of etcd (replay.h) and from the records
 // that the pages have. It changes nothing, so a caller can try several presumptions.
 //
-// The rules need the state of the keys. Where revisions are missing, that state may be outdated, and
-// the outcome of a request is only presumed.
+// The rules need the state of the keys. Where revisions are missing, that state may be outdated,
+// and the outcome of a request is only presumed.
 #pragma once
 
 #include "rescue/base/fact.h"

@@ -153,8 +153,8 @@ class HistoryComparison {
     return false;
   }
 
-  // The write belongs between the revisions `before` and `after`. A compaction leaves only the newest
-  // value of each key, and a corrupt page leaves a gap.
+  // The write belongs between the revisions `before` and `after`. A compaction leaves only the
+  // newest value of each key, and a corrupt page leaves a gap.
   void CountMissing(const WalRequest& write, const TouchedKeys& later, std::uint64_t before,
                     std::uint64_t after) {
     std::string_view key;

@@ -132,13 +132,13 @@ class WindowFill {
 
   // Goes on after the last anchor, and sets the end of the result.
   void Finish() {
-    
     if (position_ && !leaves_rest_to_etcd_) ExplainTail();
     if (position_ && (position_->revision >= highest() || CanLeaveRestToEtcd())) {
       EndAtPosition();
     } else {
       EndAtNewestRecord();
     }
+    fill_.has_unknown_end = fill_.has_unknown_end || is_misaligned_;
   }
 
   // The sender of a guarded write has seen the revision that it names.
@@ -290,7 +290,8 @@ class WindowFill {
     const WalPosition before = position_.value_or(WalPosition{.revision = 1});
     fill_.holes.Add(std::max(before.revision, highest()) + 1, anchor.anchor);
     const std::size_t first = ExplainBackwards(before, last);
-    if (fill_.holes.ContainsAny(before.revision + 1, anchor.anchor)) {
+    if (before.next == 0 && first == last && LacksPutBefore(last)) is_misaligned_ = true;
+    if (is_misaligned_ || fill_.holes.ContainsAny(before.revision + 1, anchor.anchor)) {
       NoteUnexplained(WritesBetween(before.next, first), anchor.anchor);
     }
     if (first > last && !anchor.is_matched && fill_.holes.Contains(anchor.anchor)) {
@@ -299,8 +300,21 @@ class WindowFill {
     position_ = WalPosition{last + 1, anchor.index(), anchor.run_end, anchor.anchor};
   }
 
-  // Tries the writes from the start of the anchor's run, or else the anchor alone. Returns the first
-  // write that is explained.
+  // Returns true if the request before the anchor had to write, but its revision has another
+  // record. Then the anchor may only repeat an older write, whose own entry is no longer in the
+  // WAL.
+  bool LacksPutBefore(std::size_t anchor) const {
+    if (anchor == 0) return false;
+    const PendingWrite& put = writes_[anchor - 1];
+    const std::uint64_t revision = writes_[anchor].anchor - 1;
+    const RevisionRecords* const held = evidence().Find(revision);
+    return put.run_end == writes_[anchor].run_end && !put.is_matched && put.is_admitted.is_yes() &&
+           IsUnconditionalPut(put.request()) && held != nullptr && !held->is_bump() &&
+           !NamesKeyOf(put.request(), *held);
+  }
+
+  // Tries the writes from the start of the anchor's run, or else the anchor alone. Returns the
+  // first write that is explained.
   std::size_t ExplainBackwards(const WalPosition& before, std::size_t last) {
     const PendingWrite& anchor = writes_[last];
     std::size_t run_start = last;
@@ -479,6 +493,7 @@ class WindowFill {
   std::optional<KeyHistory> history_;
   std::optional<WalPosition> position_;
   bool leaves_rest_to_etcd_ = false;
+  bool is_misaligned_ = false;
   std::uint64_t searches_ = 0;
   WalFill& fill_;
 };

@@ -1,10 +1,10 @@
 // Completes the records on the pages from the WAL, and decides at which entry the result ends.
 //
-// The anchors (alignment.h) divide the WAL into segments. A segment is explained if its replay takes
-// exactly the revisions between its two anchors. Only then does it supply or correct records.
+// The anchors (alignment.h) divide the WAL into segments. A segment is explained if its replay
+// takes exactly the revisions between its two anchors. Only then does it supply or correct records.
 //
-// The WAL after the database's last commit is left to etcd, which replays it when it starts. If keys
-// are lost, etcd's replay would fail on them, so the result then includes these entries, too.
+// The WAL after the database's last commit is left to etcd, which replays it when it starts. If
+// keys are lost, etcd's replay would fail on them, so the result then includes these entries, too.
 #pragma once
 
 #include "rescue/etcd/inspect/affected_keys.h"

@@ -116,7 +116,8 @@ std::vector<Anchor> KeepConsistent(std::span<const WalRequest> window,
   return kept;
 }
 
-// Matches `revisions` with the requests at the positions from `next` up to, but not including, `end`.
+// Matches `revisions` with the requests at the positions from `next` up to, but not including,
+// `end`.
 void MatchInOrder(std::span<const NamedWrites> writes, std::size_t next, std::size_t end,
                   std::span<RevisionRecords> revisions) {
   std::size_t tries = kMaxRevisionsAhead;

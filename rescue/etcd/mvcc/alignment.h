@@ -1,5 +1,5 @@
-// Determines which request of the WAL wrote which revision. Each revision takes one request, but not
-// every request takes a revision, and either side may have gaps.
+// Determines which request of the WAL wrote which revision. Each revision takes one request, but
+// not every request takes a revision, and either side may have gaps.
 //
 // An anchor is a request whose revision is certain. There are two kinds of evidence for one:
 //

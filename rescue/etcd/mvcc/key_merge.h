@@ -1,5 +1,5 @@
-// Merges all scanned leaves into one sequence of records, with the best copy of each. Only the leaves
-// that overlap at one revision are in memory.
+// Merges all scanned leaves into one sequence of records, with the best copy of each. Only the
+// leaves that overlap at one revision are in memory.
 #pragma once
 
 #include "rescue/etcd/mvcc/leaf_coverage.h"

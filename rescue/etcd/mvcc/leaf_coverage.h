@@ -1,9 +1,9 @@
-// Determines which revisions the scanned leaves account for. No tree is trusted as a whole, because a
-// stale page in it may be well-formed. Each leaf and each branch is evidence of its own:
+// Determines which revisions the scanned leaves account for. No tree is trusted as a whole, because
+// a stale page in it may be well-formed. Each leaf and each branch is evidence of its own:
 //
 //  - Above the last compaction, every revision has to be there.
-//  - Below it, a leaf shows that nothing was left between two of its records, and a branch shows the
-//    same for two of its leaves. Records are only ever removed, so this stays true.
+//  - Below it, a leaf shows that nothing was left between two of its records, and a branch shows
+//    the same for two of its leaves. Records are only ever removed, so this stays true.
 #pragma once
 
 #include "rescue/etcd/mvcc/page_scan.h"
@@ -26,8 +26,8 @@ struct ScannedFile {
   Revision first_kept;  // A tree shows that everything below this revision was compacted.
 };
 
-// Notes in each leaf what the branches and the `trees` say about it. `opened` is the root page of the
-// key bucket that etcd would open, or 0.
+// Notes in each leaf what the branches and the `trees` say about it. `opened` is the root page of
+// the key bucket that etcd would open, or 0.
 void LinkLeaves(ScannedFile& file, std::span<const KeyTree> trees, std::uint64_t opened);
 
 // Returns the last revision of a tree, unless a page on the way to it is corrupt or misplaced.

@@ -1,7 +1,7 @@
 // Decodes the key records in some pages of a database, without trusting the pages.
 //
-// A leaf is read through its element table. Where that table is lost, the records are found by their
-// content, because each one names its revision twice: in its key and in its value.
+// A leaf is read through its element table. Where that table is lost, the records are found by
+// their content, because each one names its revision twice: in its key and in its value.
 #pragma once
 
 #include "rescue/bolt/page.h"

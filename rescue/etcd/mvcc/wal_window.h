@@ -1,4 +1,5 @@
-// Holds consecutive requests of the WAL in memory, for comparing them with a database (alignment.h).
+// Holds consecutive requests of the WAL in memory, for comparing them with a database
+// (alignment.h).
 #pragma once
 
 #include <unordered_set>
@@ -17,8 +18,8 @@ struct WindowLimits {
   std::uint64_t bytes = 0;
 };
 
-// Returns the requests after entry `after` and up to entry `through`, newest first. The window ends at
-// either limit, but not before it holds a request that may write.
+// Returns the requests after entry `after` and up to entry `through`, newest first. The window ends
+// at either limit, but not before it holds a request that may write.
 Result<std::vector<WalRequest>> ReadWalWindow(const FileView& data, const raftlog::Log& log,
                                               std::uint64_t through, const WindowLimits& limits,
                                               std::uint64_t after = 0);
@@ -45,7 +46,8 @@ struct SeenRevision {
   std::uint64_t revision = 0;  // 0: the key did not exist
 };
 
-// Recognizes a transaction that writes a key only if it is unchanged, which is how Kubernetes writes.
+// Recognizes a transaction that writes a key only if it is unchanged, which is how Kubernetes
+// writes.
 std::optional<SeenRevision> FindGuard(const KeyRequest& request);
 
 // Returns false if the request is guarded by revision 1, which no key can have.

@@ -274,7 +274,8 @@ struct Advice {
 Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,
                       bool all = false);
 
-// "nothing that reached this disk", "up to 12 writes to 7 keys", "at least 3 writes to 2 keys".
+// "nothing that reached this disk", "up to 12 writes to 7 keys", "at least 3 writes to 2 or more
+// keys".
 std::string Describe(const Loss& loss);
 
 }  // namespace rescue::etcd
