@@ -125,6 +125,7 @@ class HistoryComparison {
     const std::uint64_t ahead = applied_ - std::min(applied_, log_.last_index());
     std::size_t at = 0;  // the newest revision whose writer has not come yet
     while (at < std::min(ahead, revisions_.size()) && !revisions_[at]->writer) ++at;
+    if (at == revisions_.size() || !revisions_[at]->writer) at = 0;
     std::uint64_t next = at == 0 ? latest_ + 1 : revisions_[at - 1]->main;
     TouchedKeys later;
     const KeySpace space(StatesBefore(later), Users());
