@@ -64,12 +64,13 @@ spec:
         livenessProbe:
           httpGet: {path: /livez, port: client}
           initialDelaySeconds: 60
-          periodSeconds: 30
-          timeoutSeconds: 5
+          periodSeconds: 60
+          timeoutSeconds: 30
           failureThreshold: 5
         readinessProbe:
           httpGet: {path: /readyz, port: client}
-          timeoutSeconds: 5
+          periodSeconds: 30
+          timeoutSeconds: 30
         volumeMounts: [{name: data, mountPath: /bitnami/etcd}]
   volumeClaimTemplates:
   - metadata: {name: data}
