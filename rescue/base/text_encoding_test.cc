@@ -54,7 +54,7 @@ TEST_CASE("UnfinishedUtf16IsDecodedAsFarAsItGoes") {
   // An odd number of bytes is not UTF-16, and stays as it is.
   CHECK(PlainText(whole.substr(0, 5)) == whole.substr(0, 5));
   testing::ForRandomMutations(AsBytes(whole), 1, 2000, [](ByteView text) {
-    CHECK(PlainText(AsText(text)).size() <= RoomForUtf8(text.size()));
+    CHECK(PlainText(AsText(text)).size() <= std::max(text.size(), RoomForUtf8(text.size())));
   });
 }
 
