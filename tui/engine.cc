@@ -30,6 +30,7 @@ constexpr std::chrono::minutes kToStart(2);
 bool WaitForBoot(const std::string& file, const std::stop_token& stop) {
   const auto deadline = std::chrono::steady_clock::now() + kToStart;
   std::error_code error;
+  if (!std::filesystem::exists(std::filesystem::path(file).parent_path(), error)) return false;
   while (!std::filesystem::exists(file, error)) {
     if (stop.stop_requested() || std::chrono::steady_clock::now() >= deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(500));

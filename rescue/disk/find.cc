@@ -405,11 +405,4 @@ bool DiskArrivals::WaitUntil(std::chrono::steady_clock::time_point deadline) {
          });
 }
 
-bool WaitForFile(const std::string& path, std::chrono::steady_clock::time_point deadline,
-                 const std::stop_token& stop) {
-  return fs::exists(fs::path(path).parent_path()) &&
-         Await(deadline, [&] { return stop.stop_requested() || fs::exists(path); }) &&
-         fs::exists(path);
-}
-
 }  // namespace rescue::disk

@@ -119,9 +119,4 @@ class DiskArrivals {
   Records seen_;
 };
 
-// Until there is a file of this name in a directory that is there already; false at the deadline,
-// and as soon as a stop is requested.
-bool WaitForFile(const std::string& path, std::chrono::steady_clock::time_point deadline,
-                 const std::stop_token& stop = {});
-
 }  // namespace rescue::disk
