@@ -83,6 +83,10 @@ Detected ClusterSplit(const Situation& s) {
                     NamesOf(separate));
   }
   if (s.serves && !s.IsListedBy(other)) return WithComparison(s, std::move(cause));
+  // A member exits for good as soon as a peer tells it that it was removed.
+  if (!s.process.is_running && !s.split.empty()) {
+    cause.note = Say("this data must not be started: it can make the other members exit");
+  }
   return WithRejoin(s, std::move(cause));
 }
 

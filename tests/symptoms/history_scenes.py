@@ -37,7 +37,9 @@ def histories_differ(lab):
     forced = lab.rescue.run("apply", member.data, "--yes", "--accept", "members-answer", "--bump-revision", "0")
     check(forced.status == 0, forced.describe())
     # If m1 started on this data, it would tell m2 and m3 that they were removed, and both would exit.
-    follow(lab, expect(lab, "cluster-split", "rejoin", others_lead=True), is_stopped=True)
+    cause = expect(lab, "cluster-split", "rejoin", others_lead=True)
+    check("must not be started" in cause["note"], "there is no warning: %s" % cause)
+    follow(lab, cause, is_stopped=True)
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))
