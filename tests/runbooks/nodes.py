@@ -136,9 +136,10 @@ class Node(Member):
         if self.machine:
             self.machine.kill()
             self.machine.communicate()
-            self.set_address(False)
         if self.container:
             self.container.wait()
+        if self.machine:
+            self.set_address(False)
         self.machine = self.container = None
 
     def inside(self, *command):
