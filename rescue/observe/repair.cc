@@ -22,7 +22,8 @@ std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) 
   if (etcd::LogIsForeign(findings)) {
     return findings.LastIndex() - std::min(findings.LastIndex(), findings.ConsistentIndex());
   }
-  const bool has_gaps = loss.pages > 0 || loss.records > 0 || loss.diverged || loss.skipped;
+  const bool has_gaps =
+      loss.pages > 0 || loss.records > 0 || loss.diverged || loss.skipped || loss.unproven;
   return has_gaps ? std::max<std::uint64_t>({loss.writes, loss.keys, 1}) : 0;
 }
 

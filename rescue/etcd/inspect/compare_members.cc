@@ -176,7 +176,7 @@ std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_
   }
   if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
   if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
-    return fmt::format("its repair would lose up to {} writes", *worse.repair_loss);
+    return "its repair would lose more writes";
   }
   if (end.last < worse.last_index && end != comparison.ends[first]) {
     return fmt::format(
