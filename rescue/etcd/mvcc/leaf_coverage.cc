@@ -64,6 +64,8 @@ class LeafLinker {
   void LinkTree(const KeyTree& tree) {
     const auto root = RootOfTree(scan_, tree.root_page);
     if (!root || IsFormerSubtree(*root)) return;
+    // No compaction has removed the revisions before this page, so it is not the root.
+    if (root->first.main > std::max(tree.scheduled + 1, kFirstWrite.main)) return;
     const bool is_leaf = scan_.FindBranch(root->page) == nullptr;
     if (is_leaf && MayHideLeaves(kFirstWrite, root->first)) return;
     std::size_t leaves = 0;
@@ -76,7 +78,8 @@ class LeafLinker {
       }
     });
     constexpr std::size_t kMaxShrinking = 4;
-    if (CountBetween(firsts_, kFirstWrite, root->first) <= kMaxShrinking * leaves) {
+    if (CountBetween(firsts_, kFirstWrite, root->first) <= kMaxShrinking * leaves &&
+        CountBetween(sparse_firsts_, kFirstWrite, root->first) < 2) {
       file_.first_kept = std::max(file_.first_kept, root->first);
     }
   }
