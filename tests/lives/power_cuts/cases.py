@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import subprocess
+import sys
 
 from etcdlab import LabError, check, tier, versions
 from etcdlab.machines import Rack
@@ -158,5 +159,7 @@ def groups():
     new = {f"power-cuts-{scene}-{found[-1]}": functools.partial(new_cuts, version=found[-1],
                                                                 scene=scene)
            for scene in recording.SCENES for found in versions.by_series().values()}
-    return [new, *({f"power-cut-{name}": functools.partial(stored_cut, name=name)}
-                   for name in STORED_CUTS)]
+    stored = [{f"power-cut-{name}": functools.partial(stored_cut, name=name)}
+              for name in STORED_CUTS]
+    # No seed repeats a recording, so a usual run has only the stored cuts.
+    return [new, *stored] if {"--long", "--case"} & set(sys.argv) else stored
