@@ -12,7 +12,7 @@ import promises
 from bench import check, folder, versions
 from etcdlab import LabError
 from etcdlab import model
-from etcdlab.client import EtcdClient
+from etcdlab.client import EtcdClient, EtcdError
 from etcdlab.join import repeat
 from etcdlab.judge import Judge
 from etcdlab.stated_loss import StatedLoss
@@ -34,6 +34,17 @@ def judge_of(bench, survivor, expected, acks, data_dir, *flags):
 def losses(judge):
     """Acknowledged writes that were on this disk, and are not served or not as they were."""
     return judge.facts["wrong_keys"] + judge.facts.get("lost_although_logged", 0)
+
+
+def accept_disabled_authentication(client, past):
+    """Lets the clients go on without a user if etcd no longer asks for one."""
+    try:
+        client.call("/v3/auth/authenticate", dict(zip(("name", "password"), EtcdClient.user)))
+    except EtcdError as error:
+        check("not enabled" in error.message, str(error))
+        EtcdClient.user = None
+        for node in past.nodes:
+            node.client.token = None
 
 
 def rescue(bench, survivor, expected, acks):
@@ -61,19 +72,24 @@ def rescue(bench, survivor, expected, acks):
     judge = judge_of(bench, survivor, expected, acks, ours)
     judge.cluster_id, judge.member_id = plan["cluster_id"].lstrip("0"), plan["survivor"]["id"].lstrip("0")
     judge.is_made_anew = plan["strategy"] == "rebuild"
-    wrong = []
+    wrong, warnings = [], "\n".join(plan["warnings"])
 
     is_full = bool(expected["alarms"])
 
     def examine():
         judge.start()
-        if survivor.damaged == "log cut":  # perhaps with the entry that set an alarm
+        if EtcdClient.user and "authentication may be disabled" in warnings:
+            accept_disabled_authentication(judge.client, survivor.past)
+            survivor.client.token = None
+        # The end of a WAL may have had the entry that set an alarm.
+        if survivor.damaged == "log cut" or "An alarm may be missing" in warnings:
             judge.expected["alarms"] = judge.client.alarms()
         revision = judge.check_keys(losses_allowed=True)
         wrong.extend(judge.problems)  # to be weighed against what was said, and what etcd can do
         judge.problems.clear()
         judge.check_membership()
-        judge.check_leases()
+        if "Leases without keys may be missing" not in warnings:
+            judge.check_leases()
         if not is_full:
             judge.check_work(revision)
         # After an upgrade etcd may list a member that has moved at its former address.
