@@ -1,5 +1,7 @@
 #include "rescue/etcd/mvcc/leaf_coverage.h"
 
+#include <ranges>
+
 #include "rescue/etcd/mvcc/raft_request.h"
 
 namespace rescue::etcd {
