@@ -115,7 +115,9 @@ TEST_CASE("WhatDamageTookIsInTheLog") {
         INFO(name << ", page " << page << ", sector " << at % kPage / 512);
         const Outcome outcome = Damage(survivor, at, Bytes(512));
         CHECK(outcome.wrong == 0);
-        CHECK(outcome.missing == 0);
+        // The learner's WAL starts at a snapshot, so it does not have the oldest writes.
+        const bool has_whole_wal = std::string_view(name) != "3530-learner";
+        CHECK(outcome.missing <= (has_whole_wal ? 0 : outcome.recovery.loss.writes));
       }
     }
   }
