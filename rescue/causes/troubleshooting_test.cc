@@ -17,7 +17,7 @@ Start with `etcd-rescue diagnose`, as root on the etcd node. It changes nothing,
 and prints the command to run next.
 
 Search this page for the message that etcd or its client printed; `N`, `M` and `...` stand for any
-text. Each cause has a code, which is `diagnosis.cause` in the output of `--json`. Of several causes,
+text. Each cause has a code, which is `diagnosis.cause` in the output of `--json`. Of several,
 `diagnose` reports the most severe first, and equally severe ones in the order of this page. The
 errors of etcd-rescue itself are in [Error codes](errors.md).
 )";
