@@ -21,7 +21,8 @@ COMMANDS = [
     ["apply"], ["apply", "--yes"], ["inspect"], ["report"], ["next"], ["undo", "--yes"], ["undo", "--yes"], ["apply", "--yes", "--strategy", "restore"],
     ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
 ]
-NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others"}  # they take a disk, or an etcd that runs
+# They take a disk, an etcd that runs, or a node with two etcds (tests/symptoms).
+NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others", "directory", "other_etcds"}
 
 
 def strict(schema):
