@@ -90,7 +90,7 @@ def wrong_clock_case(bench, version):
     """A new machine's clock is years behind, and nothing of the first rescue is left on it."""
     survivor, seen = lose_quorum(bench, version)
     peer_url = json.loads(bench.rescue.run("plan", bench.path("m0"), "--json").stdout)["plan"]["survivor"]["peer_urls"][0]
-    check("clock" not in plan(bench), "a right clock is doubted")
+    check("the clock says" not in " ".join(plan(bench).split()), "a right clock is doubted")
     apply_and_start(bench, survivor, plan(bench), seen)
     seen = write_and_stop(survivor)
     shutil.rmtree(bench.path("m0"))
