@@ -95,9 +95,11 @@ def wrong_clock_case(bench, version):
     seen = write_and_stop(survivor)
     shutil.rmtree(bench.path("m0"))
     shutil.rmtree(bench.path("m0.etcd-rescue"))
-    printed = bench.tool("env", "ASAN_OPTIONS=verify_asan_link_order=0", "NO_FAKE_STAT=1", "faketime", "2020-01-01",
-                         bench.program, "apply", bench.path("m0"), "--from", bench.path("old.db"), "--name", "m0",
-                         "--peer-url", peer_url, "--yes")
+    in_2020 = ("env", "ASAN_OPTIONS=verify_asan_link_order=0", "NO_FAKE_STAT=1", "faketime", "2020-01-01",
+               bench.program)
+    printed = bench.tool(*in_2020, "plan", bench.path("m0"), "--from", bench.path("old.db"), "--name", "m0",
+                         "--peer-url", peer_url, "--out", bench.path("plan.json"))
+    printed += bench.tool(*in_2020, "apply", bench.path("plan.json"), "--yes")
     printed = " ".join(printed.split())
     check("the clock says 2020-01-01" in printed and "restart the API servers" in printed, printed)
     survivor.start()
