@@ -9,6 +9,7 @@ class Picture:
     def __init__(self, columns=80, rows=24):
         self.columns, self.rows = columns, rows
         self.row = self.column = 0
+        self.saved = (0, 0)  # the cursor, between DECSC and DECRC
         self.rest = b""
         self.top, self.bottom = 0, rows  # what scrolls (DECSTBM): from, up to and without
         self.clear()
@@ -34,6 +35,10 @@ class Picture:
                 self.down()
             elif match[0] == "\x1bM":
                 self.up()
+            elif match[0] == "\x1b7":
+                self.saved = (self.row, self.column)
+            elif match[0] == "\x1b8":
+                self.row, self.column = self.saved
             elif match[0][0] == "\x1b":
                 continue
             elif match[0] < " ":
