@@ -17,9 +17,11 @@ def remove(leader, name):
 def histories_differ(lab):
     member, _, third = lab.start(3)
     member.stop()
-    overwrite(member.file("snap/db"), lab.written[b"/first/20"], lambda _, at: (at, b"x"))
+    # A changed value would be found in the WAL. Only the hash shows a changed version of a key.
+    version_1 = b"\x20\x01\x2a"
+    overwrite(member.file("snap/db"), lab.written[b"/first/20"],
+              lambda content, at: (content.rindex(version_1, 0, at) + 1, b"\x02"))
     member.restart()
-    # The commands that compare the database with the WAL name the corrupt record instead.
     diagnosis = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]
     check(diagnosis["cause"] == "members-diverged", "the hashes were not compared: %s" % diagnosis)
     lab.shown.add("members-diverged")
