@@ -78,6 +78,11 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
   survivor.backend_path = findings.backend_path;
   survivor.amends = findings.amends;
   survivor.summary = SummaryOf(target, findings);
+  // A comparison rests on the samples, so a read error must not pass for a lack of them.
+  const auto sample = [&](const FileView& data) -> Result<etcd::HistorySamples> {
+    return etcd::SampleHistory(data, findings);
+  };
+  ASSIGN_OR_RETURN(survivor.summary.samples, ReadAll(*target.data, sample));
   std::string text =
       fmt::format("the WAL ends at term {}, index {}; revision {}", survivor.summary.last_term,
                   survivor.summary.last_index, survivor.summary.revision);
