@@ -24,9 +24,12 @@ void AddAnchorsByValue(std::span<const WalRequest> window,
     std::uint32_t records = 0;
   };
   std::unordered_map<std::uint64_t, Occurrences> puts;
+  // A put that keeps a key's value or lease leaves a record that looks like another request's.
+  std::unordered_set<std::string_view> ambiguous_keys;
   for (std::size_t position = 0; position < window.size(); ++position) {
     ForEachWrite(window[position].request, [&](const Operation& write) {
       if (write.kind != Operation::Kind::kPut) return;
+      if (write.keeps_value || write.keeps_lease) ambiguous_keys.insert(write.key);
       Occurrences& put = puts[FingerprintOfPut(write.key, DigestOf(write.value), write.lease)];
       put.anchor.position = position;
       ++put.requests;
@@ -35,7 +38,7 @@ void AddAnchorsByValue(std::span<const WalRequest> window,
   for (const RevisionRecords& revision : revisions) {
     for (const auto& [number, key, state] : revision.records) {
       const auto put = puts.find(FingerprintOfPut(key, state.value, state.lease));
-      if (put == puts.end()) continue;
+      if (put == puts.end() || ambiguous_keys.contains(key)) continue;
       put->second.anchor.revision = revision.main;
       ++put->second.records;
     }
