@@ -159,8 +159,13 @@ class HistoryComparison {
   void CountMissing(const WalRequest& write, const TouchedKeys& later, std::uint64_t before,
                     std::uint64_t after) {
     std::string_view key;
-    ForEachWrite(write.request, [&](const Operation& it) { key = key.empty() ? it.key : key; });
-    if (before < compacted_ && (later.Contains(key) || later.revokes_leases())) return;
+    // Which branch of a transaction has written is not known, so each of its writes counts.
+    bool may_be_obsolete = later.revokes_leases();
+    ForEachWrite(write.request, [&](const Operation& it) {
+      if (key.empty()) key = it.key;
+      if (it.kind == Operation::Kind::kDeletion || later.Contains(it.key)) may_be_obsolete = true;
+    });
+    if (before < compacted_ && may_be_obsolete) return;
     if (!alignment_.has_all_revisions && after - before > 1) return;
     if (tally_.missing++ > 0) return;
     tally_.found_first = tally_.found;
