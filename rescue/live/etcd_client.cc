@@ -22,10 +22,14 @@ std::string EncodeRequest(const Field<T>&... fields) {
   return encoded;
 }
 
+std::unexpected<Error> Undecodable() {
+  return Fail(ErrorKind::kOther, http::failure::kMalformed, "etcd's response cannot be decoded");
+}
+
 template <typename... T>
 Status ReadResponse(ByteView message, const Field<T>&... fields) {
   if (ReadMessage(message, "response", fields...)) return {};
-  return Fail(ErrorKind::kOther, http::failure::kMalformed, "etcd's response cannot be decoded");
+  return Undecodable();
 }
 
 Result<std::pair<std::string_view, etcd::KeyState>> ReadKeyValue(ByteView message) {
@@ -37,6 +41,26 @@ Result<std::pair<std::string_view, etcd::KeyState>> ReadKeyValue(ByteView messag
                                Field{6, state.lease}));
   state.value = etcd::DigestOf(value);
   return std::pair(AsText(key), state);
+}
+
+// The response to a range request. It may have more keys than ReadResponse accepts.
+struct Page {
+  std::vector<ByteView> keys;
+  bool has_more = false;
+};
+
+Result<Page> ReadPage(ByteView response) {
+  Page page;
+  const Status read = ReadFields(response, "response", [&](ProtoReader& field) {
+    if (field.tag() == 2) {
+      return page.keys.size() < kMaxKeysInPage && TakeValue(field, page.keys.emplace_back());
+    }
+    if (field.tag() == 3) return TakeValue(field, page.has_more);
+    field.skip();
+    return true;
+  });
+  if (!read) return Undecodable();
+  return page;
 }
 
 bool NeedsLogin(const Error& error) {
@@ -173,7 +197,7 @@ Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, con
                               const KeyVisitor& visit) {
   constexpr std::string_view kNoEnd("\0", 1);
   const ByteView end = AsBytes(to.empty() ? kNoEnd : std::string_view(to));
-  for (std::uint64_t has_more = 1; has_more != 0;) {
+  for (bool has_more = true; has_more;) {
     const std::uint64_t limit = keys_in_page_;
     const ByteView start = AsBytes(from);
     const std::string request = EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit});
@@ -187,9 +211,9 @@ Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, con
       keys_in_page_ = std::max<std::uint64_t>(limit / 16, 1);
       continue;
     }
-    std::vector<ByteView> found;
-    has_more = 0;
-    RETURN_IF_ERROR(ReadResponse(AsBytes(*response), Field{2, found}, Field{3, has_more}));
+    ASSIGN_OR_RETURN(const Page page, ReadPage(AsBytes(*response)));
+    const std::vector<ByteView>& found = page.keys;
+    has_more = page.has_more;
     if (found.empty()) break;
     std::string_view last;
     for (const ByteView message : found) {

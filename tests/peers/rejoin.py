@@ -15,12 +15,15 @@ import subprocess
 import rejoin_checks
 from alarms import set_alarm
 from bench import check, folder, versions
+from etcdlab import LabError
+from etcdlab.client import b64
 from etcdlab.waiting import wait_until
 from rejoin_lab import IN_A_POD, PASSWORD, RejoinCluster, corrupt, empty
 
 # The calls that change the data directory, and the one that begins each request to the cluster.
 STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,pidfd_send_signal"
 KILL_PARTS = 16
+ROLLBACK_ATTEMPTS = 4
 
 
 # Ways to break a member. Each leaves it powered off.
@@ -59,22 +62,52 @@ def found_own_cluster(cluster, member, key=b"/first/0"):
     member.power_off()
 
 
+def break_and_rejoin(cluster, member, breakage):
+    """Returns the result of rejoin."""
+    for _ in range(ROLLBACK_ATTEMPTS):
+        breakage(cluster, member)
+        member.start()
+        if breakage is change_a_record:
+            member.wait_ready()
+        done = member.rejoin("--yes", "--json", status=(0, 7) if breakage is roll_back else 0)
+        document = json.loads(done.stdout)
+        if document["ok"]:
+            return document["rejoin"]
+        # Only a leader that remembers the lost entries makes a rolled-back member exit. After an
+        # election the member catches up like any other, and then the refusal is right.
+        check(document["error"]["code"] == "member-healthy", done.said)
+        cluster.write("caught-up", 1, member)
+    raise LabError("the rolled-back member has caught up every time")
+
+
 def broken_members(bench, version, breakages, **setup):
     with RejoinCluster(bench, version, **setup) as cluster:
         cluster.make_leader(cluster.members[0])
         cluster.keep_writing(cluster.members[0])
         for breakage in breakages:
             member = bench.random.choice(cluster.members[1:])
-            breakage(cluster, member)
-            member.start()
-            if breakage is change_a_record:
-                member.wait_ready()
-            result = json.loads(member.rejoin("--yes", "--json").stdout)["rejoin"]
+            result = break_and_rejoin(cluster, member, breakage)
             check(result["verified"] and result["voters"] == len(cluster.members), str(result))
             kept = [glob.glob(path + "/member/snap/db") for path in result["old_data"]]
             check(breakage is empty or any(kept), "the old database is gone: %s" % result)
             cluster.check_votes(member, freeze=True)
         return cluster.check_whole(member)
+
+
+def many_keys(bench, version):
+    """The cluster's keys are read in pages, which grow to several thousand keys."""
+    with RejoinCluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        for batch in range(50):
+            first.client.txn([], [{"requestPut": {"key": b64(b"/many/%d/%d" % (batch, number))}}
+                                  for number in range(100)])
+        member.wait_ready()
+        member.power_off()
+        cluster.write("later", 1, first)
+        done = member.rejoin("--dry-run", "--json")
+        plan = json.loads(done.stdout)["rejoin"]["plan"]
+        check(plan["cluster_has_all_writes"], done.said)
+    return "5000 keys were compared"
 
 
 def refusals(bench, version):
@@ -321,6 +354,7 @@ def groups():
          **of_each_version("after-restore", after_a_rescue, strategy="restore")},
         {**of_each_version("pod", in_a_pod), **of_each_version("systemd", under_systemd),
          **of_each_version("corrupt-leader", corrupt_leader)},
+        of_each_version("many-keys", many_keys),
         {**of_each_version("refusals", refusals), **of_each_version("only-member", only_member)},
         {**of_each_version("wrong-data", rejoin_checks.wrong_data),
          **of_each_version("obstacles", rejoin_checks.obstacles),

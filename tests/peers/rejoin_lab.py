@@ -69,7 +69,8 @@ class RejoiningMember(SupervisedMember):
         done.said = " ".join((done.stdout + done.stderr).split())
         print("%s# %s\n%s%s" % (self.name, " ".join(arguments), done.stdout, done.stderr), file=sys.stderr)
         check(PASSWORD not in done.said, "the password was printed")
-        check(done.returncode == status, "%s: exit %d: %s" % (self.name, done.returncode, done.said[-600:]))
+        expected = status if isinstance(status, tuple) else (status,)
+        check(done.returncode in expected, "%s: exit %d: %s" % (self.name, done.returncode, done.said[-600:]))
         return done
 
     def rejoin(self, *arguments, **options):
