@@ -162,7 +162,8 @@ std::string Options(const OwnNames& own) {
 
 // Returns the lines that show the commands, each of which ends with `suffix`.
 std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, const char* verb,
-                                     std::string_view suffix, const RescueWords& words) {
+                                     std::string_view suffix, const RescueWords& words,
+                                     bool asks_for_consent) {
   std::vector<report::AnswerLine> lines;
   const auto say_once = [&](const char* label, const std::string& text) {
     if (!std::ranges::contains(lines, text, &report::AnswerLine::text))
@@ -175,8 +176,12 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
     say_once("also", command.first->message);
     if (!command.first->hint.empty()) lines.push_back({"first", command.first->hint, true});
   }
-  // Scripts run the command behind `next`, so an override of a safety check has another label.
-  std::string label = std::ranges::any_of(commands, &WholeCommand::overrides) ? "override" : "next";
+  // Scripts run the command behind `next`, so an override of a safety check has another label. So
+  // has a loss, except where the apply that would cause it has stated it and asks for consent.
+  const bool is_override = std::ranges::any_of(commands, [&](const WholeCommand& command) {
+    return command.overrides || (command.accepts_loss && !asks_for_consent);
+  });
+  std::string label = is_override ? "override" : "next";
   if (commands.size() > 1) {
     lines.push_back(
         {std::exchange(label, ""), "choose the command that names this node's etcd member:"});
@@ -328,7 +333,8 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
     const auto request = RequestFor(command_, named);
     const auto commands =
         request ? FindWholeCommands(*request, {}, error) : std::vector<WholeCommand>();
-    if (!commands.empty()) return Show(commands, "apply", " --yes", words_);
+    if (!commands.empty())
+      return Show(commands, "apply", " --yes", words_, /*asks_for_consent=*/false);
   }
   if (error.code == "not-confirmed" || (words_.is_guess && error.code == "no-target")) {
     const std::string& same =
@@ -346,7 +352,8 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
     command.options.insert(command.options.begin(),
                            {{"--name", own_->name}, {"--peer-url", own_->peer_url}});
   }
-  return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_);
+  return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_,
+              /*asks_for_consent=*/!plans);
 }
 
 // Returns WhatNext, with the cause before it, and with the cure if no command goes on with this one.

@@ -22,9 +22,8 @@ bool HasOption(std::span<const RetryOption> options, const RetryOption& option) 
   return std::ranges::contains(options, option);
 }
 
-bool AcceptsAnything(const Request& request) {
-  const etcd::PlanOptions& options = request.change.options;
-  return options.accept_loss || options.accept_cut_tail || !options.accepted.empty() ||
+bool OverridesCheck(const Request& request) {
+  return !request.change.options.accepted.empty() ||
          request.change.backup.content.accept_hash_mismatch ||
          (request.disk && !request.disk->policy.accepted.empty());
 }
@@ -175,7 +174,9 @@ class Search {
       options.insert(option.name + " " + option.value);
     }
     if (tried_.size() == kMaxPlans || !tried_.insert(std::move(options)).second) return;
-    attempt.command.overrides = AcceptsAnything(attempt.request);
+    attempt.command.overrides = OverridesCheck(attempt.request);
+    attempt.command.accepts_loss =
+        attempt.options().accept_loss || attempt.options().accept_cut_tail;
     session::Observer silent;
     Outcome outcome;
     const Status planned = session::Run(attempt.request, silent, outcome);

@@ -8,8 +8,9 @@ namespace rescue::cli {
 
 struct WholeCommand {
   std::vector<RetryOption> options;  // to add to those that were typed
-  // The command has an --accept option, added or typed. It is possible, but never the next step.
+  // Whether the command, by an added or a typed option, overrides a safety check or accepts a loss.
   bool overrides = false;
+  bool accepts_loss = false;
   std::vector<std::string> also;  // the messages of the later refusals that the options resolve
   std::vector<std::string> lost;  // what the resulting plan loses
   std::optional<Error> first;     // an obstacle that no option removes, such as a running etcd

@@ -54,9 +54,10 @@ TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {
   CHECK(RunProgram(LastCommandOf(refused)).status == 0);
 }
 
-TEST_CASE("ACommandThatAcceptsAnythingIsNeverTheNextStep") {
+TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   const Unpacked unpacked("3614-snap");
-  std::vector<std::string> typed = {"apply", unpacked.data(), "--yes"};
+  const std::string verb = GENERATE("plan", "apply");
+  std::vector<std::string> typed = {verb, unpacked.data()};
   SECTION("the option is added") {
     const std::string path = unpacked.data() + "/member/wal/0000000000000000-0000000000000000.wal";
     Bytes wal = rescue::testing::ReadFileBytes(path);
@@ -69,8 +70,8 @@ TEST_CASE("ACommandThatAcceptsAnythingIsNeverTheNextStep") {
   const auto refused = RunProgram(typed);
   INFO(refused.errors);
   CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-cut-tail"));
-  CHECK(refused.errors.contains("\noverride "));
-  CHECK_FALSE(refused.errors.contains("\nnext "));
+  CHECK(refused.errors.contains("\noverride ") == (verb == "plan"));
+  CHECK(refused.errors.contains("\nnext ") == (verb == "apply"));
 }
 
 TEST_CASE("TheCommandNamesAWalThatIsNearby") {
