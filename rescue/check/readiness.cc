@@ -67,7 +67,11 @@ class LookAhead {
         ready_(ready) {}
 
   void Run(const CheckOptions& options) {
-    if (!Has(Topic::kData) && !Has(Topic::kLog)) Praise("database and WAL intact");
+    if (!Has(Topic::kData) && !Has(Topic::kLog)) {
+      Praise(seen_.data.is_database_checked
+                 ? "database and WAL intact"
+                 : "WAL intact; the database changed too quickly to be checked");
+    }
     if (ready_.diagnosis.is_healthy() && !seen_.others.empty()) Praise("all members respond");
     LookAtVersion();
     if (target_.node && !Has(Topic::kManifest)) {

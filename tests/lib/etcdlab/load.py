@@ -207,6 +207,17 @@ class Load:
         """Starts all writers, without an end; returns at once."""
         self._start(lambda writer: True, False)
 
+    def storm_then_trickle(self, count):
+        """Like storm, but each writer slows down after `count` writes, which bounds the data's size."""
+        end = {writer: len(writer.keys.acks) + count for writer in self.writers}
+
+        def go_on(writer):
+            if len(writer.keys.acks) > end[writer]:
+                time.sleep(0.1)
+            return True
+
+        self._start(go_on, False)
+
     def _start(self, go_on, filling):
         self.threads = [threading.Thread(target=w.run, args=(go_on, filling), daemon=True) for w in self.writers]
         for thread in self.threads:
