@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Filters ctest's output: one line for each test that ended, why some failed, the slowest, how long each tier took, then ctest's summary.
+"""Filters ctest's output: one line for each test that ended, the slowest, how long each tier took, ctest's summary, and why some failed.
 
 usage: ctest ... | ctest_view.py [COMMAND...]    COMMAND's output is shown before the summary
 """
@@ -47,7 +47,6 @@ def main():
             in_summary = True
             if len(sys.argv) > 1:
                 show(subprocess.run(sys.argv[1:], stdout=subprocess.PIPE, text=True, check=False).stdout + "\n")
-            show("".join("%s: %s\n" % (name, reason[:300]) for name, reason in reasons.items()) + "\n" * bool(reasons))
             show("The slowest:\n")
             for name in sorted(seconds, key=seconds.get, reverse=True)[:SLOWEST]:
                 show("  %7.1f s  %s\n" % (seconds[name], name))
@@ -56,6 +55,7 @@ def main():
             show("\n")
         if not start:
             show(line)
+    show("".join("%s: %s\n" % (name, reason[:600]) for name, reason in reasons.items()))
     return 0
 
 
