@@ -212,7 +212,8 @@ Steps ApplySteps(const Situation& s) {
   const Repair& repair = s.data.repair;
   const bool restores = !s.has_data() || repair.is_possible.is_no();
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
-  const bool must_stop = s.responds() && (restores || repair.needs_stopped_etcd || s.voters == 1);
+  const bool stays = s.responds() || (s.process.is_running && s.self.reach == Reach::kNoAnswer);
+  const bool must_stop = stays && (restores || repair.needs_stopped_etcd || s.voters == 1);
   Steps steps = must_stop ? s.commands.stop : Steps();
   steps.push_back(restores ? OwnCommand(s, Action::kRestore)
                            : OwnCommand(s, Action::kApply, repair.options));
