@@ -173,6 +173,17 @@ const char* FindHarm(const World& world, Action action) {
   return serves && interrupts ? "it stops a serving member" : nullptr;
 }
 
+// A question does not make up for a member that was not even asked.
+bool RecoversOnAnUnknown(const Observations& seen, const Cause& cause) {
+  const bool has_unknown = std::ranges::any_of(seen.others, [&](const MemberState& other) {
+    const bool matters = other.member.id != 0 || seen.data.state == DataState::kEmpty;
+    return matters && other.reach <= Reach::kUnresolved;
+  });
+  return has_unknown && std::ranges::any_of(cause.steps, [](const Step& step) {
+           return step.action == Action::kApply || step.action == Action::kRestore;
+         });
+}
+
 struct Verdict {
   std::size_t worlds = 0;
   std::size_t observations = 0;
@@ -190,10 +201,14 @@ Verdict JudgeEveryWorld(const std::function<void(Observations&)>& distort,
     ++verdict.worlds;
     auto known = advised.find(KeyOfObservations(world));
     if (known == advised.end()) {
-      Observations seen = world.SeenFrom(0);
-      distort(seen);
-      known = advised.emplace(KeyOfObservations(world), Advice(Diagnose(seen).first(), world.size))
-                  .first;
+      const Observations seen = world.SeenFrom(0);
+      Observations distorted = seen;
+      distort(distorted);
+      const Cause cause = Diagnose(distorted).first();
+      known = advised.emplace(KeyOfObservations(world), Advice(cause, world.size)).first;
+      if (RecoversOnAnUnknown(seen, cause) && verdict.harmed++ == 0) {
+        verdict.example = "it recovers on an unknown\n" + Describe(world) + known->second.text;
+      }
     }
     const Advice& advice = known->second;
     for (const Action action : AreGone(world, advice.asked) ? advice.if_yes : advice.if_no) {
@@ -349,6 +364,10 @@ TEST_CASE("TakingUnknownForDownDoesHarm") {
     };
     CHECK(JudgeEveryWorld(take_for_down, /*largest=*/3).harmed > 0);
   }
+  const auto take_for_switched_off = [](Observations& seen) {
+    for (MemberState& other : seen.others) other.reach = std::max(other.reach, Reach::kUnreachable);
+  };
+  CHECK(JudgeEveryWorld(take_for_switched_off, /*largest=*/3).harmed > 0);
 }
 
 TEST_CASE("WithCompleteObservationsTheAdviceEndsTheOutage") {
