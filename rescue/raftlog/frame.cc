@@ -1,6 +1,7 @@
 #include "rescue/raftlog/frame.h"
 
 #include "rescue/base/checksum.h"
+#include "rescue/base/file_holes.h"
 #include "rescue/base/proto.h"
 
 namespace rescue::raftlog {
@@ -184,7 +185,7 @@ Result<Frame> FrameReader::Read(std::uint64_t offset, std::uint64_t max_record_b
 }
 
 Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from) {
-  std::uint64_t end = file.size();
+  std::uint64_t end = FindTrailingHole(file, from);
   ReadBuffer buffer(kWindowBytes);
   while (end > from) {
     const std::uint64_t count = std::min(kWindowBytes, end - from);

@@ -74,11 +74,10 @@ std::optional<LeafRecord> ReadCorruptRecord(const Revision& revision, ByteView v
 // Returns the offset of the first record's key that begins at `from` or later.
 std::optional<std::size_t> FindRecordKey(ByteView bytes, std::size_t from) {
   while (from + kTombstoneSize < bytes.size()) {
-    const ByteView rest = bytes.subspan(from + kRevisionMarkOffset);
-    const void* const mark =
-        ::memmem(rest.data(), rest.size(), kRevisionMark.data(), kRevisionMark.size());
-    if (mark == nullptr) break;
-    from += static_cast<std::size_t>(static_cast<const std::byte*>(mark) - rest.data());
+    // memmem would advance byte by byte through pages of zeros.
+    const std::size_t mark = AsText(bytes).find(kRevisionMark, from + kRevisionMarkOffset);
+    if (mark == std::string_view::npos) break;
+    from = mark - kRevisionMarkOffset;
     const auto key = Slice(bytes, from, kRevisionSize);
     if (!key) break;
     const ByteView after = bytes.subspan(from + kRevisionSize);
