@@ -123,7 +123,11 @@ Result<bool> IsOtherPast(const FileView& data, const Source& source) {
 Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source& source,
                    RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
-  if (old == nullptr || !old->backend) {
+  // An empty database beside a snapshot record is what etcd has created in place of a lost one.
+  const auto* const snapshot = old != nullptr && old->log ? old->log->newest_mark() : nullptr;
+  const bool was_replaced =
+      snapshot != nullptr && snapshot->index > 0 && old->ConsistentIndex() == 0;
+  if (old == nullptr || !old->backend || was_replaced) {
     plan.lost.emplace_back(
         "all writes after the backup; their number is unknown without a readable database");
     plan.loss.unknown = true;

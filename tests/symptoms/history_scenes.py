@@ -1,5 +1,6 @@
 """Scenes in which members that should share one history or one role do not."""
 
+import os
 import shutil
 
 from etcdlab import check, folder
@@ -11,6 +12,28 @@ from scene import expect, follow, scene, since
 def remove(leader, name):
     listed = next(member for member in leader.client.members()[1] if member["name"] == name)
     wait_until("the removal", lambda: leader.client.call("/v3/cluster/member/remove", {"ID": str(int(listed["id"], 16))}))
+
+
+@scene("database-behind-snapshot", only=lambda version: version.startswith("3.4."))
+def restored_database_is_lost(lab):
+    """etcd 3.4 leaves a valid, empty database, and the WAL never had the restored keys."""
+    member, = lab.start(1)
+    backup = lab.path("saved.db")
+    lab.shell("etcdctl snapshot save " + backup)
+    member.stop()
+    shutil.rmtree(member.data)
+    lab.shell(f"etcdctl snapshot restore {backup} --data-dir {member.data} --name m1 "
+              f"--initial-cluster m1={member.peer_url} "
+              f"--initial-advertise-peer-urls {member.peer_url}")
+    member.restart()
+    member.client.put(b"/after-the-backup", b"only in the WAL")
+    member.stop()
+    os.remove(member.file("snap/db"))
+    member.crash()
+    cause = expect(lab, "database-behind-snapshot", "apply")
+    check("--from BACKUP" in cause["next"], "the WAL alone is offered: %s" % cause)
+    plan = lab.rescue.run("plan", member.data, "--from", backup, "--json").json()["plan"]
+    check("number is unknown" in plan["lost"][0], "the loss is understated: %s" % plan["lost"])
 
 
 @scene("members-diverged", "cloned-member", "cluster-split", only=since("3.5"))

@@ -100,6 +100,22 @@ void CheckAppliedIndex(Findings& findings) {
             "--from COPY), which loses the writes that exist only in the WAL"};
 }
 
+// etcd creates an empty database in place of a lost one. The WAL cannot refill it if the cluster
+// began with the keys of a backup.
+void CheckRestoredKeys(Findings& findings) {
+  constexpr std::uint64_t kPagesOfNewDatabase = 8;
+  if (!findings.backend || findings.backend_error || !findings.log) return;
+  const Backend& backend = *findings.backend;
+  const bool is_new = backend.consistent_index == 0 && backend.problems.empty() &&
+                      backend.meta.high_water_mark <= kPagesOfNewDatabase;
+  if (!is_new || !findings.other_databases.empty() || !BeganWithARestore(*findings.log)) return;
+  findings.backend_error = Error{
+      ErrorKind::kDataDamaged, "backend-missing",
+      fmt::format("{} is empty, and the WAL lacks the keys that the cluster was restored with",
+                  findings.backend_path),
+      "use another survivor, or restore from a backup (--from)"};
+}
+
 // Returns the indexes of received backends.
 std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings) {
   auto listing = raftlog::ListSnaps(data, kSnapDirectory);
@@ -329,6 +345,7 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   PreferReceivedBackend(data, received, findings);
   CheckBackend(data, unwatched, options, findings);
   CheckAppliedIndex(findings);
+  CheckRestoredKeys(findings);
   RETURN_IF_ERROR(ReadTimes(data, findings));
   LookForNewerPast(unwatched, findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
