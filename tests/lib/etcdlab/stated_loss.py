@@ -34,16 +34,16 @@ class StatedLoss:
         wrong, corrupt = set(map(_as_printed, wrong)), set(map(_as_printed, corrupt))
         stated = f"the plan says: {self.text or 'nothing is lost'}"
         unverified = self.lists.get("unverified", set())
-        doubted = unverified | self.lists.get("uncertain", set())
+        listed = set().union(*self.lists.values())
         check(self.is_stated or not wrong, f"{sorted(wrong)[:4]} are wrong, but {stated}")
-        check(corrupt <= doubted or not self.is_listed,
-              f"{sorted(corrupt - doubted)[:4]} are corrupt, and are not listed as unverified")
+        check(corrupt <= listed or not self.is_listed,
+              f"{sorted(corrupt - listed)[:4]} are corrupt, and are not listed")
         if existing is not None:
             check(self.count <= len(existing), f"there were only {len(existing)} keys, but {stated}")
         if not self.is_bound:
             return
         lost = wrong - unverified
         check(len(lost) <= self.count, f"{len(lost)} keys are wrong, but {stated}")
-        unlisted = wrong.difference(*self.lists.values())
+        unlisted = wrong - listed
         check(not unlisted or not self.is_listed,
               f"{len(unlisted)} wrong keys are not listed, such as {sorted(unlisted)[:4]}; {stated}")

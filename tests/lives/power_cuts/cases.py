@@ -1,4 +1,4 @@
-"""The cases: cuts of a new recording, and the stored cuts that once went wrong."""
+"""The cases: cuts of a new or a stored recording, and the stored cuts that once went wrong."""
 
 import collections
 import contextlib
@@ -14,11 +14,11 @@ from etcdlab import LabError, check, tier, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Systemd
 
-from . import cut, files, judge, members, recording
+from . import archive, cut, files, judge, members, recording
 from .load import Write
 
 STORED = pathlib.Path(tier.REPOSITORY) / "tests/fixtures/power-cuts"
-ROUNDS = int(os.environ.get("POWER_CUTS", 6))
+ROUNDS = int(os.environ.get("POWER_CUTS", 10))
 
 # What is special about each stored cut. Its archive holds member/ as it would be if every write had
 # arrived, and case.json with the history and the writes that did not arrive.
@@ -71,33 +71,33 @@ def _judge_cut(rack, recorded, draw):
             members.kill(machine)
 
 
-def _keep_disk(bench, recorded, seed):
-    """A recording cannot be repeated, so the disk of a failed round is kept with the logs."""
-    draw, directory = random.Random(seed), pathlib.Path(bench.path("failed"))
-    files.write_disk(cut.compose(recorded, cut.choose_cut(recorded, draw), draw), directory)
-    subprocess.run(["tar", "-C", directory, "--zstd", "--remove-files", "-cSf",
-                    bench.path(f"cut-{seed}.tar.zst"), "member"], check=True)
+def _judge_cuts(rack, recorded, seeds):
+    verdicts, faults = collections.Counter(), []
+    for seed in seeds:
+        print(f"== cut {seed}")
+        try:
+            verdict, _ = _judge_cut(rack, recorded, random.Random(seed))
+        except LabError as fault:
+            verdict = "fault"
+            faults.append(f"cut {seed}: {fault}")
+        print(faults[-1] if verdict == "fault" else verdict, flush=True)
+        verdicts[verdict] += 1
+    summary = ", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common())
+    check(not faults, f"{summary}; " + "; ".join(faults))
+    check(verdicts[judge.NEEDLESSLY_LARGE] <= max(1, len(seeds) // 100), summary)
+    return summary
 
 
 def new_cuts(bench, version, scene):
-    verdicts, faults = collections.Counter(), []
     with stopped_cluster(bench, version, recording.SCENES[scene]) as rack:
         recorded = recording.record(rack, scene, bench.random)
-        for _ in range(ROUNDS):
-            seed = bench.random.randrange(1 << 20)
-            print(f"== cut {seed}")
-            try:
-                verdict, _ = _judge_cut(rack, recorded, random.Random(seed))
-            except LabError as fault:
-                verdict = "fault"
-                faults.append(f"cut {seed}: {fault}")
-                _keep_disk(bench, recorded, seed)
-            print(faults[-1] if verdict == "fault" else verdict, flush=True)
-            verdicts[verdict] += 1
-    summary = ", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common())
-    check(not faults, f"{summary}; " + "; ".join(faults))
-    check(verdicts[judge.NEEDLESSLY_LARGE] <= max(1, ROUNDS // 100), summary)
-    return summary
+        archive.save(recorded, os.environ.get("POWER_CUTS_SAVE", bench.path("recording.xz")))
+        return _judge_cuts(rack, recorded, bench.random.sample(range(1 << 20), ROUNDS))
+
+
+def cuts_of_stored_recording(bench):
+    with stopped_cluster(bench, versions.newest("3.5"), recording.SCENES["old"]) as rack:
+        return _judge_cuts(rack, archive.load(STORED / "recording-old-3.5.xz"), range(ROUNDS))
 
 
 def _unpack(name, directory):
@@ -161,5 +161,6 @@ def groups():
            for scene in recording.SCENES for found in versions.by_series().values()}
     stored = [{f"power-cut-{name}": functools.partial(stored_cut, name=name)}
               for name in STORED_CUTS]
-    # No seed repeats a recording, so a usual run has only the stored cuts.
+    stored.append({"power-cuts-stored-recording": cuts_of_stored_recording})
+    # No seed repeats a recording, so a usual run makes no new one.
     return [new, *stored] if {"--long", "--case"} & set(sys.argv) else stored
