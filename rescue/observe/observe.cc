@@ -6,6 +6,7 @@
 #include "rescue/base/text_encoding.h"
 #include "rescue/host/processes.h"
 #include "rescue/live/certificate_checks.h"
+#include "rescue/live/changing_files.h"
 #include "rescue/live/etcd_network.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/live/rejoin_site.h"
@@ -219,6 +220,20 @@ class Observer {
     }
     data.repair = AssessRepair(target_, needs_full_check ? *full.findings : *findings_,
                                options_.advice, data.alarms, data.summary);
+    if (data.repair.is_possible.is_no() && !seen().is_copy) ConfirmNoRepair();
+  }
+
+  // Every rehearsal also fails if an etcd in a crash loop has written since the inspection.
+  void ConfirmNoRepair() {
+    causes::Data& data = seen().data;
+    const bool is_consistent = live::ReadConsistently(target_, [&] {
+      const MemberData fresh = InspectUntilSettled(target_, /*check_database=*/true);
+      data.repair = fresh.findings
+                        ? AssessRepair(target_, *fresh.findings, nullptr, data.alarms, data.summary)
+                        : causes::Repair();
+      return fresh.is_settled && data.repair.is_possible.is_yes();
+    });
+    if (!is_consistent) data.repair = {};
   }
 
   const datadir::Target& target_;
