@@ -13,12 +13,12 @@ bool WaitsForAddedMembers(const Situation& s) {
          std::ranges::all_of(absent, IsUnstarted);
 }
 
-Step RemovalOf(const Situation& s, const raftlog::Member& member, std::string sentence) {
-  return {.sentence = std::move(sentence),
-          .command = fmt::format("{} {}", AdminCommand(s, Admin::kRemoveMember),
-                                 raftlog::FormatMemberId(member.id)),
-          .action = Action::kRemoveMember,
-          .members = {NameOf(member)}};
+Steps RemovalOf(const Situation& s, const raftlog::Member& member, std::string sentence) {
+  return WithEtcdctl(s, {.sentence = std::move(sentence),
+                         .command = fmt::format("{} {}", AdminCommand(s, Admin::kRemoveMember),
+                                                raftlog::FormatMemberId(member.id)),
+                         .action = Action::kRemoveMember,
+                         .members = {NameOf(member)}});
 }
 
 // Returns how another member falls short, seen from one that serves, or an empty string.
@@ -78,7 +78,10 @@ Detected MemberNeverStarted(const Situation& s) {
   cause.severity = Severity::kDegraded;
   cause.summary =
       fmt::format("etcd on {} works, but a member was added and never started.", s.name);
-  cause.steps = {RemovalOf(s, *added, "start the added member, or remove it")};
+  if (s.StateOf(*added).reach == Reach::kUnreachable) {
+    cause.note = Say("if its machine is running, check the network");
+  }
+  cause.steps = RemovalOf(s, *added, "start the added member, or remove it");
   return cause;
 }
 
@@ -158,8 +161,8 @@ Detected MemberDown(const Situation& s) {
                               s.voters, s.voters / 2 + 1),
       .steps = DiagnoseOn(first.member)};
   if (first.reach <= Reach::kDown && first.member.id != 0) {
-    cause.note = {RemovalOf(
-        s, first.member, fmt::format("if {} is lost for good, remove it", NameOf(first.member)))};
+    cause.note = RemovalOf(s, first.member,
+                           fmt::format("if {} is lost for good, remove it", NameOf(first.member)));
   }
   return cause;
 }

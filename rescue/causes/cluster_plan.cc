@@ -25,6 +25,25 @@ Nodes Select(const Nodes& nodes, const std::function<bool(const NodeReport&)>& m
   return selected;
 }
 
+// An emptied node may not know which member it was. Its report then counts for the member after
+// which the file is named. Any other such report is left out, so that the plan asks for it by name.
+std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
+  const auto is_anonymous = [](const NodeReport& it) { return it.member.member.peer_urls.empty(); };
+  std::vector<NodeReport> nodes;
+  std::ranges::remove_copy_if(reports, std::back_inserter(nodes), is_anonymous);
+  Members listed;
+  for (const NodeReport& node : nodes) listed = Joined({listed, node.member.others});
+  for (const NodeReport& report : reports) {
+    if (!is_anonymous(report) || report.member.has_data) continue;
+    const auto named = std::ranges::find(listed, report.file, [](const raftlog::Member& member) {
+      std::vector<std::string> taken;
+      return ReportFileOf(NameOf(member), taken);
+    });
+    if (named != listed.end()) nodes.emplace_back(report).member.member = *named;
+  }
+  return nodes;
+}
+
 bool AreRelated(const NodeReport& a, const NodeReport& b) {
   return (a.data.cluster_id != 0 && a.data.cluster_id == b.data.cluster_id) ||
          FindByAddress(a.member.others, b.member.member) != nullptr ||
@@ -78,13 +97,23 @@ Nodes ChooseHistory(const Nodes& usable) {
   const auto weight = [&](const NodeReport* node) {
     return std::tuple(!node->data.removed, WritesOf(*node), history_of(node).size());
   };
-  return usable.empty() ? Nodes() : history_of(std::ranges::max(usable, {}, weight));
+  if (usable.empty()) return {};
+  Nodes history = history_of(std::ranges::max(usable, {}, weight));
+  // A member that has lost its WAL has no cluster ID, and so fits the members of any cluster.
+  const Nodes with_id =
+      Select(history, [](const NodeReport& node) { return node.data.cluster_id != 0; });
+  if (with_id.empty()) return history;
+  const std::uint64_t kept = std::ranges::max(with_id, {}, weight)->data.cluster_id;
+  return Select(history, [&](const NodeReport& node) {
+    return node.data.cluster_id == 0 || node.data.cluster_id == kept;
+  });
 }
 
-// Returns a node's commands, without the sentences that describe them.
+// Returns a node's commands, without the sentences that describe them. In the procedure of a
+// distribution, a sentence may be a condition.
 Steps On(const NodeReport& node, Steps steps) {
   for (Step& step : steps) {
-    if (!step.command.empty()) step.sentence.clear();
+    if (!step.command.empty() && step.action != Action::kReplaceMember) step.sentence.clear();
     if (step.place.name.empty()) step.place = StepPlace::On(NameOfNode(node));
   }
   return steps;
@@ -129,6 +158,12 @@ class Planner {
       return member.is_learner || (member.id == 0 && best_->data.alone);
     });
     return voters;
+  }
+
+  // A member without an ID is known only from the configuration.
+  bool IsListedByBest(const NodeReport& node) const {
+    const raftlog::Member* const listed = FindByAddress(best_->member.others, node.member.member);
+    return listed != nullptr && listed->id != 0;
   }
 
   bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > Voters().size(); }
@@ -276,6 +311,9 @@ class Planner {
                                      : fmt::format("{} has the best copy, and has to be recovered.",
                                                    NameOfNode(*best_));
     if (!best.loss.empty()) plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
+    if (best_->data.removed && !history_.empty()) {
+      plan_.lost.push_back(fmt::format("all writes after the removal of {}", NameOfNode(*best_)));
+    }
     const std::size_t own_losses = plan_.lost.size();
     const Nodes others = Select(nodes_, [&](const NodeReport& node) { return &node != best_; });
     const Nodes outsiders = Outsiders();
@@ -300,9 +338,10 @@ class Planner {
     if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
     Add("make it a single-member cluster, and follow the steps that apply prints",
         std::move(apply));
-    // On a node that does not know the survivor, diagnose would lead to a second cluster.
+    // On a node that does not know the survivor, diagnose would lead to a second cluster. The steps
+    // that apply prints cover only the members that the survivor lists.
     const auto is_stray = [&](const NodeReport& node) {
-      return std::ranges::contains(outsiders, &node) &&
+      return std::ranges::contains(outsiders, &node) && !IsListedByBest(node) &&
              (node.data.alone || FindByAddress(node.member.others, best.member) == nullptr);
     };
     Add("replace the members that have a cluster of their own", Replace(Select(others, is_stray)));
@@ -317,7 +356,8 @@ class Planner {
 
 }  // namespace
 
-std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& nodes) {
+std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& reports) {
+  const std::vector<NodeReport> nodes = Identify(reports);
   Nodes all;
   for (const NodeReport& node : nodes) all.push_back(&node);
   if (all.empty() || !AreOneCluster(all)) return std::nullopt;

@@ -13,6 +13,7 @@ namespace rescue::causes {
 struct NodeReport {
   MemberReport member;
   etcd::SurvivorSummary data;  // empty if the member has none
+  std::string file = {};       // the name of the report's file
 };
 
 struct ClusterPlan {
@@ -27,7 +28,7 @@ struct ClusterPlan {
 };
 
 // Returns nullopt if the reports are not from the nodes of one cluster.
-std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& nodes);
+std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& reports);
 
 nlohmann::json ToJson(const ClusterPlan& plan);
 

@@ -68,6 +68,16 @@ TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {
   CHECK(StepsOfPlan(*PlanCluster(reports)) == "m2: etcd-rescue diagnose --json > m2.json; ");
 }
 
+TEST_CASE("AnEmptiedNodeThatDoesNotKnowItsMemberIsIdentifiedByItsFile") {
+  auto reports = ReportsOf({State::kStopped, State::kGone, State::kEmptied});
+  reports[1].member.member = {};
+  reports[1].member.others.clear();
+  reports[1].file = "report.json";
+  CHECK(StepsOfPlan(PlanCluster(reports).value()) == "m2: etcd-rescue diagnose --json > m2.json; ");
+  reports[1].file = "m2.json";
+  CHECK(StepsOfPlan(PlanCluster(reports).value()) == "m2: stop; m0: etcd-rescue apply /data; ");
+}
+
 TEST_CASE("ReportsOfUnrelatedNodesGiveNoPlan") {
   auto reports = ReportsOf({State::kStopped, State::kOtherCluster});
   CHECK(PlanCluster(reports));

@@ -14,17 +14,6 @@ Members WithDisks(Members members) {
   return members;
 }
 
-// Names come from disk, so they may be equal, or look like a path or an option.
-std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
-  const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
-  std::ranges::replace_if(name, is_odd, '_');
-  name.erase(0, name.find_first_not_of('-'));
-  if (name.empty() || std::ranges::contains(taken, name + ".json")) {
-    name += std::to_string(taken.size() + 1);
-  }
-  return taken.emplace_back(name + ".json");
-}
-
 // Replaces the cure by the way past a refusal.
 Cause WithRefusal(Cause cause, const Error& refusal) {
   cause.note = Say(refusal.message);
@@ -44,7 +33,15 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
     cause.steps = {{.command = "etcd-rescue diagnose",
                     .place = StepPlace::Other("on another member, if there is one"),
                     .action = Action::kDiagnose}};
-    if (s.is_copy || !s.configuration.name.empty() || !s.commands.access.empty()) return cause;
+    if (s.is_copy || !s.commands.access.empty()) return cause;
+    // The others would only send the operator back here. A distribution finds its cluster itself.
+    const bool has_nothing_to_recover = !s.has_data() || s.data.repair.is_possible.is_no();
+    if (has_nothing_to_recover &&
+        std::ranges::contains(s.commands.rejoin, Action::kReplaceMember, &Step::action)) {
+      cause.note = Prefixed("only if diagnose says that another member works, ", s.commands.rejoin);
+      return cause;
+    }
+    if (!s.configuration.name.empty()) return cause;
     Step ask = OwnCommand(s, Action::kDiagnose);
     ask.sentence = "to ask a running member from here, add its client URL";
     ask.command += " --endpoints=URL";
@@ -82,10 +79,14 @@ Cause WithApply(const Situation& s, Cause cause) {
   cause.steps = ApplySteps(s);
   cause.apply_options = repair.options;
   const Members lost = WithDisks(s.unreachable);
-  if (cause.note.empty() && !lost.empty()) {
+  if (lost.empty()) return cause;
+  if (cause.note.empty()) {
     cause.note =
         Say(fmt::format("if {} can be started, do that instead; if {} running, check the network",
                         NamesOf(lost), Verb(lost, "it is", "they are")));
+  } else if (restores) {
+    cause.note.front().sentence += fmt::format("; if {} {} running, check the network",
+                                               NamesOf(lost), Verb(lost, "is", "are"));
   }
   return cause;
 }
@@ -145,6 +146,7 @@ RejoinFacts FactsForRejoin(const Situation& s) {
   facts.site = s.site;
   facts.etcdctl = s.commands.etcdctl_of_others;
   facts.has_etcdctl = s.commands.has_etcdctl;
+  facts.is_etcdctl_portable = s.commands.is_etcdctl_portable;
   facts.etcdctl_on = NameOf(s.home->member);
   return facts;
 }
@@ -171,6 +173,27 @@ std::string_view VerbOf(Admin task, bool has_etcdctl) {
 
 std::string AdminCommand(const Situation& s, Admin task) {
   return fmt::format("{} {}", s.commands.etcdctl, VerbOf(task, s.commands.has_etcdctl));
+}
+
+Steps WithEtcdctl(const Situation& s, Step step) {
+  if (s.commands.get_etcdctl.empty()) return {std::move(step)};
+  if (step.place == StepPlace()) step.place = StepPlace::Here();
+  Steps steps;
+  if (!step.sentence.empty()) steps.push_back(Heading(std::exchange(step.sentence, "")));
+  Append(steps, WithPlaces(s.commands.get_etcdctl, step.place, {}));
+  steps.push_back(std::move(step));
+  return steps;
+}
+
+// Names come from disk, so they may be equal, or look like a path or an option.
+std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
+  const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
+  std::ranges::replace_if(name, is_odd, '_');
+  name.erase(0, name.find_first_not_of('-'));
+  if (name.empty() || std::ranges::contains(taken, name + ".json")) {
+    name += std::to_string(taken.size() + 1);
+  }
+  return taken.emplace_back(name + ".json");
 }
 
 std::string InConfiguration(const Situation& s) {
@@ -213,7 +236,11 @@ Steps ApplySteps(const Situation& s) {
   const bool restores = !s.has_data() || repair.is_possible.is_no();
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
   const bool stays = s.responds() || (s.process.is_running && s.self.reach == Reach::kNoAnswer);
-  const bool must_stop = stays && (restores || repair.needs_stopped_etcd || s.voters == 1);
+  // It also refuses beside a connection to a member, which can outlast that member's machine.
+  const bool has_dead_connection =
+      s.process.is_connected.is_yes() && Joined({s.leading, s.split, s.foreign, s.waiting}).empty();
+  const bool must_stop =
+      stays && (restores || repair.needs_stopped_etcd || s.voters == 1 || has_dead_connection);
   Steps steps = must_stop ? s.commands.stop : Steps();
   steps.push_back(restores ? OwnCommand(s, Action::kRestore)
                            : OwnCommand(s, Action::kApply, repair.options));

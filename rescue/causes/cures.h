@@ -31,6 +31,11 @@ enum class Admin { kRemoveMember, kCheckMember, kCheckCluster, kShowHash, kDisar
 std::string_view VerbOf(Admin task, bool has_etcdctl);
 // Returns the command for this member, up to the verb's arguments.
 std::string AdminCommand(const Situation& s, Admin task);
+// Returns a step that runs etcdctl, after the way to get it on a node that comes without.
+Steps WithEtcdctl(const Situation& s, Step step);
+
+// Returns the name under which a member's report is saved, and adds it to `taken`.
+std::string ReportFileOf(std::string name, std::vector<std::string>& taken);
 // "in /etc/default/etcd"
 std::string InConfiguration(const Situation& s);
 // For a problem that is best seen from another member's node.

@@ -198,20 +198,22 @@ Detected CorruptAlarm(const Situation& s) {
     cause.evidence =
         "the members' data differs, and etcd could not determine which member is corrupt";
     cause.note = Say("replace the member whose hash differs, then disarm the alarm");
-    cause.steps = {{.command = AdminCommand(s, Admin::kShowHash),
-                    .place = StepPlace::Other("on each member"),
-                    .action = Action::kLook}};
+    cause.steps = WithEtcdctl(s, {.command = AdminCommand(s, Admin::kShowHash),
+                                  .place = StepPlace::Other("on each member"),
+                                  .action = Action::kLook});
   } else {
     cause.evidence = "the CORRUPT alarm does not refer to any other current member";
     if (!s.process.is_running) cause.note = Prefixed("first ", s.commands.start);
-    cause.steps = {{.command = AdminCommand(s, Admin::kDisarm)}};
+    cause.steps = WithEtcdctl(s, {.command = AdminCommand(s, Admin::kDisarm)});
   }
   return cause;
 }
 
 Detected QuotaExceeded(const Situation& s) {
-  if (!s.data.alarms.no_space || HasOutdatedAlarms(s)) return {};
   const std::optional<std::uint64_t>& quota = s.configuration.quota;
+  // If the alarm was merely disarmed, the next write sets it again.
+  const bool is_full = s.serves && quota && s.data.size >= *quota;
+  if ((!s.data.alarms.no_space && !is_full) || HasOutdatedAlarms(s)) return {};
   Cause cause{
       .summary = "etcd rejects all writes: its database has reached the quota (NOSPACE).",
       .evidence = fmt::format("the database size on {} is {}, and the quota is {}", s.name,

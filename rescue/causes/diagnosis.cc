@@ -88,7 +88,11 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.obstacle = FindObstacle(s, causes);
   report.loss = data.repair.loss;
   report.start = s.commands.start;
-  report.stop = s.commands.stop;
+  if (s.commands.shut_down.empty()) {
+    report.stop = s.commands.stop;
+  } else if (s.responds() || report.is_intact) {
+    report.stop = s.commands.shut_down;
+  }
   report.apply = ApplySteps(s);
   report.consents = FormatOptions(data.repair.consents);
   report.rejoin = s.commands.rejoin;
@@ -101,6 +105,13 @@ bool IsDataSafe(const Situation& s) {
   const etcd::SurvivorSummary& own = s.data.summary;
   return s.home != nullptr && !s.data.corruption.any() && own.unapplied_writes == 0 &&
          HaveSameData(s.self, *s.home).is_yes() && s.self.hash->revision >= own.revision;
+}
+
+// Unlike rejoin, a distribution does not compare the old data with the cluster's first.
+void StateLossOfReplacement(const Situation& s, Cause& cause) {
+  const auto heading = std::ranges::find(cause.steps, Action::kReplaceMember, &Step::action);
+  if (heading == cause.steps.end() || IsDataSafe(s)) return;
+  heading->sentence += "; any write that only this member has is lost";
 }
 
 }  // namespace
@@ -123,6 +134,7 @@ Diagnosis Diagnose(const Observations& observations) {
     if (!cause) continue;
     cause->code = row.code;
     AddLogEvidence(row, observations.log, *cause);
+    StateLossOfReplacement(situation, *cause);
     diagnosis.causes.push_back(*std::move(cause));
   }
   std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
@@ -139,7 +151,9 @@ Diagnosis Diagnose(const Observations& observations) {
   const bool may_recover = first.cure == Cure::kApply || first.Does(Action::kCompare) ||
                            !first.if_yes.empty() || (lacks_leader && situation.voters > 1);
   if (situation.has_data() && may_recover) diagnosis.data = DescribeData(situation);
-  if (!situation.is_copy && !situation.self.member.peer_urls.empty()) {
+  // An emptied node may no longer know which member it was.
+  const bool is_empty = situation.data.state == DataState::kEmpty;
+  if (!situation.is_copy && (is_empty || !situation.self.member.peer_urls.empty())) {
     diagnosis.report = MakeReport(situation, diagnosis.causes);
   }
   return diagnosis;

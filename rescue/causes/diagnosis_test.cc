@@ -271,6 +271,22 @@ TEST_CASE("AQuotaThatWasNotFoundIsNotStated") {
   CHECK(Diagnose(seen).first().evidence.ends_with("the quota is unknown"));
 }
 
+TEST_CASE("AFullDatabaseIsNotHealthyBecauseItsAlarmWasDisarmed") {
+  Observations seen = Running(Reach::kHasLeader, {});
+  seen.data.size = 3 * kMiB;
+  CHECK(Diagnose(seen).is_healthy());
+  seen.configuration.quota = 2 * kMiB;
+  CHECK(Diagnose(seen).first().code == "quota-exceeded");
+}
+
+TEST_CASE("MembersOfAnotherClusterStopApplyOnlyIfTheyCanElectALeader") {
+  Observations seen = Stopped({Reach::kNoLeader, Reach::kNoLeader});
+  for (MemberState& other : seen.others) other.cluster_id = kCluster + 1;
+  CHECK(!MayApply(seen, {}));
+  seen.others.back().cluster_id = kCluster + 2;
+  CHECK(MayApply(seen, {}));
+}
+
 TEST_CASE("MembersThatOnlyTheConfigurationStillListsAreIgnored") {
   Observations seen = Running(Reach::kHasLeader, {Reach::kDown, Reach::kHasLeader});
   for (MemberState& other : seen.others) other.member.id = 0;

@@ -13,7 +13,7 @@ std::set<std::uint64_t> IdsOf(const Members& members) {
 }
 
 Steps CheckEndpoints(const Situation& s, Admin task) {
-  return {{.command = AdminCommand(s, task), .action = Action::kLook}};
+  return WithEtcdctl(s, {.command = AdminCommand(s, task), .action = Action::kLook});
 }
 
 // For a member that serves: whether the others have shown that they are in the same cluster.

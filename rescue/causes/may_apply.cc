@@ -50,6 +50,12 @@ Members Having(const Observations& seen, const std::function<bool(const MemberSt
   return members;
 }
 
+// Members that were each restored with a token of their own can never elect a leader.
+bool MayServe(const Observations& seen, const MemberState& other) {
+  return other.reach == Reach::kHasLeader ||
+         std::ranges::count(seen.others, other.cluster_id, &MemberState::cluster_id) > 1;
+}
+
 // The members that a rescue would remove, or beside which it would found a second cluster. A cluster
 // with another ID that does not list this member may merely have been given the machine.
 class RunningMembers {
@@ -59,7 +65,8 @@ class RunningMembers {
       return Having(seen, [&](const MemberState& other) {
         const bool is_foreign = other.cluster_id != 0 && seen.data.cluster_id != 0 &&
                                 other.cluster_id != seen.data.cluster_id;
-        return std::ranges::contains(states, other.reach) && (!is_foreign || s.IsListedBy(other));
+        return std::ranges::contains(states, other.reach) &&
+               (!is_foreign || (s.IsListedBy(other) && MayServe(seen, other)));
       });
     };
     serving_ = in_state({Reach::kHasLeader});
@@ -141,7 +148,7 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   permit.were_all_asked = s.not_asked.empty();
   if (permit.is_member_running) return permit;
   if (!s.knows_members()) {
-    permit.question = "is this the only member, or are all others lost?";
+    permit.question = "is this the only member, or are all others lost or empty?";
     return permit;
   }
   Members unknown;

@@ -321,6 +321,12 @@ const std::vector<std::string>& PeerUrlsToRejoinWith(const RejoinFacts& facts) {
 
 Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
                        std::string sentence) {
+  if (!facts.is_etcdctl_portable && !facts.etcdctl_on.empty()) {
+    return {.sentence = sentence + " as diagnose shows",
+            .command = "etcd-rescue diagnose",
+            .place = StepPlace::On(facts.etcdctl_on),
+            .action = Action::kDiagnose};
+  }
   return {.sentence = std::move(sentence),
           .command = fmt::format("{} {} {}", facts.etcdctl.empty() ? "etcdctl" : facts.etcdctl,
                                  VerbOf(Admin::kRemoveMember, facts.has_etcdctl),

@@ -77,9 +77,10 @@ struct RejoinFacts {
 
   // For the steps. Without `etcdctl` a plain "etcdctl" is printed, and without `rejoin` the steps
   // do not end with that command.
-  std::string etcdctl = {};     // up to the verb, for a member that has a leader
-  bool has_etcdctl = true;      // as in Commands
-  std::string etcdctl_on = {};  // the name of that member; empty: the command is typed here
+  std::string etcdctl = {};         // up to the verb, for a member that has a leader
+  bool has_etcdctl = true;          // as in Commands
+  bool is_etcdctl_portable = true;  // as in Commands
+  std::string etcdctl_on = {};      // the name of that member; empty: the command is typed here
   std::string rejoin = {};
 };
 
@@ -100,7 +101,7 @@ Status MayRejoin(const RejoinFacts& facts);
 // first start, so that flag may be outdated, and the member's own URLs are taken if only they work.
 const std::vector<std::string>& PeerUrlsToRejoinWith(const RejoinFacts& facts);
 
-// Returns the step that removes another member with etcdctl.
+// Returns the step that removes another member with etcdctl, or that leads to this command.
 Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
                        std::string sentence);
 

@@ -190,16 +190,18 @@ struct Commands {
   std::string target;     // the arguments that name this data for etcd-rescue
   std::string directory;  // the data directory
   Steps start;
-  Steps stop;  // empty if nothing would start etcd again
+  Steps stop;       // empty if nothing would start etcd again
+  Steps shut_down;  // the machine, where etcd cannot be stopped alone
   Steps restart;
-  std::string access;             // the options with which this run has reached the cluster
-  std::string launcher;           // as NodeKind::launcher, if this program was started that way
-  bool has_etcdctl = true;        // otherwise the next two are talosctl, which has other verbs
-  std::string etcdctl;            // up to the verb
-  std::string etcdctl_of_others;  // the same for a member that has a leader
-  Steps get_etcdctl;              // if the node has none installed
-  Steps renew;                    // the certificates
-  Steps rejoin;                   // replaces this member in a cluster that has a leader
+  std::string access;               // the options with which this run has reached the cluster
+  std::string launcher;             // as NodeKind::launcher, if this program was started that way
+  bool has_etcdctl = true;          // otherwise the next two are talosctl, which has other verbs
+  std::string etcdctl;              // up to the verb
+  std::string etcdctl_of_others;    // the same for a member that has a leader
+  bool is_etcdctl_portable = true;  // that command works on the other member's node
+  Steps get_etcdctl;                // if the node has none installed
+  Steps renew;                      // the certificates
+  Steps rejoin;                     // replaces this member in a cluster that has a leader
   Steps free_disk;
   Steps free_quota;  // for a cluster that has a leader
 };

@@ -15,7 +15,8 @@ std::string NodeOf(const etcd::SurvivorSummary& survivor) {
 
 // What `diagnose --json` or `inspect --json` has printed on another machine.
 struct ReportFile {
-  std::optional<etcd::SurvivorSummary> summary;  // absent if the member has no data
+  std::string name;                              // without its directory
+  std::optional<etcd::SurvivorSummary> summary;  // absent if the member has no readable data
   std::optional<causes::MemberReport> member;    // absent for a copy, and from earlier releases
   // The command that stops an etcd which runs there, and would go on as soon as it finds the others.
   std::string stop;
@@ -40,11 +41,13 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
                             path, line == 0 ? "" : fmt::format("line {}: ", line)));
   };
   ReportFile file;
+  file.name = std::filesystem::path(path).filename();
   if (const nlohmann::json member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
     auto member = causes::ReadMemberReport(member_data);
     if (!member) return refuse("diagnosis.member_data", member.error());
     file.member = *std::move(member);
-    if (!file.member->has_data) return file;
+    const bool is_unreadable = !file.member->is_repairable && at("/survivor").is_null();
+    if (!file.member->has_data || is_unreadable) return file;
   }
   auto summary = etcd::ReadSummary(at("/survivor"));
   if (!summary) return refuse("survivor", summary.error());
@@ -61,7 +64,7 @@ std::optional<causes::ClusterPlan> PlanFromReports(const std::vector<ReportFile>
   std::vector<causes::NodeReport> nodes;
   for (const ReportFile& file : files) {
     if (!file.member) return std::nullopt;
-    nodes.push_back({*file.member, file.summary.value_or(etcd::SurvivorSummary())});
+    nodes.push_back({*file.member, file.summary.value_or(etcd::SurvivorSummary()), file.name});
     nodes.back().data.label = causes::NameOf(file.member->member);
   }
   return causes::PlanCluster(nodes);

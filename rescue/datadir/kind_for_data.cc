@@ -48,9 +48,10 @@ const node::NodeKind& KindForData(const node::Layout& layout, const FileView& da
   const node::NodeKind& chart = node::KindOf("bitnami");
   const bool may_be_chart = kind.name == chart.name || kind.name.starts_with("statefulset") ||
                             layout.data_directory.starts_with("bitnami/etcd/");
-  const auto set = may_be_chart ? FindSet(layout, data) : std::nullopt;
-  if (!set) return kind;
-  const bool is_chart = kind.name == chart.name || set->service.ends_with(chart.service_suffix);
+  if (!may_be_chart) return kind;
+  const auto set = FindSet(layout, data);
+  const bool is_chart =
+      set && (kind.name == chart.name || set->service.ends_with(chart.service_suffix));
   const node::NodeKind& named = is_chart ? WithStatefulSet(chart, set->set, set->name_space) : kind;
   return layout.pod && !layout.is_mounted ? OnWorker(named, layout.pod->uid) : named;
 }

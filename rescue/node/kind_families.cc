@@ -252,8 +252,8 @@ NodeKind K0sFamily() {
       .manager = {.name = "k0s",
                   .replace = then_join(
                       {reset, Here("k0s etcd leave --peer-address ADDRESS"),
-                       Sentence("if it reports that the peer is not found, the member has "
-                                "already been removed")})},
+                       Here(Sentence("if it reports that the peer is not found, the member has "
+                                     "already been removed"))})},
       .etcdctl =
           {.program = "etcdctl",
            .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "

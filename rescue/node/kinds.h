@@ -184,8 +184,15 @@ struct NodeKind {
   // Runs this program on a node without a shell. ADDRESS stands for the node's address, and the
   // arguments follow, separated by commas.
   std::string_view launcher = {};
+  // Switches off a node whose etcd cannot be stopped alone. ADDRESS stands for the node's address.
+  std::string_view shut_down = {};
   // For a chart: how the name of its headless service ends.
   std::string_view service_suffix = {};
+
+  // Whether `etcdctl` also works on the other nodes: it names no pod, and needs no installation.
+  bool is_etcdctl_portable() const {
+    return supervisor != Supervisor::kWorker && no_etcdctl.empty();
+  }
 };
 
 // The last one is for everything that is not known.

@@ -36,11 +36,16 @@ std::string RejoinArguments(const datadir::Target& target, const raftlog::Member
   return access.empty() ? words : fmt::format("{} {}", words, access);
 }
 
-std::string LauncherOf(const datadir::Target& target, const raftlog::Member& self) {
-  if (live::IsCopy(target)) return {};
+std::string WithAddress(std::string_view command, const raftlog::Member& self) {
   const std::string host = procedures::HostOf(self);
   const StandIn address[] = {{"ADDRESS", host}};
-  return FillIn(target.places.kind->launcher, address);
+  return FillIn(command, address);
+}
+
+Steps ShutDownSteps(const node::NodeKind& kind, const raftlog::Member& self) {
+  if (kind.shut_down.empty()) return {};
+  return {{.command = WithAddress(kind.shut_down, self), .action = Action::kStop},
+          {.sentence = "leave it switched off until it is to be replaced"}};
 }
 
 void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
@@ -92,8 +97,10 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
   commands.access = OptionsOf(target.access);
-  commands.launcher = LauncherOf(target, self);
+  if (!live::IsCopy(target)) commands.launcher = WithAddress(kind.launcher, self);
+  commands.shut_down = ShutDownSteps(kind, self);
   commands.has_etcdctl = kind.compacts;
+  commands.is_etcdctl_portable = kind.is_etcdctl_portable();
   commands.get_etcdctl = procedures::GetEtcdctlStep(kind, self);
   std::vector<raftlog::Member> serving;
   raftlog::Member healthy;

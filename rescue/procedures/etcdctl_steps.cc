@@ -68,7 +68,7 @@ Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self) {
   if (kind.no_etcdctl.empty()) return {};
   const std::string name = Printable(self.name, 100);
   const StandIn word[] = {{"SURVIVOR", name}};
-  return {{.sentence = "etcdctl is not on this host: " + FillIn(kind.no_etcdctl, word),
+  return {{.sentence = "if etcdctl is missing: " + FillIn(kind.no_etcdctl, word),
            .place = StepPlace::Here()}};
 }
 
@@ -81,6 +81,10 @@ Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
       steps.push_back({.command = EtcdctlOn(kind, member) + " defrag"});
     steps.push_back({.command = EtcdctlOn(kind, self) + " defrag"});
     steps.push_back({.command = EtcdctlOn(kind, self) + " alarm disarm"});
+    steps.push_back(
+        {.sentence = fmt::format("this does not compact, so if the alarm returns, raise "
+                                 "quota-backend-bytes in {}",
+                                 kind.edited_in)});
     return steps;
   }
   Append(steps, GetEtcdctlStep(kind, self));

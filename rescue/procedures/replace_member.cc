@@ -33,8 +33,9 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
                      const std::vector<raftlog::Member>& others) {
   // After a rescue, the other pods of a StatefulSet do not exist until it is scaled up.
   if (!Rejoins(kind) || kind.supervisor == node::Supervisor::kStatefulSet) return {};
-  const bool has_configuration =
-      !kind.manifest.empty() || !kind.unit.empty() || kind.supervisor == node::Supervisor::kWorker;
+  const bool has_configuration = !kind.manifest.empty() || !kind.unit.empty() ||
+                                 kind.supervisor == node::Supervisor::kWorker ||
+                                 kind.supervisor == node::Supervisor::kContainer;
   const std::string endpoint = causes::ClientUrlOf(survivor);
   Steps steps;
   for (const raftlog::Member& member :

@@ -58,19 +58,27 @@ bool StartUnit(const std::string& unit) {
   return RunQuietly({"systemctl", "start", "--no-block", "--", unit});
 }
 
-std::string HowToStart(const datadir::Target& target) {
+Step HowToStart(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
+  const auto with_command = [&](std::string sentence) {
+    return Step{.sentence = std::move(sentence),
+                .command = std::string(kind.start),
+                .action = Action::kStart,
+                .is_one_line = true};
+  };
   if (kind.supervisor == node::Supervisor::kWorker) {
-    return "start kubelet, or skip its back-off of up to 5 minutes: `systemctl restart kubelet`";
+    return with_command("start etcd without kubelet's back-off of up to 5 minutes");
   }
   if (datadir::StartsPod(target)) {
-    return "kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off";
+    return {"kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off"};
   }
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
-    return "kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off";
+    return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
   }
-  if (kind.start.empty()) return "start etcd with its usual flags, unless a supervisor restarts it";
-  return fmt::format("start etcd, unless a supervisor restarts it: {}", kind.start);
+  if (kind.start.empty()) {
+    return {"start etcd with its usual flags, unless a supervisor restarts it"};
+  }
+  return with_command("start etcd, unless a supervisor restarts it");
 }
 
 }  // namespace rescue::rejoin

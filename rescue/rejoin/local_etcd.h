@@ -19,6 +19,6 @@ std::string SystemdUnitOf(const datadir::Target& target);
 bool StartUnit(const std::string& unit);
 
 // Returns what the operator can do to start etcd.
-std::string HowToStart(const datadir::Target& target);
+Step HowToStart(const datadir::Target& target);
 
 }  // namespace rescue::rejoin

@@ -105,7 +105,8 @@ Status NewMember::CheckIsRunning() {
     return NotYet("etcd has started and exited again; its log says why",
                   {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
   }
-  return NotYet("etcd is not running: " + HowToStart(target_), {{.sentence = HowToStart(target_)}});
+  const Steps start = {HowToStart(target_)};
+  return NotYet("etcd is not running: " + TextOf(start), start);
 }
 
 // The quota of an etcd in another container is not known beforehand.

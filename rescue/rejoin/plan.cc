@@ -161,6 +161,7 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
   facts.cluster_version = VersionOf(cluster);
   facts.site = local.site;
   facts.etcdctl = node::EtcdctlFor(*local.kind, cluster.leader().endpoint);
+  facts.is_etcdctl_portable = local.kind->is_etcdctl_portable();
   if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);
   facts.rejoin = local.command;
   return facts;

@@ -16,7 +16,10 @@ std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comp
   say("diverged", all.divergence);
   say("warning", plan.comparison.warnings);
   say("lost", plan.lost, AnswerLine::Weight::kBad);
-  if (!plan.question.empty()) lines.push_back({"question", plan.question});
+  if (!plan.question.empty()) {
+    lines.push_back({"question", plan.question});
+    lines.push_back({"if no", "check the network, then compare the reports of all members"});
+  }
   const std::size_t first_step = lines.size();
   SayNumberedSteps(plan.steps, lines);
   // Scripts run the commands behind `next`, so a plan that accepts a loss has another label.

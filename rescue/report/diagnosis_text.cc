@@ -73,7 +73,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
       lines.erase(last.begin());
     }
   }
-  if (lines.size() > kMaxDiagnosisLines) {
+  if (lines.size() > kMaxDiagnosisLines && lines.back().label != "next") {
     lines.erase(std::ranges::find(lines, "next", &AnswerLine::label), lines.end());
     lines.push_back({"next", next_command, true});
   }

@@ -37,8 +37,12 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
     const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
     if (!configured.empty()) advertised.client_urls = configured;
   }
-  Steps steps = {Heading(fmt::format("bring {} back{}", causes::NamesOf(lost, " and "),
-                                     lost.size() == 1 ? "" : ", one at a time"))};
+  // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
+  const bool may_join_itself = !procedures::Rejoins(kind) && kind.unlock.empty();
+  Steps steps = {
+      Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
+                          lost.size() == 1 ? "" : ", one at a time",
+                          may_join_itself ? ", but skip a node that has joined by itself" : ""))};
   Append(steps, has_learners ? procedures::JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
                              : JoinWithoutLearners(kind, survivor, lost));
   return steps;
