@@ -39,6 +39,8 @@ def _continues(item, previous_line, text):
     """Returns whether `text` is the wrapped rest of the sentence `item`."""
     if previous_line.endswith(":") or COMMAND.match(bare(item)):
         return False
+    if verb_of(text) and re.search(": " + COMMAND.pattern, item):
+        return False
     if NUMBER.match(text) or PLACE.match(text):
         return False
     # Only a single long word makes a wrapped line longer than the width.

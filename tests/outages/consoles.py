@@ -46,7 +46,7 @@ class Consoles:
             command = _through_talosctl(machine, command)
         status, output = machine.run(self._functions.get(machine, "") + command)
         self.last_output = output or self.last_output
-        shown = "(JSON)\n" if "--json" in command and ">" not in command else output
+        shown = "(JSON)\n" if "--json" in command and " > " not in command else output
         seconds = time.monotonic() - start
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
         return status, output

@@ -14,6 +14,7 @@ from etcdlab.supervisors import DATA
 from procedures import NO_ETCDCTL
 from steps import CHECK_NETWORK, Steps
 
+WORKS = re.compile(r"etcd on \S+ (works|is healthy)")
 UNREACHABLE = re.compile(r"cannot be reached|cannot reach|unreachable|not reachable")
 
 
@@ -103,7 +104,11 @@ class Operator:
             return self._try_to_start(machine, named(found[1]))
         if note.startswith("if the cluster still exists, start it"):
             return self._try_to_start(machine, self._rack.machines)
-        if found := re.match(r"if (.*) (?:is|are) lost for good, remove it", note):
+        if note.startswith("only if diagnose says that another member works"):
+            if any(WORKS.match(said) for said in self._record.last_advice.values()):
+                self._steps.carry_out(machine, commands)
+                return True
+        elif found := re.match(r"if (.*) (?:is|are) lost for good, remove it", note):
             if commands and not any(each.is_on for each in named(found[1])):
                 self._steps.carry_out(machine, commands)
                 return True

@@ -11,10 +11,10 @@ PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
 IF_STILL_LISTED = re.compile(
     r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
 IF_LOST = re.compile(r"if the machine is lost: (.*)")
-NO_ETCDCTL = "etcdctl is not on this host: install it"
+NO_ETCDCTL = "if etcdctl is missing: install it"
 DOES_NOT_APPLY = re.compile(
     r"without the Machine API|if etcd has its own volume|start etcd: nothing to do"
-    r"|if it reports that the peer is not found"
+    r"|if it reports that the peer is not found|this does not compact"
     r"|stop etcd: .*or let etcd-rescue apply kill etcd")
 
 
@@ -36,6 +36,10 @@ class Procedures:
         """Replaces the placeholders whose meaning the step's context gives."""
         if "HEALTHY-MEMBER" in text and (healthy := self.healthy_member()):
             text = text.replace("HEALTHY-MEMBER", healthy.address)
+        if "--endpoints=URL" in text:
+            for leader in self._rack.leaders():
+                if leader is not self.subject:
+                    text = text.replace("--endpoints=URL", f"--endpoints={leader.url}")
         if self.subject:
             text = re.sub(r"\b(MACHINE|NODE)\b", self.subject.name, text)
             text = re.sub(r"\bADDRESS\b", self.subject.address, text)

@@ -98,4 +98,16 @@ SCENARIOS = {
     "talos-corrupt": Scenario("talos 3.6 3 full page:m2 visit:m2"),
     # A proxy named etcd keeps running beside the member that has no data.
     "openshift-emptied": Scenario("openshift 3.5 3 full emptied:m2 visit:m2"),
+    # The host has no etcdctl with which to remove the learner.
+    "k3s-without-etcdctl": Scenario("k3s 3.5 3 full learner-added:m3"),
+    # The other containers do not keep their data in /var/lib/etcd, and have to be started.
+    "docker-quorum-lost": Scenario("docker 3.6 3 full page:m1+gone:m3 visit:m2"),
+    # The emptied node does not know its own name, and joins by itself after the recovery.
+    "talos-emptied-without-quorum": Scenario("talos 3.6 3 full page:m3 emptied:m1 visit:m2"),
+    # A removed member in a crash loop has newer data than the backup.
+    "only-removed-member-left": Scenario(
+        "existing 3.5 3 full backup removed:m1 wiped:m2+gone:m3 visit:m2"),
+    # All data is lost, and one node is cut off: the answer "no" needs a way on.
+    "all-lost-and-cut-off": Scenario(
+        "existing 3.6 3 full backup cut:m2 wiped:m1+wiped:m2+wiped:m3 visit:m3"),
 }

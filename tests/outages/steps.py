@@ -18,7 +18,7 @@ START_OR_STOP = re.compile(
     rf"\b(?:start|stop) (?:etcd|it)[^:;]*: ({PROGRAMS} .*?)(?:$|[;,] (?!{PROGRAMS}))")
 BRING_BACK = re.compile(r"bring (.*) back\b.*:")
 THE_SAME = "then do the same with "
-ACCEPTS_LOSS = re.compile(r"--accept-(loss|cut-tail)\b")
+ACCEPTS_LOSS = re.compile(r"--accept(-loss|-cut-tail| survivor-removed)\b")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
 ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only member)\b")
@@ -55,6 +55,10 @@ def _for_another(step, first, other):
     return step
 
 
+def _is_listed(machine, by):
+    return any(machine.peer_url in member["peerURLs"] for member in by.client.member_list())
+
+
 def _only_reads(command):
     return verb_of(command) in ("plan", "compare") or command.startswith(("du ", "tail ", "cat "))
 
@@ -81,10 +85,12 @@ class Steps:
 
     # Whole answers
 
-    def choose(self, machine, answer):
+    def choose(self, machine, answer, asks_for_consent=False):
         """Returns the items to carry out, after a truthful reply to the answer's question."""
-        self._record.unasked += [item for item in answer["next"] if "--accept" in item]
-        overrides = [] if "--accept " in answer.text("override") else answer["override"]
+        self._record.unasked += [item for item in answer["next"] if "--accept" in (
+            ACCEPTS_LOSS.sub("", item) if asks_for_consent else item)]
+        skips_check = "--accept " in ACCEPTS_LOSS.sub("", answer.text("override"))
+        overrides = [] if skips_check else answer["override"]
         items = answer["next"] or overrides or answer["what next"]
         if answer["question"]:
             is_yes = self._reply(machine, answer.text("question"))
@@ -100,13 +106,17 @@ class Steps:
         return first + items
 
     def _reply(self, machine, question):
-        """The operator knows which machines are gone, and nothing else."""
+        """The operator knows which machines are gone, and what diagnose has said on the others."""
         if not ABOUT_LOST_MACHINES.search(question):
             self._note_unclear(question)
             return False
         subjects = self.named(question)
         if ABOUT_ALL_OTHERS.search(question):
             subjects = [each for each in self._rack.machines if each is not machine]
+        if "or empty" in question:
+            said = self._record.last_advice
+            subjects = [each for each in subjects if each.name in self._record.applied
+                        or "has no data" not in said.get(each.name, "")]
         return not any(subject.is_on for subject in subjects)
 
     def carry_out(self, machine, items, is_plan=False):
@@ -124,6 +134,8 @@ class Steps:
                 return
             if bare(item).startswith("replace this member through"):
                 subject = next(iter(self.named(item)), machine)
+                if "only this member has is lost" in item:
+                    self._record.consents.append(("rejoin", subject.name))
                 continue
             if item.endswith(":") and is_placed(following):
                 self._read_heading(machine, item)
@@ -134,7 +146,7 @@ class Steps:
                 continue
             if not is_plan or verb_of(text) != "apply":
                 self.do(place, text)
-            elif not self.paste(place, text, is_in_plan=True):
+            elif not self.paste(place, text):
                 return
 
     def _bring_back(self, machine, heading, items):
@@ -148,7 +160,8 @@ class Steps:
             return
         for subject in candidates + repeated:
             self._consoles.bring_back([subject], starts_etcd=not has_start)
-            if not subject.is_on:
+            has_joined = "joined by itself" in heading and _is_listed(subject, machine)
+            if not subject.is_on or has_joined:
                 continue
             for step in steps:
                 self._procedures.subject = subject
@@ -238,7 +251,7 @@ class Steps:
 
     # Commands
 
-    def paste(self, machine, command, is_in_plan=False):
+    def paste(self, machine, command):
         """Types a command and follows its output. Returns whether it, or its override, worked."""
         if command.startswith("etcdctl()"):
             self._consoles.define_function(machine, command)
@@ -250,7 +263,7 @@ class Steps:
             print(f"\n== not typed on {machine.name}, for lack of a backup: {command}")
             return False
         else:
-            return self._run(machine, self._fill_in(machine, command), is_in_plan)
+            return self._run(machine, self._fill_in(machine, command))
         return True
 
     def _save(self, machine, command, name):
@@ -270,11 +283,12 @@ class Steps:
             self._saved = {}
         return _unattended(command)
 
-    def _run(self, machine, command, is_in_plan):
+    def _run(self, machine, command):
         verb, repairs = verb_of(command), self._record.repairs
         status, output = self._consoles.type(machine, command)
         answer = Answer(output)
-        items = self.choose(machine, answer) if verb else []
+        asks_for_consent = verb == "apply" and status in REFUSED
+        items = self.choose(machine, answer, asks_for_consent) if verb else []
         self._record_effect(machine, command, status, output)
         has_way_on = any(map(verb_of, items)) or (
             verb == "compare" and (answer["next"] or answer["override"]))
@@ -283,10 +297,9 @@ class Steps:
             self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
         if not _only_reads(command) and not (verb and status in REFUSED):
             self._consoles.let_settle(f"{machine.name}# {command}")
-        # After an apply that is one step of a plan, the operator goes on with that plan.
-        if self._depth < MAX_DEPTH and not (is_in_plan and status == 0):
+        if self._depth < MAX_DEPTH:
             self._depth += 1
-            self.carry_out(machine, items, is_plan=is_in_plan or verb == "compare")
+            self.carry_out(machine, items, is_plan=verb == "compare")
             self._depth -= 1
         return status == 0 or self._record.repairs > repairs
 

@@ -1,6 +1,7 @@
 """What the platforms have in common: a start that may wait or fail, a log, and stand-ins."""
 
 import contextlib
+import errno
 import os
 import shutil
 import signal
@@ -154,7 +155,7 @@ class Platform(Supervisor):
             self._open_log()
         self._is_new_attempt = True
         try:
-            settings = self._prepare(self.settings()) if self._is_in_charge else self.settings()
+            line = self._command_line()
         except Waiting as reason:
             self._say("info", str(reason))
             self._is_new_attempt = False
@@ -166,10 +167,19 @@ class Platform(Supervisor):
             return
         if not self.machine.is_on or not self.is_wanted():
             return
-        etcd = self.machine.spawn(self._launch(settings), subprocess.PIPE)
+        etcd = self.machine.spawn(line, subprocess.PIPE)
         self._copier = self.rack.in_background(lambda: self._copy_to_log(etcd.stdout))
         self._running.touch()
         self.started_at, self.etcd = time.monotonic(), etcd
+
+    def _command_line(self):
+        settings = self.settings()
+        try:
+            return self._launch(self._prepare(settings) if self._is_in_charge else settings)
+        except OSError as error:
+            if error.errno != errno.ENOSPC:
+                raise
+            raise Failure("no space left on device") from error
 
     def _prepare(self, settings):
         return settings

@@ -1,5 +1,7 @@
 """A control plane node of Talos. It has no shell, so its console stands for the workstation."""
 
+import re
+
 from ..supervisors import tls_files
 from .base import Platform, Waiting, as_words, without
 from .containers import Container
@@ -107,6 +109,13 @@ class Talos(Platform):
             self.reinstall()
         self.start()
 
+    def _compact_as_the_api_server(self):
+        """It does so every five minutes, but only if it can write its own key first."""
+        status, output = self.machine.run_etcdctl("put", "compact_rev_key", "0", "-w", "fields")
+        if status == 0:
+            revision = re.search(r'"Revision" : (\d+)', output)[1]
+            self.machine.run_etcdctl("compact", "--physical", revision)
+
     def _etcd(self, words):
         cluster = MemberApi(self.machine)
         match words:
@@ -119,7 +128,11 @@ class Talos(Platform):
                     if hex_id(member) == wanted.lstrip("0"):
                         return cluster.remove_patiently(member)
                 raise Failure("etcdserver: member not found")
-            case ["defrag"] | ["alarm", "disarm" | "list"]:
+            case ["alarm", "disarm"]:
+                result = self.machine.run_etcdctl(*words)
+                self._compact_as_the_api_server()
+                return result
+            case ["defrag"] | ["alarm", "list"]:
                 return self.machine.run_etcdctl(*words)
             case ["status"]:
                 return self.machine.run_etcdctl("endpoint", "status")
