@@ -20,8 +20,8 @@
 namespace rescue::cli {
 namespace {
 
-// Returns the typed arguments that `verb` takes too and that `way` does not replace, and then those
-// of `way`. Each has a space before it.
+// Returns the typed arguments that `verb` takes too and that `way` does not replace. Each has a
+// space before it.
 std::string RepeatArguments(const Typed& line, const std::vector<std::string>& words,
                             const char* verb, std::span<const RetryOption> way = {}) {
   const CLI::App* const typed = line.program.get_subcommand(words.front());
@@ -46,7 +46,6 @@ std::string RepeatArguments(const Typed& line, const std::vector<std::string>& w
     } while (option->get_allow_extra_args() && i + 1 < words.size() &&
              !words[i + 1].starts_with('-'));
   }
-  if (!way.empty()) repeated += " " + FormatOptions(way);
   return repeated;
 }
 
@@ -187,8 +186,9 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
         {std::exchange(label, ""), "choose the command that names this node's etcd member:"});
   }
   for (const WholeCommand& command : commands) {
-    lines.push_back({std::exchange(label, ""),
-                     fmt::format("{}{}", words.otherwise(verb, command.options), suffix), true});
+    std::string text = words.without(verb, command.options);
+    if (!command.options.empty()) text += " " + FormatOptions(command.options);
+    lines.push_back({std::exchange(label, ""), fmt::format("{}{}", text, suffix), true});
   }
   return lines;
 }
@@ -220,6 +220,7 @@ class Conversation {
   Status Work();
   Status RunPipeline();
   bool LeaveConsentToPrompt(const Error& refusal);
+  report::NextCommands CommandsForThisPlan() const;
   void Say(const Status& status, Console& out) const;
   int SayNoRescueIsNeeded(const Error& refusal) const;
   std::vector<report::AnswerLine> WhatNext(const Error& error) const;
@@ -390,13 +391,23 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
   return static_cast<int>(refusal.kind);
 }
 
+// A recommended strategy ignores the typed options of other strategies, which apply would refuse.
+report::NextCommands Conversation::CommandsForThisPlan() const {
+  report::NextCommands next = words_.next;
+  const auto& advice = outcome_.advice;
+  if (!next.apply.empty() && advice && advice->recommended) {
+    next.apply = words_.without("apply", advice->alternatives[*advice->recommended].retry);
+  }
+  return next;
+}
+
 void Conversation::Say(const Status& status, Console& out) const {
   if (json_) {
     out.Line(JsonText(report::ToJson(request_ ? request_->command : command_, outcome_, status)));
     return;
   }
   if (status || status.error().code == "not-confirmed") {
-    auto answer = report::Answer(command_, outcome_, words_.next);
+    auto answer = report::Answer(command_, outcome_, CommandsForThisPlan());
     if (own_) {
       answer.insert(answer.begin() + 1,
                     {"member", fmt::format("{} at {} (this machine's host name and address)",
@@ -437,7 +448,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
   words.next = CommandsForSameData(typed, line);
   words.places.request.disk_words = WordsForSameData(typed, line);
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
-  words.otherwise = [&](const char* verb, std::span<const RetryOption> way) {
+  words.without = [&](const char* verb, std::span<const RetryOption> way) {
     return Repeat(typed, line, verb, way);
   };
   return Conversation(command, words).Run();

@@ -17,8 +17,8 @@ struct RescueWords {
   bool is_guess = false;      // nobody has named the place: --yes does not take it
   Status plan_file;           // `apply FILE`: whether that could be read
   report::NextCommands next;  // for the same data
-  // Returns `verb` for the same data, with these options instead of typed ones that conflict.
-  std::function<std::string(const char* verb, std::span<const RetryOption> options)> otherwise;
+  // Returns `verb` for the same data, without the typed options that `options` replace.
+  std::function<std::string(const char* verb, std::span<const RetryOption> options)> without;
 
   // The place, where its journal lies, and the options of these kinds.
   void Declare(CLI::App& command, unsigned kinds) {

@@ -54,6 +54,14 @@ TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {
   CHECK(RunProgram(LastCommandOf(refused)).status == 0);
 }
 
+TEST_CASE("APlanDoesNotPassOnTheOptionsThatItsStrategyIgnores") {
+  const Unpacked unpacked;
+  const std::string option = GENERATE("--keep-ids", "--name=x", "--initial-cluster-token=x");
+  const auto planned = RunProgram({"plan", unpacked.data(), option});
+  INFO(planned.output);
+  CHECK(planned.output.ends_with("  etcd-rescue apply " + unpacked.data() + "\n"));
+}
+
 TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   const Unpacked unpacked("3614-snap");
   const std::string verb = GENERATE("plan", "apply");
@@ -65,7 +73,7 @@ TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
     rescue::testing::WriteFileBytes(path, wal);
   }
   SECTION("the option was typed") {
-    typed.insert(typed.end(), {"--accept-cut-tail", "--keep-ids"});
+    typed.insert(typed.end(), {"--accept-cut-tail", "--strategy=force-new-cluster", "--keep-ids"});
   }
   const auto refused = RunProgram(typed);
   INFO(refused.errors);
