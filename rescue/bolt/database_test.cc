@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/bolt/file_testing.h"
+#include "rescue/bolt/page.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::bolt {
@@ -18,6 +19,18 @@ std::unique_ptr<ReadableFile> FileOf(const TestFile& file) {
 }
 
 std::string Text(const Bytes& bytes) { return std::string(AsText(bytes)); }
+
+TEST_CASE("KeysAreOrderedAsUnsignedBytes") {
+  std::vector<std::string> keys;
+  for (std::size_t size = 0; size <= 18; ++size) {
+    keys.emplace_back(size, 'a');
+    for (std::size_t at = 0; at < size; ++at) keys.emplace_back(size, 'a')[at] = '\xff';
+  }
+  for (const std::string& a : keys) {
+    CHECK(std::ranges::all_of(
+        keys, [&](const std::string& b) { return KeyLess(AsBytes(a), AsBytes(b)) == (a < b); }));
+  }
+}
 
 TEST_CASE("Reads what a real etcd 3.5 wrote") {
   const auto file = rescue::testing::MemoryFile(RealBackend());

@@ -71,17 +71,20 @@ struct ElementScan {
 
 // True when a sorts before b: bytes as unsigned numbers, a prefix before what extends it.
 inline bool KeyLess(ByteView a, ByteView b) {
-  // etcd's keys start with a revision of 8 bytes, which almost always decides.
-  if (a.size() >= 8 && b.size() >= 8) {
+  // etcd's keys have 17 bytes, for which a call of memcmp costs more than the comparison.
+  const std::size_t common = std::min(a.size(), b.size());
+  std::size_t at = 0;
+  for (; at + 8 <= common; at += 8) {
     std::uint64_t left = 0;
     std::uint64_t right = 0;
-    std::memcpy(&left, a.data(), 8);
-    std::memcpy(&right, b.data(), 8);
+    std::memcpy(&left, a.data() + at, 8);
+    std::memcpy(&right, b.data() + at, 8);
     if (left != right) return __builtin_bswap64(left) < __builtin_bswap64(right);
   }
-  const std::size_t common = a.size() < b.size() ? a.size() : b.size();
-  const int order = common == 0 ? 0 : std::memcmp(a.data(), b.data(), common);
-  return order != 0 ? order < 0 : a.size() < b.size();
+  for (; at < common; ++at) {
+    if (a[at] != b[at]) return a[at] < b[at];
+  }
+  return a.size() < b.size();
 }
 
 // Reads element `index` out of the element table (the bytes after the header).

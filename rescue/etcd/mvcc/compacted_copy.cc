@@ -134,16 +134,19 @@ Status LiveRecordFinder::Add(const KeyRecord& record) {
   PrefixUsage& row = prefixes_.RowOf(AsText(record.key));
   const KeyTable::Fingerprint key = current_.FingerprintOf(record.key);
   Batch& batch = pending_[KeyTable::ShardNumberOf(key)];
-  batch.records[batch.size++] = {key, packed, &row};
-  if (batch.size == kRecordsPerBatch) SettleAll(batch);
+  batch.emplace_back(key, packed, &row);
+  // The processor does not prefetch for this many streams by itself.
+  __builtin_prefetch(batch.data() + std::min(batch.size() + 2, batch.capacity()));
+  if (batch.size() == kRecordsPerBatch) SettleAll(batch);
 }
 
 void LiveRecordFinder::SettleAll(Batch& batch) {
-  const std::size_t size = std::exchange(batch.size, 0);
+  const std::size_t size = batch.size();
   for (std::size_t ahead = 0; ahead < size + kPrefetchDistance; ++ahead) {
-    if (ahead < size) current_.Prefetch(batch.records[ahead].key);
-    if (ahead >= kPrefetchDistance) Settle(batch.records[ahead - kPrefetchDistance]);
+    if (ahead < size) current_.Prefetch(batch[ahead].key);
+    if (ahead >= kPrefetchDistance) Settle(batch[ahead - kPrefetchDistance]);
   }
+  batch.clear();
 }
 
 void LiveRecordFinder::Settle(const Pending& record) {

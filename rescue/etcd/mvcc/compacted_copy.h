@@ -50,11 +50,8 @@ class LiveRecordFinder {
     PrefixUsage* row = nullptr;
   };
 
-  static constexpr std::size_t kRecordsPerBatch = 256;  // 2 MiB for all shards
-  struct Batch {
-    std::array<Pending, kRecordsPerBatch> records{};
-    std::size_t size = 0;
-  };
+  static constexpr std::size_t kRecordsPerBatch = 512;  // 4 MiB for all shards
+  using Batch = std::vector<Pending>;
 
   bool is_full() const;
   inline void Queue(const KeyRecord& record);
