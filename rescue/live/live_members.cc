@@ -50,6 +50,19 @@ std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
   return urls;
 }
 
+// Without a WAL and without --initial-* flags, as under K3s, etcd bootstraps a member at its default
+// URL. That is no member of the cluster, whose database still lists the real one.
+void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name ||
+      stored.self.peer_urls != std::vector<std::string>{"http://localhost:2380"} ||
+      std::ranges::any_of(own->peer_urls, etcd::IsLoopback)) {
+    return;
+  }
+  stored.self = *own;
+  std::erase(stored.others, stored.self);
+}
+
 // If the data is that of another member of this node's cluster, that member is one of the others.
 bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
   const Member* const own = FindAt(stored.others, configured.self);
@@ -181,6 +194,7 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
       findings != nullptr ? StoredMembers(target, *findings, options.name) : etcd::Identity();
   const etcd::Identity configured =
       target.manifest() != nullptr ? ConfiguredMembers(*target.manifest()) : etcd::Identity();
+  ReplaceDefaultMember(configured, stored);
   MemberSurvey survey;
   survey.self = stored.self;
   if (survey.self.name.empty()) survey.self.name = configured.self.name;

@@ -100,6 +100,8 @@ SCENARIOS = {
     "openshift-emptied": Scenario("openshift 3.5 3 full emptied:m2 visit:m2"),
     # The host has no etcdctl with which to remove the learner.
     "k3s-without-etcdctl": Scenario("k3s 3.5 3 full learner-added:m3"),
+    # etcd bootstraps a new WAL for a member at localhost, beside the old database.
+    "k3s-without-wal": Scenario("k3s 3.5 3 full wal-missing:m1+gone:m3"),
     # The other containers do not keep their data in /var/lib/etcd, and have to be started.
     "docker-quorum-lost": Scenario("docker 3.6 3 full page:m1+gone:m3 visit:m2"),
     # The emptied node does not know its own name, and joins by itself after the recovery.
