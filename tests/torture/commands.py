@@ -1,6 +1,7 @@
 """The commands that work on a data directory, each under every failure of its system calls."""
 
 import collections
+import copy
 import functools
 import hashlib
 import json
@@ -8,6 +9,7 @@ import os
 import shutil
 import stat
 import subprocess
+import time
 
 from etcdlab import check, syscalls, tier
 
@@ -16,6 +18,7 @@ SURVIVORS = ["3423-learner", "3614-learner", "371-learner"]
 FIXTURES = os.path.join(tier.REPOSITORY, "tests/fixtures/survivors")
 TOKEN = ["--initial-cluster-token", "torture"]
 ROLLED_BACK, UNFINISHED, UNVERIFIED = 8, 9, 10
+CLOCK_REALTIME_COARSE = 5  # The clock of time(2), which the program reads.
 
 
 class Bench(tier.Bench):
@@ -77,6 +80,40 @@ class Scene:
         return found
 
 
+class Reference:
+    """The result of a run without a fault. It is valid for one hour of the clock, because the
+    revision bump is taken from the hour."""
+
+    def __init__(self, measure):
+        self.measure, self.hour, self.value = measure, None, None
+
+    def beside(self, trial):
+        """Returns the result of trial(). Afterwards, `value` is from the same hour."""
+        while True:
+            hour = self._hour()
+            if hour != self.hour:
+                self.hour, self.value = hour, self.measure()
+            result = trial()
+            if self._hour() == hour:
+                return result
+
+    @staticmethod
+    def _hour():
+        return time.clock_gettime(CLOCK_REALTIME_COARSE) // 3600
+
+
+def _planned(scene, words):
+    """Returns the Reference for the files that a writing command leaves."""
+
+    def measure():
+        scene.start_anew()
+        status, said = scene.run(*words)
+        check(status == 0, "without a failure: " + said)
+        return scene.tree(with_times=False)
+
+    return Reference(measure)
+
+
 def differences(is_now, was):
     return sorted(path for path in is_now.keys() | was.keys() if is_now.get(path) != was.get(path))[:5]
 
@@ -109,15 +146,19 @@ def _judge_change(scene, former, planned, status, said):
         check(not left, "after undo these are not as they were: " + ", ".join(left))
 
 
-def _all_points(scene, part, words, prepare, judge):
+def _all_points(scene, part, words, prepare, judge, reference=None):
     """Every PARTS-th point, from `part` on."""
     prepare()
     points = syscalls.points(scene.words(*words), scene.trace)[part::PARTS]
     check(points, "the run made no calls: is strace allowed here?")
     ends = collections.Counter()
-    for point in points:
+
+    def trial():
         prepare()
-        status, out, err = syscalls.fail_at(scene.words(*words), point)
+        return syscalls.fail_at(scene.words(*words), point)
+
+    for point in points:
+        status, out, err = reference.beside(trial) if reference else trial()
         ends["killed" if status < 0 else status] += 1
         try:
             judge(status, out, err)
@@ -132,34 +173,37 @@ def changes(words, survivor, part, bench):
     words = [scene.backup if word == "BACKUP" else word for word in words]
     scene.start_anew()
     former = scene.tree()
-    status, said = scene.run(*words)
-    check(status == 0, "without a failure: " + said)
-    planned = scene.tree(with_times=False)
-    return _all_points(scene, part, words, scene.start_anew,
-                       lambda status, out, err: _judge_change(scene, former, planned, status, out + err))
+    planned = _planned(scene, words)
+
+    def judge(status, out, err):
+        _judge_change(scene, former, planned.value, status, out + err)
+
+    return _all_points(scene, part, words, scene.start_anew, judge, planned)
 
 
 def on_full_disks(survivor, part, bench):
     """The data directory's disk has room for 0 to 100 blocks more; the journal lies there, too."""
     scene = Scene(bench, survivor)
-    mounted, blocks = bench.path("disk"), 0
+    mounted = bench.path("disk")
     os.makedirs(mounted)
+    unlimited = copy.copy(scene)
     scene.root, scene.data = os.path.join(mounted, "scene"), os.path.join(mounted, "scene/etcd")
     words = ["apply", "--yes", "--strategy", ["force-new-cluster", "restore"][part % 2], *(TOKEN if part % 2 else []),
              *(["--compact"] if part == 2 else [])]
     scene.start_anew()
     former = scene.tree()
-    status, said = scene.run(*words)
-    check(status == 0, "without a limit: " + said)
-    planned = scene.tree(with_times=False)
-    scene.start_anew()
+    planned = _planned(unlimited, words)
     used = sum(os.lstat(os.path.join(folder, name)).st_blocks * 512 for folder, _, names in os.walk(scene.root) for name in names)
+
+    def trial():
+        scene.start_anew()
+        return scene.run(*words)
+
     for blocks in range(0, 101, 2):
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={used + blocks * 4096}", "full", mounted], check=True)
         try:
-            scene.start_anew()
-            status, said = scene.run(*words)
-            _judge_change(scene, former, planned, status, said)
+            status, said = planned.beside(trial)
+            _judge_change(scene, former, planned.value, status, said)
         finally:
             subprocess.run(["umount", mounted], check=True)
     return "51 sizes; the last one ended with %d" % status
@@ -170,14 +214,17 @@ def with_closed_descriptors(survivor, _part, bench):
     scene = Scene(bench, survivor)
     scene.start_anew()
     former = scene.tree()
-    check(scene.run("apply", "--yes")[0] == 0, "apply does not work")
-    planned = scene.tree(with_times=False)
+    planned = _planned(scene, ["apply", "--yes"])
+
+    def trial():
+        scene.start_anew()
+        return subprocess.run(["sh", "-c", f'exec "$@" {ends}', "sh", *scene.words("apply", "--yes")], check=False,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
     for closed in range(1, 8):
         ends = " ".join(f"{number}>&-" for number in range(3) if closed >> number & 1)
-        scene.start_anew()
-        done = subprocess.run(["sh", "-c", f'exec "$@" {ends}', "sh", *scene.words("apply", "--yes")], check=False,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        _judge_change(scene, former, planned, done.returncode, ends)
+        done = planned.beside(trial)
+        _judge_change(scene, former, planned.value, done.returncode, ends)
     return "7 ways"
 
 
@@ -235,16 +282,20 @@ def looks(words, survivor, part, bench, is_applied=False):
     if is_applied:
         check(scene.run("apply", "--yes")[0] == 0, "apply does not work")
     former = scene.tree()
-    status, said = scene.run(*words)
-    check(status == 0, "without a failure: " + said)
-    expected = _essence(said)
+
+    def measure():
+        status, said = scene.run(*words)
+        check(status == 0, "without a failure: " + said)
+        return _essence(said)
+
+    expected = Reference(measure)
 
     def judge(status, out, _err):
         left = differences(scene.tree(), former)
         check(not left, "these were changed: " + ", ".join(left))
-        check(status != 0 or not out or _essence(out) == expected, "exit 0 with another answer")
+        check(status != 0 or not out or _essence(out) == expected.value, "exit 0 with another answer")
 
-    return _all_points(scene, part, words, lambda: None, judge)
+    return _all_points(scene, part, words, lambda: None, judge, expected)
 
 
 ANSWERS = ["findings", "plan", "verdict", "initialize", "ok", "hash", "status", "members", "keys", "compare", "backups"]
