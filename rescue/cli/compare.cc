@@ -70,6 +70,15 @@ std::optional<causes::ClusterPlan> PlanFromReports(const std::vector<ReportFile>
   return causes::PlanCluster(nodes);
 }
 
+// The exit code stays that of the comparison, but its message must not contradict the plan.
+Status JudgeBesidePlan(const etcd::Comparison& comparison) {
+  Status judged = etcd::Judge(comparison);
+  if (judged || judged.error().code != "different-clusters") return judged;
+  judged.error().message = "the survivors belong to different clusters, and only one can be kept";
+  judged.error().hint = "make sure that the plan keeps the right one before you follow it";
+  return judged;
+}
+
 // People know the nodes; programs get the places that were named.
 void NameByNode(std::vector<etcd::SurvivorSummary>& survivors) {
   const std::vector<etcd::SurvivorSummary> all = survivors;
@@ -145,7 +154,7 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
     if (!words.verbose) found.lines.clear();
     std::ranges::move(report::ToText(report::Answer(*plan, comparison)),
                       std::back_inserter(found.lines));
-    return etcd::Judge(comparison);
+    return JudgeBesidePlan(comparison);
   }
   if (!words.verbose) found.lines = report::Brief(comparison);
   if (!inspected.empty()) AskForHashes(revision, comparison, found);
