@@ -89,10 +89,11 @@ std::string DescribeLoss(const LostWrites& lost) {
   for (const std::string& key : lost.keys | std::views::take(kKeysShown)) {
     names.push_back(Printable(key, 100));
   }
-  return fmt::format("this member holds writes to {}{} that the cluster lacks{}: {}{}",
+  if (lost.count > names.size()) names.emplace_back("...");
+  return fmt::format("this member holds writes to {}{} that the cluster lacks{}: {}",
                      lost.gap.empty() ? "" : "at least ", CountOfKeys(lost.count),
                      lost.is_uncertain ? " or has replaced or deleted since" : "",
-                     fmt::join(names, ", "), lost.count > kKeysShown ? ", ..." : "");
+                     fmt::join(names, ", "));
 }
 
 std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {

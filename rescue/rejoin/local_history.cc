@@ -159,6 +159,7 @@ bool BeginsWithEmptyCluster(const etcd::Findings& findings) {
 
 LocalHistory ReadHistory(const FileView& data, const etcd::Findings& findings) {
   LocalHistory history;
+  history.is_corrupt = !findings.recovery.cause.empty();
   if (findings.backend) {
     history.database_revision =
         std::max({findings.backend->latest.main, findings.backend->compacted, std::uint64_t{1}});

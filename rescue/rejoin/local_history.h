@@ -29,6 +29,8 @@ struct LocalHistory {
   std::function<Result<etcd::KeySpaceHash>(std::optional<std::uint64_t>)> hash = {};
   std::uint64_t database_revision = 0;
   std::vector<LocalWrite> after_database = {};  // the last write of each key, newest first
+  // The database was found corrupt, so records may be missing, outdated or wrong.
+  bool is_corrupt = false;
 };
 
 // Both arguments must outlive the results.

@@ -92,6 +92,12 @@ class KeyComparison {
     oldest_contradiction_ = std::min(oldest_contradiction_, revision);
     newest_contradiction_ = std::max(newest_contradiction_, revision);
   }
+  // In a corrupt database, a value that the WAL does not confirm is no sign of another history.
+  void NoteDifference(const WriteSummary& own) {
+    if (!local_.is_corrupt || own.is_deletion || own.is_value_in_wal)
+      NoteContradiction(own.revision);
+  }
+  bool has_all_local_writes() const { return keys_.read && !local_.is_corrupt; }
   bool has_diverged() const { return newest_contradiction_ > shared_through_; }
 
   const LocalHistory& local_;
@@ -125,8 +131,8 @@ WriteFate KeyComparison::CompareWithCurrent(const WriteSummary& own, const etcd:
   }
   const bool is_behind = now.modified <= own.revision || (is_same_key && !is_later);
   if (is_behind) {
-    NoteContradiction(own.revision);
-  } else if (keys_.read) {
+    NoteDifference(own);
+  } else if (has_all_local_writes()) {
     // In a shared history, each later version has a revision of its own after the local ones.
     const std::uint64_t first_change =
         is_same_key
@@ -143,7 +149,7 @@ Status KeyComparison::CompareWithCurrentKeys() {
   const KeyVisitor compare = [&](std::string_view key, const etcd::KeyState& now) {
     if (WriteSummary* const own = keys_.table.Find(key)) {
       own->fate = CompareWithCurrent(*own, now);
-    } else if (keys_.read && now.created <= keys_.revision) {
+    } else if (has_all_local_writes() && now.created <= keys_.revision) {
       NoteContradiction(now.created);
     }
   };
@@ -192,10 +198,11 @@ Status KeyComparison::CompareWithHistory() {
     ASSIGN_OR_RETURN(const auto then, cluster_.read(write.key, write.revision));
     if (!then) break;
     const bool is_same = HasSameContent(*then, write.state);
-    keys_.table.Find(write.key)->fate = *then == write.state ? WriteFate::kIdentical
-                                        : is_same            ? WriteFate::kPresent
-                                                             : WriteFate::kDenied;
-    if (!is_same) NoteContradiction(write.revision);
+    WriteSummary& own = *keys_.table.Find(write.key);
+    own.fate = *then == write.state ? WriteFate::kIdentical
+               : is_same            ? WriteFate::kPresent
+                                    : WriteFate::kDenied;
+    if (!is_same) NoteDifference(own);
   }
   return {};
 }
@@ -262,11 +269,12 @@ KeyComparison::Verdict KeyComparison::Judge(const WriteSummary& write) const {
 Result<LostWrites> KeyComparison::Run() {
   LostWrites lost;
   lost.compared = keys_.table.writes().size();
+  if (local_.is_corrupt) LookUpInWal();
   if (lost.compared > 0) {
     RETURN_IF_ERROR(CompareWithCurrentKeys());
     RETURN_IF_ERROR(CompareWithHistory());
   }
-  if (newest_contradiction_ != 0) LookUpInWal();
+  if (newest_contradiction_ != 0 && !local_.is_corrupt) LookUpInWal();
   FindSharedHistory();
   for (const WriteSummary& write : keys_.table.writes()) {
     const Verdict verdict = Judge(write);
@@ -278,6 +286,7 @@ Result<LostWrites> KeyComparison::Run() {
   for (LocalWrite& write : NewestWrites(kMaxListedKeys, is_lost)) {
     lost.keys.push_back(std::move(write.key));
   }
+  if (local_.is_corrupt) lost.gap = "the database is corrupt";
   if (!keys_.read) lost.gap = keys_.read.error().message;
   return lost;
 }
@@ -288,7 +297,7 @@ Result<LostWrites> FindLostWrites(
     const LocalHistory& local, const ClusterKeys& cluster, bool has_same_ids,
     const std::function<std::optional<LocalHistory>()>& without_database) {
   constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
-  const bool can_hash = local.hash && cluster.hash;
+  const bool can_hash = local.hash && cluster.hash && !local.is_corrupt;
   LocalKeys keys = ReadLocalKeys(local, can_hash ? kBytesWorthHashing : kAll);
   if (can_hash && keys.bytes > kBytesWorthHashing) {
     const bool is_readable = keys.read.has_value();

@@ -4,7 +4,8 @@
 // the newest write of every local key is compared with the cluster's keys, and a write that differs
 // is looked up in the cluster's history. Where that history has been compacted, a missing key may
 // have been deleted since. That is only believed if most writes are identical, and none of the
-// cluster's keys contradicts the local history.
+// cluster's keys contradicts the local history. Of a corrupt database, only the values that the WAL
+// confirms count as that history.
 #pragma once
 
 #include "rescue/rejoin/etcd_api.h"

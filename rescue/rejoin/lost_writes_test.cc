@@ -152,6 +152,20 @@ TEST_CASE("ARecordThatTheWalContradictsIsCorruptAndNotLost") {
   }
 }
 
+TEST_CASE("ACorruptRecordCastsNoDoubtOnTheKeysThatTheClusterDeletedLater") {
+  const WriteLog written = CommonPast().Put("a").Put("b");
+  const WriteLog corrupt = CommonPast().Put("a", 6).Put("b");
+  const WriteLog cluster = WriteLog(written).Delete("old3").Compact();
+  LocalHistory local = corrupt.AsLocal(&written);
+  local.is_corrupt = true;
+  const LostWrites lost = FindLostWrites(local, cluster.AsCluster(), true).value();
+  CHECK(!lost.any());
+  CHECK(!lost.cluster_has_everything());
+  // If the WAL confirms the other value, the histories differ.
+  local.for_each_logged_put = corrupt.AsLocal().for_each_logged_put;
+  CHECK(FindLostWrites(local, cluster.AsCluster(), true).value().keys == Keys{"a", "old3"});
+}
+
 TEST_CASE("WhatCannotBeReadIsNeverProven") {
   LocalHistory corrupt;
   corrupt.for_each = [](WriteOrder, const auto&) -> Status {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/edit/overlay.h"
 #include "rescue/live/member_client.h"
 #include "rescue/procedures/replace_member.h"
 #include "rescue/rejoin/local_etcd.h"
@@ -68,9 +69,19 @@ Result<LostWrites> Rejoin::CompareWithCluster(const Cluster& cluster) {
           },
       .hash = [&](std::uint64_t revision) { return client_->HashKeys(leader, revision); }};
   const FileView& data = *machine_.target.data;
-  auto lost =
-      FindLostWrites(ReadHistory(data, *machine_.findings), keys, HasSameIds(local, cluster),
-                     [&] { return rejoin::ReplayWholeWal(data, *machine_.findings); });
+  const bool has_same_ids = HasSameIds(local, cluster);
+  const auto compare = [&](const FileView& view, const etcd::Findings& findings) {
+    return FindLostWrites(ReadHistory(view, findings), keys, has_same_ids,
+                          [&] { return rejoin::ReplayWholeWal(view, findings); });
+  };
+  auto lost = compare(data, *machine_.findings);
+  // Stale pages look like writes that the cluster lacks. Only the slow, full inspection finds them.
+  if (lost && lost->count > 0 && has_same_ids) {
+    if (const auto checked = etcd::Inspect(data); checked && !checked->recovery.cause.empty()) {
+      ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, checked->amends));
+      lost = compare(*recovered, *checked);
+    }
+  }
   if (!lost) lost.error().Within("cannot compare this member's keys with the cluster");
   return lost;
 }
