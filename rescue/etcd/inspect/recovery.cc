@@ -20,11 +20,17 @@ std::string FindWrongContent(const Findings& findings) {
   return findings.ChangedRevisions() > 0 ? "some records differ from the writes in the WAL" : "";
 }
 
-// etcd adds its buckets to a new file only when it starts.
-bool IsUnusedDatabase(const Findings& findings) {
-  return findings.backend && findings.ConsistentIndex() == 0 &&
-         findings.backend->latest.main == 0 && findings.backend->meta.high_water_mark <= 4 &&
-         findings.other_databases.empty();
+// etcd adds its buckets to a new file only when it starts. A longer file with such meta pages is
+// the result of a defragmentation whose commit was lost.
+bool IsUnusedDatabase(const FileView& data, const Findings& findings) {
+  constexpr std::uint64_t kPagesOfNewFile = 4;
+  if (!findings.backend || findings.ConsistentIndex() != 0 || findings.backend->latest.main != 0 ||
+      findings.backend->meta.high_water_mark > kPagesOfNewFile ||
+      !findings.other_databases.empty()) {
+    return false;
+  }
+  const auto file = data.Stat(findings.backend_path);
+  return !file || file->size <= 2 * kPagesOfNewFile * findings.backend->meta.page_size;
 }
 
 class Recoverer {
@@ -169,8 +175,8 @@ class Recoverer {
     if (!IsImprovement(*result, is_suspect)) {
       // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
       for (const auto& [key, harm] : result->loss.keys.names) {
-        if (harm == Harm::kUnverified || harm == Harm::kCorrupt)
-          found_.recovery.loss.keys.Add(key, harm);
+        if (harm == Harm::kLost) continue;
+        found_.recovery.loss.keys.Add(key, harm == Harm::kCorrupt ? harm : Harm::kUnverified);
       }
       return std::nullopt;
     }
@@ -240,7 +246,7 @@ Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched
                                  const InspectEdited& inspect) {
   const auto& error = found.backend_error;
   const bool is_absent = error && error->code == "backend-missing";
-  if (is_absent || IsUnusedDatabase(found) || found.Unknown() != nullptr) return found;
+  if (is_absent || IsUnusedDatabase(data, found) || found.Unknown() != nullptr) return found;
   return Recoverer(data, unwatched, std::move(found), inspect).Run();
 }
 

@@ -112,6 +112,23 @@ TEST_CASE("WithoutBothRootPagesTheLeavesAreScanned") {
   CheckRescuedWithoutLoss(member, *torn, findings);
 }
 
+// A defragmentation has written its leaves, but the first pages are still those of a new file.
+TEST_CASE("TheMetaPagesOfANewFileHideNoLeaves") {
+  const TwoCommits member("3516-leader");
+  bolt::testing::TestFile fresh;
+  bolt::Meta meta = member.newest;
+  meta.root_page = fresh.Leaf({});
+  meta.high_water_mark = 4;
+  edit::EditList edits = {edit::WriteRange{std::string(kBackendPath), 0, fresh.bytes()}};
+  meta.slot = 0;
+  meta.transaction_id = 0;
+  edits.emplace_back(edit::WriteRange{std::string(kBackendPath), 0, bolt::EncodeMeta(meta)});
+  const auto torn = edit::MakeOverlay(*member.files, edits).value();
+  const Findings findings = Inspect(*torn).value();
+  REQUIRE(findings.recovery.method == Recovery::Method::kPageScan);
+  CheckRescuedWithoutLoss(member, *torn, findings);
+}
+
 // bbolt writes the next commit into the pages of the previous one, and the meta page last.
 TEST_CASE("ACommitWithoutItsMetaPageIsNoCorruption") {
   const TwoCommits member(GENERATE("3423-learner", "3516-leader", "3614-leader", "371-learner"));

@@ -81,6 +81,17 @@ TEST_CASE("ALeafWithoutItsHeaderAndTableKeepsItsRecords") {
   CHECK(pages.Holes().empty());
 }
 
+TEST_CASE("AValueBeforeAnOverwrittenKeyIsCorruptAlsoInALeafThatIsCutOff") {
+  const std::string value(6000, 'v');
+  ScatteredPages pages(testing::History().Put("a", value).Put("b", value));
+  const std::uint64_t page = pages.Leaf({0, 1});
+  const std::uint64_t size = pages.file.page_size();
+  const ByteView two_pages(pages.file.Page(page), 2 * size);
+  CHECK(DecodeLeaf(two_pages, page, size).records.at(0).trust == Trust::kLikely);
+  std::fill_n(pages.file.Page(page + 1), size, std::byte{'x'});
+  CHECK(DecodeLeaf(two_pages, page, size).records.at(0).trust == Trust::kCorrupt);
+}
+
 TEST_CASE("AnOldLeafDoesNotBringBackWhatACompactionRemoved") {
   ScatteredPages pages(PutsOf("abcdef"));
   pages.Leaf({0, 1, 2, 3});

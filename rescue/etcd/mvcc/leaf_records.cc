@@ -124,7 +124,8 @@ class LeafDecoder {
                                element.value_at() + element.value_size <= info.extent();
       const auto key = Slice(image, element.key_at, element.key_size);
       const auto value = Slice(image, element.value_at(), element.value_size);
-      if (is_in_place && (element.is_bucket || !value)) {
+      const bool is_cut_off = !value && (!key || DecodeRevision(*key));
+      if (is_in_place && (element.is_bucket || is_cut_off)) {
         is_partial_ = true;
         if (element.is_bucket && value && AsText(*key) == kKeyBucket) ReadInlineBucket(*value);
         if (!element.is_bucket && key) AddCorrupt(*key, image.subspan(element.value_at()));
