@@ -129,6 +129,8 @@ WriteFate KeyComparison::CompareWithCurrent(const WriteSummary& own, const etcd:
       version == own.version) {
     return WriteFate::kIdentical;
   }
+  // A record that was recovered from the WAL may have another version than the original.
+  if (local_.is_corrupt && now.value == own.value) return WriteFate::kPresent;
   const bool is_behind = now.modified <= own.revision || (is_same_key && !is_later);
   if (is_behind) {
     NoteDifference(own);

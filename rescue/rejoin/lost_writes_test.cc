@@ -161,6 +161,11 @@ TEST_CASE("ACorruptRecordCastsNoDoubtOnTheKeysThatTheClusterDeletedLater") {
   const LostWrites lost = FindLostWrites(local, cluster.AsCluster(), true).value();
   CHECK(!lost.any());
   CHECK(!lost.cluster_has_everything());
+  const WriteLog other_version = CommonPast().Put("a").Put("a", 2).Put("b");
+  const WriteLog original = CommonPast().Delete("old3").Put("a", 2).Put("b").Compact();
+  LocalHistory recovered = other_version.AsLocal();
+  recovered.is_corrupt = true;
+  CHECK(!FindLostWrites(recovered, original.AsCluster(), true).value().any());
   // If the WAL confirms the other value, the histories differ.
   local.for_each_logged_put = corrupt.AsLocal().for_each_logged_put;
   CHECK(FindLostWrites(local, cluster.AsCluster(), true).value().keys == Keys{"a", "old3"});
