@@ -197,7 +197,9 @@ def three_members_of_gardener(bench):
     seed.type(re.search("stop etcd: (.*?);", seed.node.type("etcd-rescue plan %s 2>&1 || true" % data))[1])
     seed.type(re.search("^first +(.*)", seed.node.type("etcd-rescue plan " + data), re.MULTILINE)[1])
     # It says of which name N is the number.
-    start, delete, grow, release = re.findall("^ +(kubectl .*)", seed.node.type_and_confirm("etcd-rescue apply " + data), re.MULTILINE)
+    applied = seed.node.type_and_confirm("etcd-rescue apply " + data)
+    start, delete, grow, release = re.findall("^ +(?:for each lost member: )?(kubectl .*)", applied,
+                                              re.MULTILINE)
 
     def run(pod):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])
