@@ -46,7 +46,8 @@ endif()
 
 if(RESCUE_STATIC)
   add_compile_definitions(RESCUE_STATIC)
-  add_compile_options(-ffunction-sections -fdata-sections)
+  # Unwind tables remain for exceptions. The rest serves debuggers, and this binary is stripped.
+  add_compile_options(-ffunction-sections -fdata-sections -fno-asynchronous-unwind-tables)
   add_link_options(-static-pie -Wl,--gc-sections,--icf=all,-O2,-z,pack-relative-relocs,-s)
 endif()
 
