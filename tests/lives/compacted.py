@@ -176,6 +176,13 @@ def compact_offline(bench, data_dir, options):
         return done.json()
 
     words = ["apply", "--compact", "--yes", *options]
+    # etcd 3.4 stores no consistent index before its first key. Only a restore can bump that.
+    if (options == ["--bump-revision", str(model.RAISED_BY)]
+            and run("inspect")["findings"]["backend"]["consistent_index"] == 0):
+        refused = bench.rescue.run(*words, data_dir, "--json")
+        error = refused.json().get("error", {})
+        check(error.get("code") == "bad-bump" and "restore" in error["hint"], refused.describe())
+        words += ["--strategy", "restore", "--keep-ids"]
     if bench.random.random() < 0.2:
         before = folder.fingerprint(data_dir)
         run(*words)
@@ -248,9 +255,19 @@ def compacted_history(bench, version):
         plan["compaction"]["rejected_writes"], " ".join(map(os.path.basename, options)))
 
 
+def with_the_history_that_once_failed(bench, version):
+    """After the drawn history comes one in which no write reaches the database."""
+    drawn = compacted_history(bench, version)
+    process.kill_everything()
+    bench.work = bench.path("without-keys")
+    os.mkdir(bench.work)
+    bench.random.seed(77575)
+    return drawn + "; " + compacted_history(bench, version)
+
+
 def groups():
     """A run takes one history of etcd 3.4, whose alarms work differently, and one of a later one."""
-    cases = {version: functools.partial(compacted_history, version=version)
-             for version in versions.all_versions()}
-    return [{"compacted-" + version: case for version, case in cases.items()
-             if (versions.series(version) == "3.4") == is_old} for is_old in (True, False)]
+    return [{"compacted-" + version: functools.partial(case, version=version)
+             for version in versions.all_versions() if (versions.series(version) == "3.4") == is_old}
+            for is_old, case in ((True, with_the_history_that_once_failed),
+                                 (False, compacted_history))]

@@ -320,8 +320,13 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
   bolt::TransactionRequest request;
   AddDatabaseState(findings, plan, request);
   PlanOptions raise = options;
-  // A backend that has applied nothing holds no key yet, and etcd refuses one that does.
-  if (findings.ConsistentIndex() == 0 && !raise.bump_revision && !raise.mark_compacted) {
+  // New members learn of a bump from a snapshot, and there is none before the first applied entry.
+  if (findings.ConsistentIndex() == 0) {
+    if (raise.bump() != 0 || raise.mark_compacted) {
+      return Unsuitable(Strategy::kForceNewCluster, "bad-bump",
+                        "the revision cannot be bumped while the database has applied no WAL entry",
+                        "use the restore strategy, or omit --bump-revision and --mark-compacted");
+    }
     raise.bump_revision = 0;
   }
   RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
