@@ -105,20 +105,22 @@ Status Membership::DisarmFormerMembers(const Cluster& cluster) {
   return {};
 }
 
+Result<bool> Membership::RequestRemoval(const Cluster& cluster, std::uint64_t id) {
+  const std::string& leader = cluster.leader().endpoint;
+  if (cluster.leader_id != id) return AskAgain(client_.RemoveMember(leader, id));
+  const auto successor = std::ranges::find_if(plan_.voters, [&](const raftlog::Member& voter) {
+    return cluster.Find(voter.id) != nullptr && !plan_.corrupt_voters.contains(voter.id);
+  });
+  if (successor == plan_.voters.end()) return NotYet("no healthy member can take over as leader");
+  return AskAgain(client_.MoveLeader(leader, successor->id));
+}
+
 Status Membership::RemoveOldMember() {
   if (plan_.listed) waiter_.Say("removing the old member from the cluster");
   return Repeat([&](const Cluster& cluster) -> Result<bool> {
-    const std::string& leader = cluster.leader().endpoint;
-    if (cluster.Find(old_id()) == nullptr) {
-      RETURN_IF_ERROR(DisarmFormerMembers(cluster));
-      return true;
-    }
-    if (cluster.leader_id != old_id()) return AskAgain(client_.RemoveMember(leader, old_id()));
-    const auto successor = std::ranges::find_if(plan_.voters, [&](const raftlog::Member& voter) {
-      return cluster.Find(voter.id) != nullptr && !plan_.corrupt_voters.contains(voter.id);
-    });
-    if (successor == plan_.voters.end()) return NotYet("no healthy member can take over as leader");
-    return AskAgain(client_.MoveLeader(leader, successor->id));
+    if (cluster.Find(old_id()) != nullptr) return RequestRemoval(cluster, old_id());
+    RETURN_IF_ERROR(DisarmFormerMembers(cluster));
+    return true;
   });
 }
 
@@ -172,16 +174,23 @@ Result<std::uint64_t> Membership::AddMember() {
   return id;
 }
 
-bool Membership::Withdraw(std::uint64_t id) {
-  const auto cluster = watcher_.AskLeader();
-  if (!cluster) return false;
-  const std::string& leader = cluster->leader().endpoint;
+Error Membership::Withdraw(std::uint64_t id, Error reason) {
   waiter_.Say("removing the new member again");
-  if (!client_.RemoveMember(leader, id)) return false;
-  const auto alarms = client_.ListAlarms(leader);
-  return alarms && std::ranges::all_of(*alarms, [&](const etcd::Alarm& alarm) {
-           return alarm.member_id != id || client_.Disarm(leader, alarm);
-         });
+  const Status withdrawn = Repeat([&](const Cluster& cluster) -> Result<bool> {
+    if (cluster.Find(id) != nullptr) return RequestRemoval(cluster, id);
+    const std::string& leader = cluster.leader().endpoint;
+    ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(leader));
+    const auto alarm = std::ranges::find(alarms, id, &etcd::Alarm::member_id);
+    if (alarm == alarms.end()) return true;
+    return AskAgain(client_.Disarm(leader, *alarm));
+  });
+  if (!withdrawn) {
+    reason.message +=
+        fmt::format("; the new member {} or its alarms may still be in the cluster ({})",
+                    raftlog::FormatMemberId(id), withdrawn.error().message);
+    reason.steps.push_back({.command = "etcd-rescue diagnose", .action = Action::kDiagnose});
+  }
+  return reason;
 }
 
 }  // namespace rescue::rejoin

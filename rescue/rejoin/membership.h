@@ -31,9 +31,9 @@ class Membership {
   Status RemoveOldMember();
   // Adds a learner, or with Plan::adds_voter a voter, and returns its ID.
   Result<std::uint64_t> AddMember();
-  // Removes a new member that cannot become a voter, because it would keep other machines from
-  // joining, and disarms its alarms. Returns whether that has succeeded.
-  bool Withdraw(std::uint64_t id);
+  // Removes a new member that would block writes or other machines, and disarms its alarms.
+  // Returns `reason`, which also says so if the removal has failed.
+  Error Withdraw(std::uint64_t id, Error reason);
 
   // Repeats the attempt with the leader's current member list until it is done, is refused, or makes
   // no progress.
@@ -41,6 +41,8 @@ class Membership {
   Waiter& waiter() { return waiter_; }
 
  private:
+  // Asks the leader to remove the member, or to hand over its leadership first. Never returns true.
+  Result<bool> RequestRemoval(const Cluster& cluster, std::uint64_t id);
   Status DisarmFormerMembers(const Cluster& cluster);
   Error ExplainRefusedAddition(const Cluster& cluster, const Error& error) const;
   std::uint64_t old_id() const { return plan_.listed ? plan_.listed->id : 0; }

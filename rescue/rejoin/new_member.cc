@@ -110,10 +110,11 @@ Status NewMember::CheckIsRunning() {
 }
 
 // The quota of an etcd in another container is not known beforehand.
-Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own) {
+Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+                             bool always_list_alarms) {
   const MemberStatus& leader = *cluster.leader().status;
   bool is_too_small = own && own->quota != 0 && own->quota <= leader.db_size;
-  if (!is_too_small && leader.has_errors) {
+  if (!is_too_small && (leader.has_errors || always_list_alarms)) {
     ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(cluster.leader().endpoint));
     is_too_small = std::ranges::contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
   }
@@ -220,7 +221,11 @@ Result<std::size_t> NewMember::Verify() {
       return NotYet("etcd is still applying the leader's log");
     }
     ASSIGN_OR_RETURN(const bool matches, watcher_.HashesMatch(own.endpoint, reference.endpoint));
-    if (matches) return true;
+    if (matches) {
+      // etcd raises NOSPACE in the background, after it has applied the write.
+      RETURN_IF_ERROR(CheckQuota(cluster, own.status, /*always_list_alarms=*/true));
+      return true;
+    }
     return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
                 fmt::format("rejoin: the new member's hash differs from that of {}",
                             causes::NameOf(reference.member)),

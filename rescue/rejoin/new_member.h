@@ -30,7 +30,8 @@ class NewMember {
   Result<bool> IsCaughtUp(const Cluster& cluster);
   Result<bool> IsPromoted(const Cluster& cluster);
   Status CheckIsRunning();
-  Status CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own);
+  Status CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+                    bool always_list_alarms = false);
   std::uint64_t LastIndexInWal();
   void NoteProgress(std::uint64_t now, std::uint64_t& most);
 

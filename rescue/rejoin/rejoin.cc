@@ -207,12 +207,12 @@ Status Rejoin::Join(const Plan& plan, const Progress& progress) {
       progress("`etcdctl member update` has cleared the learner flag, so etcd cannot promote it");
       return Join(*again, progress);
     }
-    if (!again) status = Fail(again.error());
-    (void)membership.Withdraw(outcome_.member_id);
-    return status;
+    return Fail(membership.Withdraw(outcome_.member_id, again ? status.error() : again.error()));
   }
   // A learner whose etcd has not run yet stays, so that it can join as soon as it is started.
-  const bool is_stuck = !status && member.has_run() && status.error().code == "rejoin-timeout";
+  // Without a leader, it is the cluster that is stuck.
+  const bool is_stuck = !status && member.has_run() && status.error().code == "rejoin-timeout" &&
+                        watcher_->AskLeader().has_value();
   const Result<std::size_t> voters = status ? member.Verify() : Fail(status.error());
   if (voters) {
     outcome_.voters = *voters;
@@ -220,7 +220,7 @@ Status Rejoin::Join(const Plan& plan, const Progress& progress) {
   }
   const Error& error = voters.error();
   if (is_stuck || error.code == "log-diverges" || error.code == "quota-too-small") {
-    (void)membership.Withdraw(outcome_.member_id);
+    return Fail(membership.Withdraw(outcome_.member_id, error));
   }
   return Fail(error);
 }

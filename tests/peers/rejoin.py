@@ -364,4 +364,5 @@ def groups():
         {**of_each_version("member-update", rejoin_checks.member_update),
          **of_each_version("closed-client-port", rejoin_checks.closed_client_port),
          **of_each_version("learners", rejoin_checks.learners),
-         **of_each_version("unknown-quota", rejoin_checks.unknown_quota)}]
+         **of_each_version("unknown-quota", rejoin_checks.unknown_quota),
+         **of_each_version("late-alarm", rejoin_checks.late_alarm)}]

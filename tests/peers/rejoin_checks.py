@@ -178,23 +178,50 @@ def member_update(bench, version):
         return cluster.check_whole(member)
 
 
+@contextlib.contextmanager
+def promoted_with_closed_client_port(bench, cluster, *options):
+    """Yields a rejoin of the last member that has promoted it, and now waits for its client port."""
+    first, _, member = cluster.members
+    cluster.make_leader(first)
+    corrupt(cluster, member)
+    hide_configuration(member)
+    # A second --listen-client-urls would add to the first instead of replacing it.
+    all_urls, member.flags["listen-client-urls"] = member.flags["listen-client-urls"], member.plain_url
+    member.start()
+    words = member.command(bench.program, "rejoin", member.data, "--yes", "--endpoints", first.url, *options, **IN_A_POD)
+    old_id = listed_at(first, member)["ID"]
+    with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as run:
+        wait_until("the promotion", lambda: run.poll() is not None or (
+            (entry := listed_at(first, member)) and entry["ID"] != old_id and not entry.get("isLearner")))
+        check(run.poll() is None, "rejoin did not wait for the client port")
+        member.flags["listen-client-urls"] = all_urls
+        yield run
+
+
 def closed_client_port(bench, version):
     """As long as the member is a learner, its start script keeps the advertised client port closed."""
     with RejoinCluster(bench, version) as cluster:
-        first, _, member = cluster.members
-        cluster.make_leader(first)
-        corrupt(cluster, member)
-        hide_configuration(member)
-        member.start("--listen-client-urls=" + member.plain_url)
-        words = member.command(bench.program, "rejoin", member.data, "--yes", "--endpoints", first.url, **IN_A_POD)
-        old_id = listed_at(first, member)["ID"]
-        with subprocess.Popen(words, stdin=subprocess.DEVNULL) as run:
-            wait_until("the promotion", lambda: run.poll() is not None or (
-                (entry := listed_at(first, member)) and entry["ID"] != old_id and not entry.get("isLearner")))
+        member = cluster.members[2]
+        with promoted_with_closed_client_port(bench, cluster) as run:
             member.power_off()
             member.start()
-            check(run.wait() == 0, "rejoin failed")
+            said = run.communicate()[0]
+        check(run.returncode == 0, "rejoin failed: " + said)
         return cluster.check_whole(member)
+
+
+def late_alarm(bench, version):
+    """The new member raises NOSPACE just after its promotion, when etcd does not yet allow its removal."""
+    with RejoinCluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        with promoted_with_closed_client_port(bench, cluster, "--json") as run:
+            alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": listed_at(first, member)["ID"]}
+            first.client.call("/v3/maintenance/alarm", alarm)
+            error = json.loads(run.communicate()[0])["error"]
+        check(error["code"] == "quota-too-small", str(error))
+        wait_until("the removal of the new member", lambda: not listed_at(first, member))
+        cluster.write("afterwards", 1, first)
+        return "the new voter is removed, and the cluster accepts writes"
 
 
 def learners(bench, version):
@@ -250,7 +277,8 @@ def unknown_quota(bench, version):
         options = ["--yes", "--json", "--endpoints", first.url]
         member.start("--quota-backend-bytes=8192")
         error = json.loads(member.rejoin(*options, status=10, **IN_A_POD).stdout)["error"]
-        check(error["code"] == "quota-too-small" and not listed_at(first, member), str(error))
+        check(error["code"] == "quota-too-small", str(error))
+        wait_until("the removal of the new member", lambda: not listed_at(first, member))
         cluster.write("afterwards", 1, first)
         member.power_off()
         member.start()

@@ -24,6 +24,7 @@ PATTERNS = {
         "rejoin-closed-client-port-*",
         "rejoin-learners-*",
         "rejoin-unknown-quota-*",
+        "rejoin-late-alarm-*",  # a new voter and its NOSPACE alarm stayed in the cluster
         "v2-data-in-new-snap-*",  # v2 keys were dropped without a stated loss
     ],
     "disk": [
