@@ -116,6 +116,9 @@ struct Log {
   // The entries after overrides: consecutive indexes, the newest version of each. They start
   // after a mark when older segments were purged or a snapshot was received.
   std::vector<EntryRef> entries;
+  // The committed entries that the member had when it last received a snapshot. etcd ignores them,
+  // but they show what was written.
+  std::vector<EntryRef> entries_before_gap;
   // Of the last entry that tells: what an append continues. kEtcd34 when there is none.
   WireForm wire_form = WireForm::kEtcd34;
   LogEnd end;

@@ -191,6 +191,7 @@ class LogScanner {
                       "the hard state cannot be decoded");
         }
         log_.hard_state = *state;
+        if (log_.Find(state->commit) != nullptr) last_committed_entry_ = state->commit;
         return;
       }
       default:
@@ -282,7 +283,7 @@ class LogScanner {
     if (entries.empty()) return true;
     if (index > entries.back().index + 1) {
       if (highest_mark_ < index - 1) return false;
-      entries.clear();
+      SetEntriesAside();
       return true;
     }
     const std::uint64_t kept = index > entries.front().index ? index - entries.front().index : 0;
@@ -344,8 +345,17 @@ class LogScanner {
   void DropSuperseded() {
     const SnapshotMark* mark = log_.newest_mark();
     if (mark == nullptr || log_.entries.empty() || mark->index <= log_.entries.back().index) return;
+    SetEntriesAside();
+  }
+
+  // A later leader may have replaced the entries that were not committed.
+  void SetEntriesAside() {
+    const auto end =
+        std::ranges::upper_bound(log_.entries, last_committed_entry_, {}, &EntryRef::index);
+    log_.entries_before_gap.assign(log_.entries.begin(), end);
     log_.entries.clear();
   }
+
   std::string Position(std::uint64_t offset) const {
     return fmt::format("{} at offset {}", log_.segments[number_].path, offset);
   }
@@ -357,6 +367,7 @@ class LogScanner {
   std::uint64_t offset_ = 0;  // in it: end of the last good record
   std::uint32_t crc_ = 0;
   std::uint64_t highest_mark_ = 0;
+  std::uint64_t last_committed_entry_ = 0;  // the commit index of a snapshot does not count
   std::optional<Bytes> metadata_;
   std::optional<Damage> damage_;
   bool too_many_records_ = false;

@@ -237,6 +237,21 @@ TEST_CASE("AReceivedSnapshotMaySkipEntries") {
   }
 }
 
+TEST_CASE("OnlyCommittedEntriesBeforeAReceivedSnapshotAreKeptAsEvidence") {
+  RecordWriter writer = SegmentHead();
+  WriteMark(writer, 0, 0);
+  for (const std::uint64_t index : Indexes{1, 2, 3}) WriteEntry(writer, index);
+  WriteState(writer, {1, 0, 2});
+  WriteMark(writer, 100, 3);
+  WriteState(writer, {3, 0, 100});
+  CHECK(ReadSegment(writer.bytes()).value().entries_before_gap.size() == 2);
+  WriteEntry(writer, 101, 3);
+  WriteState(writer, {3, 0, 101});
+  const auto kept = ReadSegment(writer.bytes()).value().entries_before_gap;
+  REQUIRE(kept.size() == 2);
+  CHECK(kept.back().index == 2);
+}
+
 TEST_CASE("AMarkThatWasNeverCommittedDoesNotCount") {
   RecordWriter writer = SegmentHead();
   WriteMark(writer, 0, 0);

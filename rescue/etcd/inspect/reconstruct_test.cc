@@ -183,15 +183,33 @@ std::string RequestFor(char key) {
   return field(6, field(1, field(3, "0") + field(64, "9")) + field(2, field(2, put)));
 }
 
+void AddEntriesBeforeGap(const std::string& keys, rescue::testing::MemoryFileSystem& files,
+                         raftlog::Log& log) {
+  raftlog::FreshLog written;
+  for (const char key : keys) {
+    raftlog::Entry& entry = written.entries.emplace_back();
+    entry.term = 1;
+    entry.index = written.entries.size();
+    entry.data = ToBytes(AsBytes(RequestFor(key)));
+  }
+  files.AddFile("older/" + raftlog::FormatSegmentName({}),
+                raftlog::EncodeFreshLog(written).value());
+  const raftlog::Log older = raftlog::ReadLog(files, "older").value();
+  log.segments.push_back(older.segments.front());
+  log.entries_before_gap = older.entries;
+  for (raftlog::EntryRef& entry : log.entries_before_gap) entry.segment = 1;
+}
+
 struct Restored {
   std::string keys;  // that the result has after those of `kept`, and that etcd then replays
   bool is_lossless = false;
 };
 
 // A request for each letter of `kept`, `lost` and `later`, seven records on a leaf; those of `lost`
-// are zeros. The log has all from `logged` on.
+// are zeros. The log has all from `logged` on. `before_gap` are its requests from entry 1 on, which
+// a received snapshot has superseded.
 Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
-                       const std::string& later = "") {
+                       const std::string& later = "", const std::string& before_gap = "") {
   const std::string keys = kept + lost + later;
   testing::History history;
   raftlog::FreshLog log;
@@ -226,6 +244,7 @@ Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::si
   Findings findings;
   findings.backend_path = kBackendPath;
   findings.log = raftlog::ReadLog(files, kLogDirectory).value();
+  if (!before_gap.empty()) AddEntriesBeforeGap(before_gap, files, *findings.log);
   const Reconstruction result = Reconstruct(files, findings).value().value();
   const auto after = edit::MakeOverlay(files, result.edits).value();
   Restored restored{"", !result.loss.has_gaps && result.loss.keys.names.empty()};
@@ -278,6 +297,19 @@ TEST_CASE("WhereAllWritesAreEqualTheLogCannotTellHowManyAreLost") {
     INFO(logged);
     CHECK_FALSE(WithoutLeaves(std::string(14, 'h'), "hhhhhhh", logged).is_lossless);
   }
+}
+
+TEST_CASE("EntriesBeforeAReceivedSnapshotAreUsedUnlessTheyHaveAnotherHistory") {
+  const auto restore = [](const std::string& before_gap) {
+    return WithoutLeaves("abcdefg", "ABCDEFG", 24, "hijklmnopqrstu", before_gap);
+  };
+  CHECK(restore("").keys == "hijklmnopqrstu");
+  const Restored same = restore("abcdefgABCDEFGhij");
+  CHECK(same.keys == "ABCDEFGhijklmnopqrstu");
+  CHECK(same.is_lossless);
+  const Restored other = restore("abc1234TUVWXYZhij");
+  CHECK(other.keys == "hijklmnopqrstu");
+  CHECK_FALSE(other.is_lossless);
 }
 
 // The disk that it was copied to was full.

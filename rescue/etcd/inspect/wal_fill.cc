@@ -498,18 +498,17 @@ class WindowFill {
   WalFill& fill_;
 };
 
-}  // namespace
-
-Result<WalFill> FillFromWal(const FillSources& sources) {
+// Fills the revisions up to `highest`, from the newest window to the oldest that is needed. Returns
+// the revision at which it has stopped. `sets_end`: no entries come after these.
+Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t highest, bool sets_end,
+                                  WalFill& fill) {
   raftlog::Log readable = sources.log;
   std::ranges::copy(sources.entries_after_end, std::back_inserter(readable.entries));
-  WalFill fill;
-  fill.holes = sources.coverage.holes;
   const auto is_needed = [&](std::uint64_t first, std::uint64_t last) {
     return fill.holes.ContainsAny(first, last) || sources.coverage.suspect.ContainsAny(first, last);
   };
-  WalPosition end{.index = kNoEntryLimit, .revision = sources.coverage.highest};
-  for (bool is_newest = true; is_newest || is_needed(0, end.revision); is_newest = false) {
+  WalPosition end{.index = kNoEntryLimit, .revision = highest};
+  for (bool is_newest = sets_end; is_newest || is_needed(0, end.revision); is_newest = false) {
     ASSIGN_OR_RETURN(auto window, ReadWalWindow(sources.data, readable, end.index, kFillWindow));
     if (window.empty() && !is_newest) break;
     const std::uint64_t first_entry = window.empty() ? 1 : window.back().entry.index;
@@ -531,6 +530,46 @@ Result<WalFill> FillFromWal(const FillSources& sources) {
     const auto older = std::ranges::find_if(readable.entries, &raftlog::EntryRef::has_request);
     if (older == readable.entries.end() || older->index >= first_entry) break;
   }
+  return end.revision;
+}
+
+// A member may have had another history before it received a snapshot, so the entries from that
+// time are used only if nothing contradicts them.
+Status FillFromBeforeGap(const FillSources& sources, std::uint64_t highest, WalFill& fill) {
+  if (sources.log.entries_before_gap.empty()) return {};
+  raftlog::Log log = sources.log;
+  log.entries = std::exchange(log.entries_before_gap, {});
+  log.hard_state = raftlog::HardState{.commit = log.entries.back().index};
+  WalFill older;
+  older.holes = fill.holes;
+  RETURN_IF_ERROR(
+      FillWindows({sources.data, log, {}, sources.pages, sources.coverage, sources.commit}, highest,
+                  /*sets_end=*/false, older));
+  const auto is_explained_twice = [&](const auto& range) {
+    return fill.explained.ContainsAny(range.first, range.second);
+  };
+  if (older.conflicts > 0 || std::ranges::any_of(older.explained.ranges(), is_explained_twice)) {
+    return {};
+  }
+  fill.records.merge(older.records);
+  for (const auto& [first, last] : older.explained.ranges()) {
+    fill.explained.Add(first, last);
+    fill.verified.Add(first, last);
+    fill.holes.Remove(first, last);
+  }
+  // None of these keys is proven lost, because an entry in the gap may have deleted it.
+  for (const KeyDoubt& doubt : older.doubts) fill.doubts.push_back({doubt.key, doubt.revision});
+  return {};
+}
+
+}  // namespace
+
+Result<WalFill> FillFromWal(const FillSources& sources) {
+  WalFill fill;
+  fill.holes = sources.coverage.holes;
+  ASSIGN_OR_RETURN(const std::uint64_t oldest,
+                   FillWindows(sources, sources.coverage.highest, /*sets_end=*/true, fill));
+  RETURN_IF_ERROR(FillFromBeforeGap(sources, oldest, fill));
   return fill;
 }
 
