@@ -89,10 +89,14 @@ std::uint64_t WritesOf(const NodeReport& node) {
   return writes - std::min(writes, node.data.repair_loss.value_or(0));
 }
 
-// Returns the nodes that have the history with the most writes.
-Nodes ChooseHistory(const Nodes& usable) {
+// Returns the nodes that have the history with the most writes. Names break a tie, so that the order
+// of the reports does not matter.
+Nodes ChooseHistory(Nodes usable) {
+  const Nodes in_given_order = usable;
+  std::ranges::sort(usable, {}, [](const NodeReport* node) { return NameOfNode(*node); });
   const auto history_of = [&](const NodeReport* node) {
-    return Select(usable, [&](const NodeReport& other) { return ShareHistory(*node, other); });
+    return Select(in_given_order,
+                  [&](const NodeReport& other) { return ShareHistory(*node, other); });
   };
   const auto weight = [&](const NodeReport* node) {
     return std::tuple(!node->data.removed, WritesOf(*node), history_of(node).size());
@@ -305,11 +309,23 @@ class Planner {
     ReplaceLater(Select(others, std::not_fn(is_due)));
   }
 
+  std::string ExplainChoice() const {
+    if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
+    const Nodes rivals = Select(Outsiders(), [&](const NodeReport& node) {
+      return node.member.is_repairable && !node.data.removed && WritesOf(node) > 0 &&
+             WritesOf(node) == WritesOf(*best_);
+    });
+    const std::string best = NameOfNode(*best_);
+    if (rivals.empty()) return fmt::format("{} has the best copy, and has to be recovered.", best);
+    return fmt::format(
+        "{} has as many writes as {}, but different ones. Follow this plan only if {} has the data "
+        "that you want to keep.",
+        best, NamesOf(MembersOf(rivals)), best);
+  }
+
   void Recover() {
     const MemberReport& best = best_->member;
-    plan_.summary = history_.empty() ? "No member has usable data, so a backup has to be restored."
-                                     : fmt::format("{} has the best copy, and has to be recovered.",
-                                                   NameOfNode(*best_));
+    plan_.summary = ExplainChoice();
     if (!best.loss.empty()) plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
     if (best_->data.removed && !history_.empty()) {
       plan_.lost.push_back(fmt::format("all writes after the removal of {}", NameOfNode(*best_)));

@@ -62,6 +62,16 @@ TEST_CASE("AMajorityThatWasBootstrappedAgainDoesNotOutvoteTheOldData") {
   CHECK(plan->lost.at(0).starts_with("the writes that only m0 and m1 have"));
 }
 
+TEST_CASE("ATieBetweenDifferentHistoriesIsStatedAndDoesNotDependOnTheOrder") {
+  auto reports = ReportsOf({State::kStopped, State::kStopped, State::kGone});
+  reports[0].data.samples = {{16, 1}};
+  reports[1].data.samples = {{16, 2}};
+  for (const auto& plan : {PlanCluster(reports), PlanCluster({reports[1], reports[0]})}) {
+    CHECK(plan->summary.starts_with("m0 has as many writes as m1, but different ones."));
+    CHECK(StepsOfPlan(*plan) == "m1: stop; m0: etcd-rescue apply /data --accept-loss; ");
+  }
+}
+
 TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {
   auto reports = ReportsOf({State::kStale, State::kCorrupt, State::kCorrupt});
   reports.pop_back();
