@@ -94,6 +94,11 @@ class FileView {
   virtual Result<FileStatus> Stat(std::string_view path) const = 0;
   // Sorted by name, without "." and "..".
   virtual Result<std::vector<DirectoryEntry>> List(std::string_view path) const = 0;
+  // Whether List would succeed and include the name.
+  virtual bool HasEntry(std::string_view directory, std::string_view name) const {
+    const auto entries = List(directory);
+    return entries && std::ranges::binary_search(*entries, name, {}, &DirectoryEntry::name);
+  }
   // These will be read next, in this order: a hint for storage that is far away.
   virtual void WillRead(std::span<const std::string> /*paths*/) const {}
   // A number for the storage that holds a path, or would hold it: paths with different numbers do

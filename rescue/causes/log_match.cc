@@ -52,6 +52,7 @@ std::string_view Match(std::string_view message, std::string_view line) {
 }
 
 std::string FindInLog(const Row& row, std::span<const std::string> lines) {
+  if (std::ranges::all_of(lines, &std::string::empty)) return {};
   for (const Message& message : row.messages) {
     const auto pieces = PiecesOf(message.text);
     for (const std::string& line : lines | std::views::reverse) {

@@ -46,6 +46,12 @@ bool HasOneOf(const NodeFiles& files, std::span<const std::string_view> signs) {
   });
 }
 
+// Where the node's root directory may be, as seen by this process.
+std::vector<std::string_view> NodeRoots(const FileView& root) {
+  if (Exists(root, kHost).value_or(true)) return {"", kHost};
+  return {""};
+}
+
 bool IsEnabled(const NodeFiles& files, std::string_view unit) {
   return std::ranges::contains(files.Names("/etc/systemd/system/multi-user.target.wants"),
                                fmt::format("{}.service", unit));
@@ -164,10 +170,11 @@ class Search {
     }
     const NodeFiles files(view_, row, above_, mounted);
     const bool has_sign = HasOneOf(files, row.signs);
+    if (!has_sign && !row.signs.front().empty()) return;
     const bool is_another = HasOneOf(files, row.others_signs);
     const bool is_less =
         !row.needs.front().empty() && files.Find("/etc") && !HasOneOf(files, row.needs);
-    if ((!has_sign && !row.signs.front().empty()) || is_another || is_less) return;
+    if (is_another || is_less) return;
     const NodeKind& service = WithUnit(row, FindUnit(files, row));
     const std::string home = FindHome(files, service);
     const NodeKind& at_home = WithPath(service, row.home.usual, home);
@@ -559,7 +566,7 @@ Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
   };
   for (const Running& etcd : running) add(etcd.data_directory);
   std::optional<Error> elsewhere;
-  for (const std::string_view above : {std::string_view(), kHost}) {
+  for (const std::string_view above : NodeRoots(root)) {
     Search search(root, std::string(above));
     for (const Layout& layout : search.said) add(layout.data_directory);
     // A running etcd says which one is in use.
@@ -584,7 +591,7 @@ std::vector<std::string> FindCopies(const FileView& root) {
 }
 
 std::optional<Layout> FindPlaceForData(const FileView& root) {
-  for (const std::string_view above : {std::string_view(), kHost}) {
+  for (const std::string_view above : NodeRoots(root)) {
     Search search(root, std::string(above));
     if (search.awaited) return std::move(search.awaited);
   }
@@ -593,7 +600,7 @@ std::optional<Layout> FindPlaceForData(const FileView& root) {
 
 std::vector<std::string> FindEmptiedDirectories(const FileView& root) {
   std::vector<std::string> found;
-  for (const std::string_view above : {std::string_view(), kHost}) {
+  for (const std::string_view above : NodeRoots(root)) {
     for (const Layout& layout : Search(root, std::string(above)).empty) {
       const NodeKind& kind = *layout.kind;
       const NodeFiles files(root, kind, std::string(above));

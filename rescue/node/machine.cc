@@ -91,6 +91,12 @@ class LinkedFiles final : public FileView {
   Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
     return Once(lists_, path, [](const Real& real) { return real.folder->List(real.name); });
   }
+  bool HasEntry(std::string_view directory, std::string_view name) const override {
+    const auto known = lists_.find(directory);
+    if (known == lists_.end()) return FileView::HasEntry(directory, name);
+    const auto& entries = known->second;
+    return entries && std::ranges::binary_search(*entries, name, {}, &DirectoryEntry::name);
+  }
 
  private:
   template <typename T>

@@ -78,7 +78,7 @@ std::string NormalPath(std::string_view path) {
   std::string normal;
   for (const auto each : std::views::split(path, '/')) {
     const std::string_view part(each);
-    if (!part.empty() && part != ".") normal += fmt::format("/{}", part);
+    if (!part.empty() && part != ".") normal.append("/").append(part);
   }
   return normal.empty() ? "/" : normal;
 }
@@ -178,6 +178,7 @@ std::vector<std::string> NodeFiles::PathsOf(std::string_view node_path) const {
 std::optional<std::string> NodeFiles::PathOf(std::string_view node_path) const {
   const auto paths = PathsOf(node_path);
   if (paths.empty()) return std::nullopt;
+  if (paths.size() == 1) return paths.front();
   return std::ranges::max(paths, {}, [&](const std::string& path) {
     const auto status = view_->Stat(path);
     return status ? status->modified : TimeNs{};

@@ -194,10 +194,14 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
   std::map<std::string, std::string> drop_ins;  // by name: the order in which they count
   // "etcd@main" has a file of its own, or that of "etcd@".
   for (const std::string_view file : {service, service.substr(0, service.find('@') + 1)}) {
+    const std::string unit_name = fmt::format("{}.service", file);
     for (const std::string_view folder : kFolders) {
-      const std::string unit = fmt::format("{}/{}.service", folder, file);
+      const auto directory = files.PathOf(folder);
+      if (!directory) continue;
+      const std::string unit = JoinPath(folder, unit_name);
       // One that was switched off is a link to /dev/null, which a volume does not have.
-      if (path.empty() && std::ranges::contains(files.Names(folder), LastName(unit))) path = unit;
+      if (path.empty() && files.view().HasEntry(*directory, unit_name)) path = unit;
+      if (!files.view().HasEntry(*directory, unit_name + ".d")) continue;
       for (const std::string& name : files.Names(unit + ".d")) {
         if (name.ends_with(".conf")) drop_ins.emplace(name, fmt::format("{}.d/{}", unit, name));
       }
