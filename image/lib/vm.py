@@ -53,9 +53,9 @@ PR_SET_PDEATHSIG = 1
 ACCELERATOR = "ETCD_RESCUE_ACCEL"
 # To the console's first bytes: firmware clears the screen after 1 s; without firmware PID 1 does, 2 to 3 s later.
 KVM_PATIENCE_SECONDS = 12
-# Without what is slow to emulate: string instructions that go byte by byte, and registers that are saved at each switch of tasks. The
-# wizard starts after 8.7 s of processor time instead of 12.1.
-EMULATED_CPU = "max,erms=off,fsrm=off,xsave=off,avx=off"
+# Without the features that are slow to emulate: string instructions that go byte by byte, registers that are saved at each
+# task switch, five-level paging and additional access checks. That saves about a third of the boot time.
+EMULATED_CPU = "max,erms=off,fsrm=off,xsave=off,avx=off,la57=off,smap=off,pku=off,pks=off"
 # What QEMU says when KVM is absent, shut, or gives up on a guest. After that it may stay up and do nothing.
 KVM_FAILED = re.compile(r"^.*kvm.*$", re.MULTILINE | re.IGNORECASE)
 MONITOR_PATIENCE_SECONDS = 60

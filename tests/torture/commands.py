@@ -14,6 +14,7 @@ import time
 from etcdlab import check, syscalls, tier
 
 PARTS = 30
+BACKUP_PARTS = 120  # restoring a backup makes many more calls than the other commands
 SURVIVORS = ["3423-learner", "3614-learner", "371-learner"]
 FIXTURES = os.path.join(tier.REPOSITORY, "tests/fixtures/survivors")
 TOKEN = ["--initial-cluster-token", "torture"]
@@ -146,10 +147,10 @@ def _judge_change(scene, former, planned, status, said):
         check(not left, "after undo these are not as they were: " + ", ".join(left))
 
 
-def _all_points(scene, part, words, prepare, judge, reference=None):
-    """Every PARTS-th point, from `part` on."""
+def _all_points(scene, part, words, prepare, judge, reference=None, parts=PARTS):
+    """Injects the faults of one of the parts."""
     prepare()
-    points = syscalls.points(scene.words(*words), scene.trace)[part::PARTS]
+    points = syscalls.points(scene.words(*words), scene.trace)[part::parts]
     check(points, "the run made no calls: is strace allowed here?")
     ends = collections.Counter()
 
@@ -170,6 +171,7 @@ def _all_points(scene, part, words, prepare, judge, reference=None):
 def changes(words, survivor, part, bench):
     """A command that writes: as it was, as planned, or one undo away."""
     scene = Scene(bench, survivor)
+    parts = BACKUP_PARTS if "BACKUP" in words else PARTS
     words = [scene.backup if word == "BACKUP" else word for word in words]
     scene.start_anew()
     former = scene.tree()
@@ -178,7 +180,7 @@ def changes(words, survivor, part, bench):
     def judge(status, out, err):
         _judge_change(scene, former, planned.value, status, out + err)
 
-    return _all_points(scene, part, words, scene.start_anew, judge, planned)
+    return _all_points(scene, part, words, scene.start_anew, judge, planned, parts)
 
 
 def on_full_disks(survivor, part, bench):
@@ -332,7 +334,7 @@ COMMANDS = {
 }
 
 
-FEW = {"full-disk": 3, "closed-descriptors": 1}  # parts
+OTHER_PARTS = {"full-disk": 3, "closed-descriptors": 1, "apply-from": BACKUP_PARTS, "apply-compact-from": BACKUP_PARTS}
 
 
 def groups():
@@ -341,5 +343,5 @@ def groups():
     for name, run in COMMANDS.items():
         found["compact" if "compact" in name else name].update(
             {f"{name}-{survivor}-{part}": functools.partial(run, survivor, part)
-             for survivor in SURVIVORS for part in range(FEW.get(name, PARTS))})
+             for survivor in SURVIVORS for part in range(OTHER_PARTS.get(name, PARTS))})
     return list(found.values())
