@@ -6,7 +6,7 @@
 
 namespace rescue::bolt {
 
-// bbolt writes native integers; every platform that etcd supports is little-endian.
+// bbolt writes native integers; this library reads only little-endian files.
 inline constexpr std::uint32_t kMagic = 0xED0CDAED;
 inline constexpr std::uint32_t kVersion = 2;
 

@@ -1,5 +1,4 @@
-// The only code that writes to a data directory: carries out a list of edits behind a journal, and
-// takes one back.
+// Carries out a repair's list of edits behind an undo journal, and undoes it.
 //
 // A journal is a file NNNN.journal in its own directory (FORMAT.md). It holds the edits, what they
 // overwrite, and how every touched file looked before; it is complete and durable before the first

@@ -11,7 +11,7 @@ constexpr std::uint8_t kFlagIdentity = 4;
 constexpr std::size_t kMaxArea = 768;
 constexpr unsigned kPcrCount = 24;
 
-// FORMAT.md, "Header".
+// FORMAT.md, "The file".
 struct Header {
   std::array<char, 8> magic{};
   ub16 version = kBlobVersion;
