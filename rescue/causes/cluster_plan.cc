@@ -44,6 +44,11 @@ std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
   return nodes;
 }
 
+// Whether the node's data, and not only its configuration, names other members.
+bool ListsOthers(const NodeReport& node) {
+  return std::ranges::any_of(node.member.others, [](const auto& other) { return other.id != 0; });
+}
+
 bool AreRelated(const NodeReport& a, const NodeReport& b) {
   return (a.data.cluster_id != 0 && a.data.cluster_id == b.data.cluster_id) ||
          FindByAddress(a.member.others, b.member.member) != nullptr ||
@@ -192,8 +197,14 @@ class Planner {
     return IsMajority(intact) && has_all ? intact : Nodes();
   }
 
+  // A first node that has bootstrapped again lists nobody, so the other reports count then.
   Members Absent() const {
     Members absent = best_->member.others;
+    for (const NodeReport* node : ListsOthers(*best_) ? Nodes() : nodes_) {
+      for (const raftlog::Member& member : node->member.others) {
+        if (FindByAddress(absent, member) == nullptr) absent.push_back(member);
+      }
+    }
     std::erase_if(absent, [&](const raftlog::Member& member) {
       return member.name.empty() || FindByAddress(MembersOf(nodes_), member) != nullptr;
     });
@@ -326,6 +337,10 @@ class Planner {
   void Recover() {
     const MemberReport& best = best_->member;
     plan_.summary = ExplainChoice();
+    if (Select(nodes_, ListsOthers).empty()) {
+      plan_.summary +=
+          " No report has a list of the members. If there are others, compare their reports first.";
+    }
     if (!best.loss.empty()) plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
     if (best_->data.removed && !history_.empty()) {
       plan_.lost.push_back(fmt::format("all writes after the removal of {}", NameOfNode(*best_)));

@@ -78,6 +78,17 @@ TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {
   CHECK(StepsOfPlan(*PlanCluster(reports)) == "m2: etcd-rescue diagnose --json > m2.json; ");
 }
 
+TEST_CASE("ABestCopyWithoutAMemberListDoesNotHideTheOtherMembers") {
+  auto reports = ReportsOf({State::kCorrupt, State::kEmptied, State::kStopped});
+  reports.pop_back();
+  reports[0].member.others.clear();
+  CHECK(StepsOfPlan(*PlanCluster(reports)) == "m2: etcd-rescue diagnose --json > m2.json; ");
+  for (NodeReport& report : reports) report.member.seen_up.clear();
+  for (raftlog::Member& configured : reports[1].member.others) configured.id = 0;
+  CHECK(PlanCluster(reports)->question == "is m2 switched off, or lost for good?");
+  CHECK(PlanCluster(reports)->summary.contains("No report has a list of the members"));
+}
+
 TEST_CASE("AnEmptiedNodeThatDoesNotKnowItsMemberIsIdentifiedByItsFile") {
   auto reports = ReportsOf({State::kStopped, State::kGone, State::kEmptied});
   reports[1].member.member = {};
