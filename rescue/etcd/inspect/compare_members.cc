@@ -255,7 +255,10 @@ void WarnAboutRecommended(Comparison& comparison) {
   if (!comparison.recommended) return;
   const SurvivorSummary& best = comparison.survivors[*comparison.recommended];
   for (const auto& other : comparison.survivors) {
-    if (&other == &best || !LogAhead(other, best)) continue;
+    // The database of etcd 3.4 records no term, but all entries that it has applied were committed.
+    const bool is_ahead =
+        other.has_log && best.has_log ? LogAhead(other, best) : other.last_index > best.last_index;
+    if (!is_ahead) continue;
     comparison.warnings.push_back(
         fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
                     "only in that log would be lost",

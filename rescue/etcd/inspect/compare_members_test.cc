@@ -447,6 +447,21 @@ TEST_CASE("TheOrderOfTheArgumentsDoesNotDecide") {
   }
 }
 
+TEST_CASE("ADatabaseWithoutATermIsComparedByItsIndex") {
+  const SurvivorSummary without_wal = With(Damaged(Voter("A", 1, 0, 900)), [](auto& s) {
+    s.has_log = false;
+    s.terms.clear();
+  });
+  const auto warns_of_loss = [](const Comparison& comparison) {
+    return std::ranges::any_of(comparison.warnings,
+                               [](const std::string& it) { return it.contains("ends later"); });
+  };
+  const Comparison wins = Compare({without_wal, Removed(Voter("B", 2, 2, 880))});
+  CHECK((wins.recommended == 0U && !warns_of_loss(wins)));
+  const Comparison loses = Compare({without_wal, Voter("B", 2, 2, 880)});
+  CHECK((loses.recommended == 1U && warns_of_loss(loses)));
+}
+
 TEST_CASE("TheCommonRevisionIsTheHighestThatAllCanShow") {
   auto a = Voter("A", 1, 2, 900);
   auto b = Voter("B", 2, 2, 880);
