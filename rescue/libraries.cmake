@@ -9,8 +9,8 @@ if(NOT RESCUE_TESTS)
   list(APPEND hot_libraries plan kubernetes undelete)
 endif()
 if(RESCUE_STATIC)
-  # Size matters here, and the planner leaves its long loops to the libraries above.
-  list(REMOVE_ITEM hot_libraries plan)
+  # Size matters here, and these two leave their long loops to the libraries above.
+  list(REMOVE_ITEM hot_libraries plan undelete)
 endif()
 if(RESCUE_COLD_OPTIMIZATION)
   set(cold_level cold)
