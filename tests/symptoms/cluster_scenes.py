@@ -73,8 +73,8 @@ def members_fail_one_by_one(lab):
     third.kill()
     expect(lab, "member-down", names="m3")
 
-    # For this long, m3 refuses to vote for anyone but its last leader.
-    third.flags["election-timeout"] = 50000
+    # For this long, m3 refuses to vote for anyone but its last leader. Just after its start, etcd would skip that time.
+    third.flags.update({"election-timeout": 50000, "initial-election-tick-advance": "false"})
     third.restart()
     lab.make_leader(second)
     lab.write("second", 1)
