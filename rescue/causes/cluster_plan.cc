@@ -94,8 +94,16 @@ std::uint64_t WritesOf(const NodeReport& node) {
   return writes - std::min(writes, node.data.repair_loss.value_or(0));
 }
 
-// Returns the nodes that have the history with the most writes. Names break a tie, so that the order
-// of the reports does not matter.
+// Whether the witness has recorded a CORRUPT alarm for the node, and none for itself.
+bool CallsCorrupt(const NodeReport& witness, const NodeReport& node) {
+  const auto& alarms = witness.data.corrupt_members;
+  return node.data.member_id != 0 && witness.data.cluster_id == node.data.cluster_id &&
+         std::ranges::contains(alarms, node.data.member_id) &&
+         !std::ranges::contains(alarms, witness.data.member_id);
+}
+
+// Returns the nodes that have the history with the most writes, unless that one is corrupt. Names
+// break a tie, so that the order of the reports does not matter.
 Nodes ChooseHistory(Nodes usable) {
   const Nodes in_given_order = usable;
   std::ranges::sort(usable, {}, [](const NodeReport* node) { return NameOfNode(*node); });
@@ -104,7 +112,12 @@ Nodes ChooseHistory(Nodes usable) {
                   [&](const NodeReport& other) { return ShareHistory(*node, other); });
   };
   const auto weight = [&](const NodeReport* node) {
-    return std::tuple(!node->data.removed, WritesOf(*node), history_of(node).size());
+    const std::size_t copies = history_of(node).size();
+    // A corrupt leader raises alarms for the intact followers, so a majority outweighs an alarm.
+    const bool is_corrupt = std::ranges::any_of(usable, [&](const NodeReport* witness) {
+      return CallsCorrupt(*witness, *node) && history_of(witness).size() >= copies;
+    });
+    return std::tuple(!node->data.removed, !is_corrupt, WritesOf(*node), copies);
   };
   if (usable.empty()) return {};
   Nodes history = history_of(std::ranges::max(usable, {}, weight));
@@ -138,6 +151,11 @@ class Planner {
     for (const NodeReport* node : history_) summaries.push_back(node->data);
     plan_.comparison = etcd::Compare(std::move(summaries));
     best_ = history_.empty() ? nodes_.front() : history_[plan_.comparison.ranking.front()];
+    for (const NodeReport* node : Outsiders()) {
+      if (!CallsCorrupt(*best_, *node)) continue;
+      plan_.comparison.reasons.push_back(
+          fmt::format("{}: etcd has raised a CORRUPT alarm for it", NameOfNode(*node)));
+    }
   }
 
   ClusterPlan Make() && {
@@ -324,7 +342,7 @@ class Planner {
     if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
     const Nodes rivals = Select(Outsiders(), [&](const NodeReport& node) {
       return node.member.is_repairable && !node.data.removed && WritesOf(node) > 0 &&
-             WritesOf(node) == WritesOf(*best_);
+             WritesOf(node) == WritesOf(*best_) && !CallsCorrupt(*best_, node);
     });
     const std::string best = NameOfNode(*best_);
     if (rivals.empty()) return fmt::format("{} has the best copy, and has to be recovered.", best);

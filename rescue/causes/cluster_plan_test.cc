@@ -72,6 +72,23 @@ TEST_CASE("ATieBetweenDifferentHistoriesIsStatedAndDoesNotDependOnTheOrder") {
   }
 }
 
+TEST_CASE("ACorruptAlarmDecidesBetweenDifferentHistoriesUnlessAMajorityAgrees") {
+  auto reports = ReportsOf({State::kStopped, State::kStopped, State::kGone});
+  reports[0].data.samples = {{16, 1}};
+  reports[1].data.samples = {{16, 2}};
+  ++reports[0].data.revision;
+  reports[1].data.corrupt_members = {reports[0].data.member_id};
+  const auto plan = PlanCluster(reports);
+  CHECK(plan->summary == "m1 has the best copy, and has to be recovered.");
+  CHECK(plan->comparison.reasons.back() == "m0: etcd has raised a CORRUPT alarm for it");
+
+  reports = ReportsOf({State::kStopped, State::kStopped, State::kStopped});
+  reports[0].data.samples = {{16, 1}};
+  reports[1].data.samples = reports[2].data.samples = {{16, 2}};
+  reports[0].data.corrupt_members = {reports[1].data.member_id, reports[2].data.member_id};
+  CHECK(PlanCluster(reports)->lost.at(0).starts_with("the writes that only m0 has"));
+}
+
 TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {
   auto reports = ReportsOf({State::kStale, State::kCorrupt, State::kCorrupt});
   reports.pop_back();
