@@ -117,7 +117,8 @@ Nodes ChooseHistory(Nodes usable) {
     const bool is_corrupt = std::ranges::any_of(usable, [&](const NodeReport* witness) {
       return CallsCorrupt(*witness, *node) && history_of(witness).size() >= copies;
     });
-    return std::tuple(!node->data.removed, !is_corrupt, WritesOf(*node), copies);
+    return std::tuple(!node->data.removed, !is_corrupt, WritesOf(*node), copies,
+                      node->member.is_intact, node->data.last_index);
   };
   if (usable.empty()) return {};
   Nodes history = history_of(std::ranges::max(usable, {}, weight));

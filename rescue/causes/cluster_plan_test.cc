@@ -70,6 +70,8 @@ TEST_CASE("ATieBetweenDifferentHistoriesIsStatedAndDoesNotDependOnTheOrder") {
     CHECK(plan->summary.starts_with("m0 has as many writes as m1, but different ones."));
     CHECK(StepsOfPlan(*plan) == "m1: stop; m0: etcd-rescue apply /data --accept-loss; ");
   }
+  reports[0].member.is_intact = false;
+  CHECK(PlanCluster(reports)->summary.starts_with("m1 has as many writes as m0"));
 }
 
 TEST_CASE("ACorruptAlarmDecidesBetweenDifferentHistoriesUnlessAMajorityAgrees") {
