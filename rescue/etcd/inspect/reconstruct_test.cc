@@ -206,7 +206,7 @@ struct Restored {
 };
 
 // A request for each letter of `kept`, `lost` and `later`, seven records on a leaf; those of `lost`
-// are zeros. The log has all from `logged` on. `before_gap` are its requests from entry 1 on, which
+// are zeros. The WAL has all from `logged` on. `before_gap` are its requests from entry 1 on, which
 // a received snapshot has superseded.
 Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
                        const std::string& later = "", const std::string& before_gap = "") {
