@@ -76,10 +76,11 @@ bool IsSameWrite(ByteView record, ByteView other) {
          ours->mod_revision == theirs->mod_revision && ours->version == theirs->version;
 }
 
-Result<Kinship> Compare(const bolt::Database& one, const bolt::Database& other) {
-  ASSIGN_OR_RETURN(const auto ours, Read(one));
+Result<Kinship> Compare(const bolt::Database& one, const bolt::Database& other, bool has_gaps) {
+  ASSIGN_OR_RETURN(auto ours, Read(one));
   ASSIGN_OR_RETURN(const auto theirs, Read(other));
   if (!ours || !theirs) return Kinship::kSamePast;
+  if (has_gaps) ours->bounds.compacted = ours->bounds.latest;
   const std::uint64_t common = std::min(ours->bounds.latest, theirs->bounds.latest) + 1;
   std::uint64_t end = common;
   for (std::uint64_t count = kFirstRevisions; end > 1 && count < kMostRevisions; count *= 8) {

@@ -17,8 +17,9 @@ enum class Kinship {
 
 // Compares the newest writes that both should hold. kSamePast also where nothing tells, because
 // compactions have left none that could be in both. Errors: those of bolt ("kDataDamaged") and of
-// reading.
-Result<Kinship> Compare(const bolt::Database& one, const bolt::Database& other);
+// reading. With `has_gaps`, `one` was corrupt, so a record that it lacks is no difference.
+Result<Kinship> Compare(const bolt::Database& one, const bolt::Database& other,
+                        bool has_gaps = false);
 
 // Whether two records of one revision are the same write. The lease does not count:
 // etcd-backup-restore leaves it out of what it restores, and so of what a compaction job makes.

@@ -3,14 +3,14 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/backup/compacted_restore.h"
-#include "rescue/backup/past.h"
+#include "rescue/backup/member_base.h"
 #include "rescue/backup/restore_builder.h"
+#include "rescue/backup/restore_loss.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/new_member.h"
 #include "rescue/etcd/plan/plan_steps.h"
-#include "rescue/etcd/plan/strategies.h"
 
 namespace rescue::backup {
 namespace {
@@ -104,83 +104,20 @@ std::string DescribeSource(const Source& source) {
   return text;
 }
 
-// Whether the survivor has written something else than the backup holds.
-Result<bool> IsOtherPast(const FileView& data, const Source& source) {
-  const auto compare = [&]() -> Result<bool> {
-    ASSIGN_OR_RETURN(const auto ours, data.Open(etcd::kBackendPath));
-    ASSIGN_OR_RETURN(const auto theirs, OpenPlainBase(source));
-    ASSIGN_OR_RETURN(const auto member, bolt::Database::Open(*ours));
-    ASSIGN_OR_RETURN(const auto backup, bolt::Database::Open(*theirs));
-    ASSIGN_OR_RETURN(const Kinship kinship, Compare(member, backup));
-    return kinship != Kinship::kSamePast;
-  };
-  auto is_other = compare();
-  // What is wrong with the backup is said when all of it was read.
-  return is_other || is_other.error().kind != ErrorKind::kDataDamaged ? is_other : false;
-}
-
-// What the survivor has and the backup has not, as far as both can tell.
-Status ExplainLoss(const FileView& data, const etcd::Findings* old, const Source& source,
-                   RestorePlan& restore) {
-  etcd::Plan& plan = restore.plan;
-  // An empty database beside a snapshot record is what etcd has created in place of a lost one.
-  const auto* const snapshot = old != nullptr && old->log ? old->log->newest_mark() : nullptr;
-  const bool was_replaced =
-      snapshot != nullptr && snapshot->index > 0 && old->ConsistentIndex() == 0;
-  if (old == nullptr || !old->backend || was_replaced) {
-    plan.lost.emplace_back(
-        "all writes after the backup; their number is unknown without a readable database");
-    plan.loss.unknown = true;
-    return {};
-  }
-  plan.revision_before = old->backend->latest.main;
-  const std::uint64_t most = plan.revision_before + old->tail.may_write;
-  const std::uint64_t reached = source.reached();
-  // A compressed backup is read once more for it: not where something is lost in any case.
-  if (source.base.is_bare() || reached == 0 || reached >= most) {
-    ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, source));
-  }
-  if (restore.is_other_past) {
-    plan.lost.push_back(fmt::format(
-        "all data of this member, up to revision {}: the backup is from another cluster or a "
-        "diverged history; if the member's data is intact, recover from it instead (omit --from)",
-        most));
-    plan.loss.unknown = true;
-  } else if (reached == 0) {
-    plan.lost.push_back(
-        fmt::format("all writes after the backup; this member has revision {} and up to {} more "
-                    "writes in its WAL",
-                    plan.revision_before, old->tail.may_write));
-    plan.loss.unknown = true;
-  } else if (etcd::WritesBetween(reached, most) > 0) {
-    plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
-    plan.lost.push_back(fmt::format(
-        "up to {} writes: this member is at revision {}, but the backup ends at {}; if the "
-        "member's data is intact, recover from it instead (omit --from)",
-        plan.loss.revisions, most, reached));
-  } else {
-    plan.lost.emplace_back(
-        "all writes after the backup; this member does not have those writes either");
-  }
-  return {};
-}
-
-// Plans with the survivor's log behind the backup, where that is wanted and works; else says why
-// not.
-Status CarryLog(const FileView& data, const etcd::Findings* old, const Source& source,
+// Plans with the member's WAL after the backup if that works, and otherwise says why not. `both`
+// shows the two as one member, and `findings` describe that.
+Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wal_behind,
                 RestorePlan& restore) {
-  // Whoever asks for a revision, or has a sound survivor, wants to go back.
-  const bool wanted =
-      old != nullptr && old->log && etcd::BackendIsLost(*old) && !source.options.to_revision;
-  if (!wanted) return {};
-  const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
-  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(both, QuickInspection(restore)));
-  const std::string reason = etcd::WhyNotCarried(findings);
-  if (findings.backend_error || !reason.empty()) {
-    restore.plan.warnings.push_back(
-        fmt::format("this member's WAL cannot be replayed on top of the backup: {}",
-                    findings.backend_error ? findings.backend_error->message : reason));
+  const std::string reason =
+      findings.backend_error ? findings.backend_error->message : etcd::WhyNotCarried(findings);
+  if (!reason.empty()) {
+    restore.plan.warnings.push_back("this member's WAL cannot be replayed on top of the backup: " +
+                                    reason);
     return {};
+  }
+  // Clients have seen the revisions that only the corrupt database has.
+  if (is_wal_behind && !restore.options.bump_revision) {
+    restore.options.mark_compacted = true;
   }
   ASSIGN_OR_RETURN(const bool names_bumped, etcd::WasRaisedSince(both, findings));
   const std::uint64_t rescued_at =
@@ -313,16 +250,27 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     basis.highest_revision = std::max(basis.highest_revision, old->backend->latest.main);
   }
   etcd::Plan& plan = restore.plan;
-  RETURN_IF_ERROR(CarryLog(data, old, source, restore));
-  if (!restore.carries_log) {
-    RETURN_IF_ERROR(CompleteMember(old, restore.options, plan));
+  // An operator who names a revision, or whose member is intact, wants to go back.
+  std::optional<etcd::Findings> joined;
+  if (NeedsBase(old) && !source.options.to_revision) {
+    const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
+    ASSIGN_OR_RETURN(joined, etcd::Inspect(both, QuickInspection(restore)));
+    const bool is_wal_behind = CountEntriesBeyondWal(data, *old) > 0;
+    RETURN_IF_ERROR(CarryLog(both, *joined, is_wal_behind, restore));
+  }
+  if (restore.carries_log) {
+    RETURN_IF_ERROR(ExplainEntriesBeyondWal(data, *old, restore));
+  } else {
+    // Without its own database, the member is named by the backup's member list.
+    const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
+    RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, restore.options, plan));
     plan.strategy = etcd::Strategy::kRestore;
     plan.survivor.name = restore.options.name;
     plan.survivor.peer_urls = restore.options.peer_urls;
     plan.survivor.id = etcd::DeriveMemberId(plan.survivor.peer_urls, restore.options.token);
     plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
     plan.token = restore.options.token;
-    RETURN_IF_ERROR(ExplainLoss(data, old, source, restore));
+    RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
     ChooseBump(source, recommend, restore);
     plan.revision_after = source.reached() + restore.options.bump();
   }

@@ -6,6 +6,8 @@
 // was built is inspected and booted in the simulator before anything of the old member moves.
 #include <filesystem>
 
+#include "rescue/backup/archive.h"
+#include "rescue/backup/member_base.h"
 #include "rescue/backup/restore_builder.h"
 #include "rescue/base/command.h"
 #include "rescue/disk/crypt.h"
@@ -72,7 +74,15 @@ class FromElsewhere final : public Change {
   Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
 
  private:
-  Status OpenSource(const BackupOptions& options, const datadir::Target& target);
+  // Where the backup is. `local` is the same as `files` if that is a file system of this machine.
+  struct Location {
+    const FileView* files = nullptr;
+    const RealFileSystem* local = nullptr;
+    std::string path;
+  };
+  Result<Location> Locate(const BackupOptions& options, const datadir::Target& target);
+  Status OpenSource(const BackupOptions& options, const datadir::Target& target,
+                    const etcd::Findings* old);
   Status CheckRoom(const datadir::Target& target) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
@@ -80,6 +90,8 @@ class FromElsewhere final : public Change {
                     const std::string& node) const;
 
   std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
+  bool is_on_volume_ = false;
+  std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
   backup::RestorePlan restore_;
   std::optional<etcd::BumpBasis> bump_basis_;  // once for the whole run
@@ -104,32 +116,57 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir
   return Fail(std::move(error));
 }
 
-Status FromElsewhere::OpenSource(const BackupOptions& options, const datadir::Target& target) {
-  const BackupPlace place = ParseBackupPlace(options.from);
-  const FileView* files = target.volume;
-  const RealFileSystem* local = target.volume;
-  std::string path;
-  std::string label = options.from;
+Result<FromElsewhere::Location> FromElsewhere::Locate(const BackupOptions& options,
+                                                      const datadir::Target& target) {
   elsewhere_.reset();
+  is_on_volume_ = false;
+  if (const datadir::Target* const member = options.open_member) {
+    return Location{member->data.get(), member->places.directory, ""};
+  }
+  const BackupPlace place = ParseBackupPlace(options.from);
   const auto* const named = std::get_if<PathHere>(&place);
-  bool on_volume = target.volume != nullptr && named != nullptr;
-  if (on_volume) {
-    path = std::filesystem::path(named->path).lexically_normal().relative_path().string();
+  if (target.volume != nullptr && named != nullptr) {
+    std::string path =
+        std::filesystem::path(named->path).lexically_normal().relative_path().string();
     if (path == ".") path.clear();
-    // Whoever attached the disk to a machine with the backup names it as it is called there.
+    // If the disk is attached to another machine, the path may be one of that machine.
     std::error_code error;
     ASSIGN_OR_RETURN(const bool found, Exists(*target.volume, path));
-    on_volume = found || !std::filesystem::exists(named->path, error);
+    is_on_volume_ = found || !std::filesystem::exists(named->path, error);
+    if (is_on_volume_) return Location{target.volume, target.volume, std::move(path)};
   }
-  if (!on_volume) {
-    ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options));
-    elsewhere_.emplace(std::move(open));
-    files = &elsewhere_->files();
-    local = elsewhere_->local();
-    path = elsewhere_->path();
+  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options));
+  elsewhere_.emplace(std::move(open));
+  return Location{&elsewhere_->files(), elsewhere_->local(), elsewhere_->path()};
+}
+
+// Returns true if the path is a data directory or its member/, and no directory of backups.
+bool IsMemberDirectory(const FileView& files, const std::string& path) {
+  const auto status = files.Stat(path);
+  if (!status || status->type != FileType::kDirectory) return false;
+  const Status refused = backup::RefuseDataDirectory(files, path, path);
+  return !refused && refused.error().code == "data-directory";
+}
+
+Status FromElsewhere::OpenSource(const BackupOptions& options, const datadir::Target& target,
+                                 const etcd::Findings* old) {
+  ASSIGN_OR_RETURN(Location from, Locate(options, target));
+  member_base_.reset();
+  if (options.open_member != nullptr ||
+      (backup::NeedsBase(old) && IsMemberDirectory(*from.files, from.path))) {
+    const std::string database = JoinPath(from.path, etcd::kBackendPath);
+    if (from.local != nullptr && from.files->Stat(database)) {
+      RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, database, options.from));
+    }
+    ASSIGN_OR_RETURN(member_base_,
+                     backup::OpenMemberBase(*from.files, from.path, options.from, old));
+    from.path = member_base_->database;
   }
-  if (local != nullptr) RETURN_IF_ERROR(datadir::RefuseInside(target.places, *local, path, label));
-  ASSIGN_OR_RETURN(source_, backup::OpenSource(*files, path, std::move(label), options.content));
+  if (from.local != nullptr) {
+    RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, from.path, options.from));
+  }
+  ASSIGN_OR_RETURN(source_,
+                   backup::OpenSource(*from.files, from.path, options.from, options.content));
   if (elsewhere_) std::ranges::copy(elsewhere_->notes(), std::back_inserter(source_.notes));
   return {};
 }
@@ -156,7 +193,7 @@ std::string FromElsewhere::PlanText() const {
   });
   return fmt::format(
       "the restore from {}{} reads {}{} and writes at most {}; {}", source_.label,
-      elsewhere_ ? "" : " on the volume", FormatSize(source_.stored_bytes()),
+      is_on_volume_ ? " on the volume" : "", FormatSize(source_.stored_bytes()),
       source_.deltas.empty() ? "" : fmt::format(" ({} delta snapshots)", source_.deltas.size()),
       FormatSize(restore_.bytes),
       keeps_old ? "the old member directory is kept" : "there is no old member directory");
@@ -178,18 +215,19 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
                     "remove --wal-dir from etcd's configuration and run this command again",
                     inside, ShellWord(target.places.log_path)));
   }
-  RETURN_IF_ERROR(OpenSource(context.request.change.backup, target));
+  const auto& findings = context.outcome.findings;
+  const etcd::Findings* const old = findings ? &*findings : nullptr;
+  RETURN_IF_ERROR(OpenSource(context.request.change.backup, target, old));
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);
-  const auto& findings = context.outcome.findings;
   const auto first = finish ? finish->edits : edit::EditList();
   ASSIGN_OR_RETURN(const auto finished, edit::MakeOverlay(*target.data, first));
   const ChangeRequest& change = context.request.change;
   const auto make_plan = [&]() -> Status {
     member.bump_basis = *bump_basis_;
-    ASSIGN_OR_RETURN(restore_,
-                     backup::PlanRestoreFrom(*finished, findings ? &*findings : nullptr, source_,
-                                             member, change.recommend, EtcdOfNode(target)));
+    ASSIGN_OR_RETURN(restore_, backup::PlanRestoreFrom(*finished, old, source_, member,
+                                                       change.recommend, EtcdOfNode(target)));
+    if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
     if (restore_.plan.compaction) member.live_records = restore_.plan.compaction->live;
     restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);

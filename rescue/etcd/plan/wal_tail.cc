@@ -7,17 +7,18 @@ namespace rescue::etcd {
 
 std::string WhyNotCarried(const Findings& findings) {
   if (!findings.log) return "the WAL is missing or unreadable";
-  if (LogIsForeign(findings)) return "the WAL does not match the database";
   const std::uint64_t ci = findings.ConsistentIndex();
   const std::uint64_t last = findings.LastIndex();
-  // Of a backend that was just received there is nothing later.
-  if (last < ci && !findings.received_index) {
-    return fmt::format("the WAL ends at entry {}, but the database has applied entry {}", last, ci);
-  }
+  // This comes first, because a gap can also make the two look unrelated.
   if (last > ci && !findings.log->CanReplayAfter(ci)) {
     const auto& entries = findings.log->entries;
     return fmt::format("the WAL is missing entries {} to {}", ci + 1,
                        entries.empty() ? last : entries.front().index - 1);
+  }
+  if (LogIsForeign(findings)) return "the WAL does not match the database";
+  // Of a backend that was just received there is nothing later.
+  if (last < ci && !findings.received_index) {
+    return fmt::format("the WAL ends at entry {}, but the database has applied entry {}", last, ci);
   }
   return {};
 }
