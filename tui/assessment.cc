@@ -9,7 +9,7 @@ namespace {
 using Positions = std::vector<std::size_t>;
 
 causes::NodeReport ReportOf(const Examined& examined) {
-  const etcd::SurvivorSummary& data = examined.summary;
+  const etcd::Copy& data = examined.summary;
   causes::MemberReport report;
   report.member = examined.member;
   report.others = examined.others;
@@ -51,7 +51,7 @@ Positions ClusterOf(const std::vector<Examined>& all, std::size_t one) {
 
 // Best first. Of several copies of one member only the best is kept: they have one vote.
 Positions RankMembers(const std::vector<Examined>& all, const Positions& cluster) {
-  std::vector<etcd::SurvivorSummary> summaries;
+  std::vector<etcd::Copy> summaries;
   for (const std::size_t i : cluster) summaries.push_back(all[i].summary);
   Positions ranked;
   for (const std::size_t i : etcd::Compare(std::move(summaries)).ranking) {
@@ -80,14 +80,10 @@ void FollowClusterPlan(const std::vector<Examined>& all, Assessment& assessment)
   std::vector<causes::NodeReport> reports;
   for (const std::size_t i : members) reports.push_back(ReportOf(all[i]));
   const auto plan = causes::PlanCluster(reports);
-  if (!plan || plan->comparison.ranking.empty()) return;
-  const etcd::Comparison& kept = plan->comparison;
-  assessment.chosen = PositionOfPlace(all, kept.survivors[kept.ranking.front()].label);
-  for (const Steps& steps : plan->steps) {
-    for (const Step& step : steps) {
-      if (step.action != rescue::Action::kStart || step.members.empty()) continue;
-      assessment.majority.push_back(PositionOfPlace(all, step.members.front()));
-    }
+  if (!plan || plan->kept.empty()) return;
+  assessment.chosen = PositionOfPlace(all, plan->kept);
+  for (const std::string& label : plan->started) {
+    assessment.majority.push_back(PositionOfPlace(all, label));
   }
   if (assessment.majority.size() < 2) assessment.majority.clear();
   if (!assessment.majority.empty()) assessment.lost = plan->lost;
@@ -153,7 +149,7 @@ Assessment Assess(const std::vector<Examined>& all, const Preference& preference
 
 std::int64_t LeadOf(const Examined& other, const Examined& chosen) {
   const etcd::Comparison pair = etcd::Compare({chosen.summary, other.summary});
-  return static_cast<std::int64_t>(pair.positions[1] - pair.positions[0]);
+  return static_cast<std::int64_t>(pair.standings[1].writes - pair.standings[0].writes);
 }
 
 std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
@@ -172,16 +168,7 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
       continue;
     }
     const etcd::Comparison pair = etcd::Compare({chosen.summary, other.summary});
-    const bool has_ids = chosen.summary.cluster_id != 0 && other.summary.cluster_id != 0;
-    const bool went_its_own_way =
-        !pair.divergence.empty() || pair.ends[1].last < other.summary.last_index ||
-        (has_ids && chosen.summary.cluster_id != other.summary.cluster_id);
-    if (went_its_own_way) {
-      losses.push_back(fmt::format("any writes that only {} has; its data differs", name));
-    } else if (pair.positions[1] > pair.positions[0]) {
-      losses.push_back(fmt::format("up to {} writes that only {} has",
-                                   pair.positions[1] - pair.positions[0], name));
-    }
+    std::ranges::move(etcd::DescribeLosses(pair, 0), std::back_inserter(losses));
   }
   return losses;
 }

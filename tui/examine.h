@@ -36,7 +36,7 @@ struct Examined {
   std::optional<Proposal> proposal;
   raftlog::Member member;  // without a name if the data does not tell
   std::vector<raftlog::Member> others;
-  etcd::SurvivorSummary summary;     // labelled with the name of the place
+  etcd::Copy summary;                // labelled with the name of the place
   std::vector<FoundBackup> backups;  // on the disk itself
 
   bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }

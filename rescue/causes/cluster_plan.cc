@@ -71,65 +71,17 @@ bool AreOneCluster(const Nodes& nodes) {
   return reached.size() == nodes.size();
 }
 
-bool ShareHistory(const NodeReport& a, const NodeReport& b) {
-  if (&a == &b) return true;
-  const bool have_ids = a.data.cluster_id != 0 && b.data.cluster_id != 0;
-  if ((have_ids && a.data.cluster_id != b.data.cluster_id) || etcd::HaveDiverged(a.data, b.data) ||
-      std::ranges::contains(a.member.differs_from, NameOfNode(b)) ||
-      std::ranges::contains(b.member.differs_from, NameOfNode(a))) {
-    return false;
-  }
-  // A member that was removed in the ordinary way is merely behind.
-  if (a.data.removed || b.data.removed) return true;
-  // The end of a log does not count if its member was forced to go on without the other one.
-  const etcd::Comparison pair = etcd::Compare({a.data, b.data});
-  return !a.data.alone && !b.data.alone && pair.ends[0].last == a.data.last_index &&
-         pair.ends[1].last == b.data.last_index;
-}
-
-// Histories that have diverged number their revisions alike, so this compares them.
-std::uint64_t WritesOf(const NodeReport& node) {
-  const std::uint64_t writes =
-      std::max<std::uint64_t>(node.data.revision, 1) - 1 + node.data.unapplied_writes;
-  return writes - std::min(writes, node.data.repair_loss.value_or(0));
-}
-
-// Whether the witness has recorded a CORRUPT alarm for the node, and none for itself.
-bool CallsCorrupt(const NodeReport& witness, const NodeReport& node) {
-  const auto& alarms = witness.data.corrupt_members;
-  return node.data.member_id != 0 && witness.data.cluster_id == node.data.cluster_id &&
-         std::ranges::contains(alarms, node.data.member_id) &&
-         !std::ranges::contains(alarms, witness.data.member_id);
-}
-
-// Returns the nodes that have the history with the most writes, unless that one is corrupt. Names
-// break a tie, so that the order of the reports does not matter.
-Nodes ChooseHistory(Nodes usable) {
-  const Nodes in_given_order = usable;
-  std::ranges::sort(usable, {}, [](const NodeReport* node) { return NameOfNode(*node); });
-  const auto history_of = [&](const NodeReport* node) {
-    return Select(in_given_order,
-                  [&](const NodeReport& other) { return ShareHistory(*node, other); });
-  };
-  const auto weight = [&](const NodeReport* node) {
-    const std::size_t copies = history_of(node).size();
-    // A corrupt leader raises alarms for the intact followers, so a majority outweighs an alarm.
-    const bool is_corrupt = std::ranges::any_of(usable, [&](const NodeReport* witness) {
-      return CallsCorrupt(*witness, *node) && history_of(witness).size() >= copies;
-    });
-    return std::tuple(!node->data.removed, !is_corrupt, WritesOf(*node), copies,
-                      node->member.is_intact, node->data.last_index);
-  };
-  if (usable.empty()) return {};
-  Nodes history = history_of(std::ranges::max(usable, {}, weight));
-  // A member that has lost its WAL has no cluster ID, and so fits the members of any cluster.
-  const Nodes with_id =
-      Select(history, [](const NodeReport& node) { return node.data.cluster_id != 0; });
-  if (with_id.empty()) return history;
-  const std::uint64_t kept = std::ranges::max(with_id, {}, weight)->data.cluster_id;
-  return Select(history, [&](const NodeReport& node) {
-    return node.data.cluster_id == 0 || node.data.cluster_id == kept;
+// The nodes that have data, or may have.
+Nodes WithData(const Nodes& nodes) {
+  return Select(nodes, [](const NodeReport& node) {
+    return node.member.has_data || node.member.is_unreadable;
   });
+}
+
+etcd::Comparison CompareNodes(const Nodes& nodes) {
+  std::vector<etcd::Copy> copies;
+  for (const NodeReport* node : nodes) copies.push_back(CopyOf(*node));
+  return etcd::Compare(std::move(copies));
 }
 
 // Returns a node's commands, without the sentences that describe them. In the procedure of a
@@ -144,19 +96,20 @@ Steps On(const NodeReport& node, Steps steps) {
 
 class Planner {
  public:
-  explicit Planner(Nodes nodes)
-      : nodes_(std::move(nodes)),
-        history_(ChooseHistory(
-            Select(nodes_, [](const NodeReport& node) { return node.member.is_repairable; }))) {
-    std::vector<etcd::SurvivorSummary> summaries;
-    for (const NodeReport* node : history_) summaries.push_back(node->data);
-    plan_.comparison = etcd::Compare(std::move(summaries));
-    best_ = history_.empty() ? nodes_.front() : history_[plan_.comparison.ranking.front()];
-    for (const NodeReport* node : Outsiders()) {
-      if (!CallsCorrupt(*best_, *node)) continue;
-      plan_.comparison.reasons.push_back(
-          fmt::format("{}: etcd has raised a CORRUPT alarm for it", NameOfNode(*node)));
+  Planner(Nodes nodes, std::string_view keep)
+      : nodes_(std::move(nodes)), compared_(WithData(nodes_)), best_(nodes_.front()) {
+    plan_.comparison = CompareNodes(compared_);
+    const std::vector<std::size_t>& ranking = plan_.comparison.ranking;
+    const auto kept = std::ranges::find_if(ranking, [&](std::size_t copy) {
+      return CanBeKept(copy) && (keep.empty() || plan_.comparison.survivors[copy].label == keep);
+    });
+    if (kept == ranking.end()) return;
+    best_ = compared_[*kept];
+    plan_.kept = plan_.comparison.survivors[*kept].label;
+    for (const std::size_t copy : plan_.comparison.History(StandingOf(best_).history)) {
+      history_.push_back(compared_[copy]);
     }
+    plan_.choices = etcd::ListChoices(plan_.comparison);
   }
 
   ClusterPlan Make() && {
@@ -165,8 +118,17 @@ class Planner {
     const Nodes ready =
         Select(needed, [](const NodeReport& node) { return node.member.obstacle.empty(); });
     const Members unreported = FindUnreported();
+    // A member that has a leader reports such a copy only if it is better than the cluster's data.
+    const Nodes with_better_copy = Select(nodes_, [&](const NodeReport& node) {
+      return node.member.has_better_copy &&
+             (intact.empty() || std::ranges::any_of(intact, [](const NodeReport* member) {
+                return member->member.serves;
+              }));
+    });
     if (intact.empty() && !unreported.empty()) {
       AskForReports(unreported);
+    } else if (!with_better_copy.empty()) {
+      AskToPutBack(*with_better_copy.front());
     } else if (intact.empty() ? ready.empty() : !IsMajority(ready)) {
       RemoveObstacle(**std::ranges::find_if(
           needed, [](const NodeReport* node) { return !node->member.obstacle.empty(); }));
@@ -179,6 +141,19 @@ class Planner {
   }
 
  private:
+  // For a node that has data.
+  std::size_t NumberOf(const NodeReport* node) const {
+    return static_cast<std::size_t>(std::ranges::find(compared_, node) - compared_.begin());
+  }
+  const etcd::Standing& StandingOf(const NodeReport* node) const {
+    return plan_.comparison.standings[NumberOf(node)];
+  }
+
+  bool CanBeKept(std::size_t copy) const {
+    const etcd::Copy& data = plan_.comparison.survivors[copy];
+    return data.usable() && (!data.is_beyond_repair || plan_.comparison.standings[copy].base);
+  }
+
   // The voters, as the best copy has them.
   Members Voters() const {
     Members voters = Joined({{best_->member.member}, best_->member.others});
@@ -196,11 +171,6 @@ class Planner {
 
   bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > Voters().size(); }
 
-  std::uint64_t PositionOf(const NodeReport* node) const {
-    return plan_.comparison
-        .positions[static_cast<std::size_t>(std::ranges::find(history_, node) - history_.begin())];
-  }
-
   // Raft keeps every acknowledged write if a majority starts, unless a disk has lost data. That
   // shows as an entry that the best copy has committed and the majority lacks.
   Nodes FindIntactMajority() const {
@@ -211,7 +181,7 @@ class Planner {
     });
     const std::uint64_t committed = std::max(best_->data.commit, best_->data.consistent_index);
     const bool has_all = std::ranges::any_of(intact, [&](const NodeReport* node) {
-      return node == best_ || PositionOf(node) >= committed;
+      return node == best_ || StandingOf(node).position >= committed;
     });
     return IsMajority(intact) && has_all ? intact : Nodes();
   }
@@ -261,6 +231,13 @@ class Planner {
         DiagnoseOn(node.member.member));
   }
 
+  void AskToPutBack(const NodeReport& node) {
+    plan_.summary =
+        fmt::format("{} has better data in a directory that was set aside.", NameOfNode(node));
+    Add("put that back as diagnose shows, then make new reports and compare them",
+        DiagnoseOn(node.member.member));
+  }
+
   void Stop(const Nodes& nodes, std::string_view which) {
     Steps steps;
     for (const NodeReport* node : nodes) Append(steps, On(*node, node->member.stop));
@@ -287,23 +264,14 @@ class Planner {
   Nodes Outsiders() const {
     return Select(nodes_, [&](const NodeReport& node) {
       return node.member.has_data && !std::ranges::contains(history_, &node) &&
-             (history_.empty() || !ShareHistory(*best_, node));
+             (history_.empty() || node.data.usable());
     });
   }
 
-  void StateLossOf(const Nodes& outsiders) {
-    const Nodes with_writes = Select(outsiders, [&](const NodeReport& node) {
-      const bool is_contained = node.data.unapplied_writes == 0 &&
-                                best_->data.samples.contains(node.data.revision) &&
-                                node.data.samples.contains(node.data.revision) &&
-                                !etcd::FirstDifference(best_->data.samples, node.data.samples) &&
-                                node.member.differs_from.empty();
-      return WritesOf(node) > 0 && !is_contained;
-    });
-    if (with_writes.empty()) return;
-    const Members members = MembersOf(with_writes);
-    plan_.lost.push_back(fmt::format("the writes that only {} {}; rejoin keeps the old files",
-                                     NamesOf(members), Verb(members, "has", "have")));
+  void StateLossOfOtherCopies() {
+    if (history_.empty()) return;
+    std::ranges::move(etcd::DescribeLosses(plan_.comparison, NumberOf(best_)),
+                      std::back_inserter(plan_.lost));
   }
 
   void Start(const Nodes& intact) {
@@ -312,7 +280,8 @@ class Planner {
         fmt::format("No rescue is needed: {} {} intact, and {} quorum.", NamesOf(members),
                     Verb(members, "is", "are"), Verb(members, "has", "have"));
     const Nodes outsiders = Outsiders();
-    StateLossOf(outsiders);
+    StateLossOfOtherCopies();
+    for (const NodeReport* node : intact) plan_.started.push_back(node->data.label);
     Stop(outsiders, "the members with other data");
     Steps starts;
     for (const NodeReport* node : intact) {
@@ -342,15 +311,41 @@ class Planner {
   std::string ExplainChoice() const {
     if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
     const Nodes rivals = Select(Outsiders(), [&](const NodeReport& node) {
-      return node.member.is_repairable && !node.data.removed && WritesOf(node) > 0 &&
-             WritesOf(node) == WritesOf(*best_) && !CallsCorrupt(*best_, node);
+      return CanBeKept(NumberOf(&node)) && !node.data.removed &&
+             StandingOf(&node).writes == StandingOf(best_).writes &&
+             !plan_.comparison.Lost(NumberOf(best_), NumberOf(&node)).none() &&
+             !std::ranges::contains(best_->data.corrupt_members, node.data.member_id);
     });
     const std::string best = NameOfNode(*best_);
-    if (rivals.empty()) return fmt::format("{} has the best copy, and has to be recovered.", best);
-    return fmt::format(
-        "{} has as many writes as {}, but different ones. Follow this plan only if {} has the data "
-        "that you want to keep.",
-        best, NamesOf(MembersOf(rivals)), best);
+    if (!rivals.empty()) {
+      return fmt::format(
+          "{} has as many writes as {}, but different ones. Follow this plan only if {} has the "
+          "data that you want to keep.",
+          best, NamesOf(MembersOf(rivals)), best);
+    }
+    return NumberOf(best_) == plan_.comparison.ranking.front()
+               ? fmt::format("{} has the best copy, and has to be recovered.", best)
+               : fmt::format("To keep the data of {}, that member has to be recovered.", best);
+  }
+
+  // Returns the node whose intact database the best copy's WAL is replayed on, or null.
+  const NodeReport* FindBase() const {
+    const auto base = history_.empty() ? std::nullopt : StandingOf(best_).base;
+    return base ? compared_[*base] : nullptr;
+  }
+
+  Steps ApplyOnBase(const NodeReport& base) const {
+    std::vector<std::string> taken;
+    std::string file = ReportFileOf(NameOfNode(base), taken);
+    file.replace(file.rfind('.'), std::string::npos, ".db");
+    const std::string best = NameOfNode(*best_);
+    return {
+        {.command = fmt::format("etcd-rescue snapshot save {} --out {}", base.member.target, file),
+         .place = StepPlace::On(NameOfNode(base))},
+        {.sentence = fmt::format("copy {} to {}", file, best)},
+        {.command = fmt::format("etcd-rescue apply {} --from {}", best_->member.target, file),
+         .place = StepPlace::On(best),
+         .action = Action::kApply}};
   }
 
   void Recover() {
@@ -360,31 +355,23 @@ class Planner {
       plan_.summary +=
           " No report has a list of the members. If there are others, compare their reports first.";
     }
-    if (!best.loss.empty()) plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
+    const NodeReport* const base = FindBase();
+    if (!best.loss.empty() && base == nullptr)
+      plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
     if (best_->data.removed && !history_.empty()) {
       plan_.lost.push_back(fmt::format("all writes after the removal of {}", NameOfNode(*best_)));
     }
     const std::size_t own_losses = plan_.lost.size();
     const Nodes others = Select(nodes_, [&](const NodeReport& node) { return &node != best_; });
     const Nodes outsiders = Outsiders();
-    StateLossOf(outsiders);
-    for (const NodeReport* node : others) {
-      const std::uint64_t end = std::ranges::contains(history_, node)
-                                    ? PositionOf(node)
-                                    : std::max(node->data.last_index, node->data.consistent_index);
-      if (history_.empty() || std::ranges::contains(outsiders, node) || end <= PositionOf(best_)) {
-        continue;
-      }
-      plan_.lost.push_back(fmt::format("up to {} WAL entries that only {} has",
-                                       end - PositionOf(best_), NameOfNode(*node)));
-    }
+    StateLossOfOtherCopies();
     plan_.question = AskWhetherOff(Absent());
-    Stop(others, "the other members");
+    base != nullptr ? Stop(nodes_, "all members") : Stop(others, "the other members");
 
-    std::string consents = best.consents;
+    std::string consents = base != nullptr ? "" : best.consents;
     if (consents.empty() && plan_.lost.size() > own_losses) consents = "--accept-loss";
     plan_.accepts_loss = !consents.empty();
-    Steps apply = On(*best_, best.apply);
+    Steps apply = base != nullptr ? ApplyOnBase(*base) : On(*best_, best.apply);
     if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
     Add("make it a single-member cluster, and follow the steps that apply prints",
         std::move(apply));
@@ -399,19 +386,30 @@ class Planner {
   }
 
   const Nodes nodes_;
-  const Nodes history_;
-  const NodeReport* best_ = nullptr;
+  const Nodes compared_;  // in the order of the comparison's survivors
+  Nodes history_;         // the one that is kept, best first; empty if no data is usable
+  const NodeReport* best_;
   ClusterPlan plan_;
 };
 
 }  // namespace
 
-std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& reports) {
+etcd::Copy CopyOf(const NodeReport& report) {
+  etcd::Copy copy = report.data;
+  if (copy.label.empty()) copy.label = NameOfNode(report);
+  if (report.member.is_unreadable) copy.unreadable = "its data cannot be read";
+  copy.is_beyond_repair = !report.member.is_repairable;
+  copy.differs_from = report.member.differs_from;
+  return copy;
+}
+
+std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& reports,
+                                       std::string_view keep) {
   const std::vector<NodeReport> nodes = Identify(reports);
   Nodes all;
   for (const NodeReport& node : nodes) all.push_back(&node);
   if (all.empty() || !AreOneCluster(all)) return std::nullopt;
-  return Planner(std::move(all)).Make();
+  return Planner(std::move(all), keep).Make();
 }
 
 nlohmann::json ToJson(const ClusterPlan& plan) {
@@ -420,9 +418,12 @@ nlohmann::json ToJson(const ClusterPlan& plan) {
     for (const Steps& item : items) Append(steps, item);
     return rescue::ToJson(steps);
   };
-  return {{"summary", plan.summary},      {"lost", plan.lost},
-          {"question", plan.question},    {"accepts_loss", plan.accepts_loss},
-          {"steps", flatten(plan.steps)}, {"later", flatten(plan.later)}};
+  nlohmann::json choices = nlohmann::json::array();
+  for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
+  return {{"summary", plan.summary},       {"kept", plan.kept},
+          {"choices", std::move(choices)}, {"lost", plan.lost},
+          {"question", plan.question},     {"accepts_loss", plan.accepts_loss},
+          {"steps", flatten(plan.steps)},  {"later", flatten(plan.later)}};
 }
 
 }  // namespace rescue::causes

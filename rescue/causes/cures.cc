@@ -4,6 +4,7 @@
 
 #include "rescue/base/step_list.h"
 #include "rescue/causes/may_apply.h"
+#include "rescue/causes/rejoin_facts.h"
 
 namespace rescue::causes {
 namespace {
@@ -65,10 +66,12 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
 Cause WithApply(const Situation& s, Cause cause) {
   const Repair& repair = s.data.repair;
   const bool restores = !s.has_data() || repair.is_possible.is_no();
-  const auto permit =
-      MayApply(s, {.restores_backup = restores, .compacts = s.data.alarms.no_space});
+  const auto permit = MayApply(s, {.restores_backup = restores || FindBaseCopy(s) != nullptr,
+                                   .compacts = s.data.alarms.no_space});
   if (!permit) return WithRefusal(std::move(cause), permit.error());
-  if (restores && s.has_data()) {
+  if (const OtherCopy* const base = FindBaseCopy(s)) {
+    cause.note = Say(fmt::format("this WAL continues the intact database in {}", base->data.label));
+  } else if (restores && s.has_data()) {
     cause.note = Say("this data cannot be repaired: restore a backup, or recover another member");
   }
   if (!WithDisks(s.not_asked).empty() || !s.knows_members()) {
@@ -89,66 +92,6 @@ Cause WithApply(const Situation& s, Cause cause) {
                                                NamesOf(lost), Verb(lost, "is", "are"));
   }
   return cause;
-}
-
-ClusterPeer PeerAt(const Situation& s, const raftlog::Member& listed) {
-  ClusterPeer peer{.member = listed};
-  const auto state = std::ranges::find_if(s.others, [&](const MemberState& other) {
-    return FindByAddress({listed}, other.member) != nullptr;
-  });
-  if (s.serves) {
-    peer.has_corrupt_alarm = std::ranges::contains(s.data.alarms.corrupt, listed.id);
-    peer.is_raft_learner = Fact::Observed(std::ranges::contains(s.data.hidden_learners, listed.id));
-  }
-  if (state == s.others.end()) return peer;
-  peer.is_leader = state->is_leader;
-  peer.problem = state->reason;
-  if (state->is_peer_port_blocked) peer.peer_port_responds = Fact::No();
-  if (state->reach == Reach::kHasLeader) {
-    peer.follows_leader =
-        Fact::Observed(state->cluster_id == s.home->cluster_id &&
-                       (state->members.empty() || FindByAddress(state->members, s.home->member)));
-  } else if (state->reach == Reach::kNoLeader || Runs(*state).is_no()) {
-    peer.follows_leader = Fact::No();
-  }
-  return peer;
-}
-
-RejoinFacts FactsForRejoin(const Situation& s) {
-  RejoinFacts facts;
-  facts.name = s.configuration.name.empty() ? s.self.member.name : s.configuration.name;
-  facts.peer_urls =
-      s.site.advertised_peer_urls.empty() ? s.self.member.peer_urls : s.site.advertised_peer_urls;
-  Members list = s.home->members;
-  if (list.empty()) {
-    list = {s.self.member};
-    for (const MemberState& other : s.others) list.push_back(other.member);
-  }
-  const raftlog::Member* own = FindByAddress(list, {0, "", facts.peer_urls, {}});
-  if (own == nullptr && s.configuration.new_peer_urls.empty()) {
-    own = FindByAddress(list, s.self.member);
-  }
-  for (const raftlog::Member& listed : list) {
-    if (&listed == own) {
-      facts.listed = listed;
-    } else {
-      facts.others.push_back(PeerAt(s, listed));
-    }
-  }
-  facts.data_id = s.self.member.id;
-  if (s.has_data()) facts.data_member = s.self.member;
-  // The alarms in the data of a member that is down may have been disarmed since.
-  const bool is_current = s.serves && std::ranges::contains(s.leading, s.home->member);
-  facts.has_no_space_alarm =
-      is_current ? Fact::Observed(s.data.alarms.no_space) : s.home->has_no_space_alarm;
-  facts.is_raft_learner =
-      Fact::Observed(std::ranges::contains(s.data.hidden_learners, s.self.member.id));
-  facts.site = s.site;
-  facts.etcdctl = s.commands.etcdctl_of_others;
-  facts.has_etcdctl = s.commands.has_etcdctl;
-  facts.is_etcdctl_portable = s.commands.is_etcdctl_portable;
-  facts.etcdctl_on = NameOf(s.home->member);
-  return facts;
 }
 
 }  // namespace
@@ -239,9 +182,15 @@ Steps ApplySteps(const Situation& s) {
   // It also refuses beside a connection to a member, which can outlast that member's machine.
   const bool has_dead_connection =
       s.process.is_connected.is_yes() && Joined({s.leading, s.split, s.foreign, s.waiting}).empty();
-  const bool must_stop =
-      stays && (restores || repair.needs_stopped_etcd || s.voters == 1 || has_dead_connection);
+  const OtherCopy* const base = FindBaseCopy(s);
+  const bool must_stop = stays && (restores || base != nullptr || repair.needs_stopped_etcd ||
+                                   s.voters == 1 || has_dead_connection);
   Steps steps = must_stop ? s.commands.stop : Steps();
+  if (base != nullptr) {
+    const RetryOption from[] = {{"--from", base->path + "/snap/db"}};
+    steps.push_back(OwnCommand(s, Action::kApply, from));
+    return steps;
+  }
   steps.push_back(restores ? OwnCommand(s, Action::kRestore)
                            : OwnCommand(s, Action::kApply, repair.options));
   return steps;
@@ -263,13 +212,18 @@ Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
   return rejoin;
 }
 
+void AddBalance(const Situation& s, const MemberState& other, Cause& cause) {
+  std::string text = s.WeighAgainst(other).text;
+  if (!text.empty()) cause.details.push_back(std::move(text));
+}
+
 Cause WithComparison(const Situation& s, Cause cause) {
   const Members up = OnRunningMachines(s);
   const Members lost = WithDisks(s.unreachable);
   std::string condition = "quorum is";
   if (!lost.empty()) {
     condition = fmt::format("{} {}", NamesOf(lost), Verb(lost, "is", "are"));
-  } else if (s.home != nullptr && s.IsAheadOf(*s.home).is_yes()) {
+  } else if (s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes()) {
     condition = "their earlier data is";
   } else if (s.serves || s.home != nullptr) {
     condition = "a common state is";
@@ -307,10 +261,13 @@ Cause WithRecovery(const Situation& s, Cause cause) {
 }
 
 Cause WithRejoin(const Situation& s, Cause cause) {
-  // A cluster with another ID was restored on purpose, possibly to an earlier state.
-  if (!std::ranges::contains(s.foreign, s.home->member) && s.IsAheadOf(*s.home).is_yes()) {
-    cause.details.push_back(fmt::format("this disk has writes that {} lacks, at revision {}",
-                                        NameOf(s.home->member), *s.home->revision));
+  const bool is_foreign = std::ranges::contains(s.foreign, s.home->member);
+  const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
+  if (has_more || is_foreign || std::ranges::contains(s.split, s.home->member)) {
+    AddBalance(s, *s.home, cause);
+  }
+  // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
+  if (has_more && !(is_foreign && s.data.repair.is_possible.is_no())) {
     return WithComparison(s, std::move(cause));
   }
   if (const Status allowed = MayRejoin(FactsForRejoin(s)); !allowed) {

@@ -15,6 +15,9 @@ Cause WithRecovery(const Situation& s, Cause cause);
 // Sends the operator to every machine that is up, so that `compare` can choose the best copy.
 Cause WithComparison(const Situation& s, Cause cause);
 
+// Adds a line with the writes of this member and of `other`, if both numbers are known.
+void AddBalance(const Situation& s, const MemberState& other, Cause& cause);
+
 // Sets the note to `condition` and the steps of WithRejoin, if a rejoin is allowed.
 void OfferReplacement(const Situation& s, std::string condition, Cause& cause);
 

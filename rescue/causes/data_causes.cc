@@ -35,28 +35,10 @@ bool AllHaveSameData(const Situation& s) {
 // The alarms in the data of a member that is down may have been disarmed since.
 bool HasOutdatedAlarms(const Situation& s) { return !s.serves && s.home != nullptr; }
 
-Cause UnfinishedRejoin(const Situation& s) {
-  Cause cause{
-      .summary = fmt::format("An earlier rejoin of {} has not finished.", s.name),
-      .evidence = "the marker file of the unfinished rejoin is still in the data directory"};
-  if (s.home != nullptr) return WithRejoin(s, std::move(cause));
-  if (!s.access.old_data) return WithRecovery(s, std::move(cause));
-  const OldData& old = *s.access.old_data;
-  cause.details = {fmt::format("this member's old data is in {}", Printable(old.path, 200))};
-  const Members others = Joined({s.waiting, s.silent, s.stopped, s.unreachable, s.not_asked});
-  cause.question = others.empty() ? "are all other members lost for good?" : AskWhetherOff(others);
-  cause.if_yes = s.commands.stop;
-  Append(cause.if_yes, old.put_back);
-  cause.if_yes.push_back(OwnCommand(s, Action::kDiagnose));
-  cause.steps = others.empty() ? Say("run etcd-rescue diagnose on another member", Action::kLook)
-                               : DiagnoseOn(others.front());
-  return cause;
-}
-
 }  // namespace
 
 Detected UnfinishedRepair(const Situation& s) {
-  if (s.access.unfinished_rejoin) return UnfinishedRejoin(s);
+  if (Detected rejoin = UnfinishedRejoin(s)) return rejoin;
   if (!s.access.unfinished_apply) return {};
   const Error& error = *s.access.unfinished_apply;
   return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),

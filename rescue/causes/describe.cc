@@ -44,9 +44,10 @@ std::string DescribeCluster(const Situation& situation, std::string_view after_l
 
 std::string DescribeData(const Situation& situation) {
   const Data& data = situation.data;
-  const etcd::SurvivorSummary& own = data.summary;
+  const etcd::Copy& own = data.summary;
   std::string text = fmt::format("term {}, index {}", own.last_term,
                                  std::max(own.last_index, own.consistent_index));
+  if (FindBaseCopy(situation) != nullptr) return text + "; its database needs a base";
   if (data.repair.is_possible.is_no()) return text + "; it cannot be repaired";
   if (data.repair.is_possible.is_unknown()) return text;
   if (!data.repair.loss.empty()) return text + "; a repair would lose " + data.repair.loss;

@@ -15,6 +15,7 @@ Detected NoEtcd(const Situation& s);
 Detected Sqlite(const Situation& s);
 Detected NoVolume(const Situation& s);
 Detected OtherDirectory(const Situation& s);
+Detected ForceFlagLeft(const Situation& s);
 Detected DataLocked(const Situation& s);
 Detected DiskFull(const Situation& s);
 Detected WrongVersion(const Situation& s);
@@ -22,6 +23,11 @@ Detected AddressChanged(const Situation& s);
 Detected CertificateMissing(const Situation& s);
 Detected CertificateExpired(const Situation& s);
 Detected CertificateMismatch(const Situation& s);
+
+// copy_causes.cc: a better copy is at hand.
+Detected BetterCopy(const Situation& s);
+Detected RemovedMemberReturned(const Situation& s);
+Detected UnfinishedRejoin(const Situation& s);  // a part of UnfinishedRepair
 
 // data_causes.cc: the data itself.
 Detected UnfinishedRepair(const Situation& s);

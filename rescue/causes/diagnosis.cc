@@ -32,10 +32,10 @@ void AddLogEvidence(const Row& row, const Log& log, Cause& cause) {
 
 // The node itself has to be put right before its member can be started, recovered or replaced.
 constexpr std::string_view kObstacles[] = {
-    "data-unreadable",     "files-deleted", "no-volume",     "other-directory",
-    "data-locked",         "disk-full",     "wrong-version", "certificate-missing",
-    "cloned-member",       "unknown-flag",  "v2-data",       "certificate-expired",
-    "certificate-mismatch"};
+    "data-unreadable",      "files-deleted",   "no-volume",     "other-directory",
+    "data-locked",          "disk-full",       "wrong-version", "certificate-missing",
+    "cloned-member",        "unknown-flag",    "v2-data",       "certificate-expired",
+    "certificate-mismatch", "force-flag-left", "better-copy"};
 
 bool IsObstacle(const Situation& s, const Cause& cause) {
   const bool is_in_node = std::ranges::contains(kObstacles, cause.code) ||
@@ -72,7 +72,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   for (const MemberState& other : s.others) {
     report.others.push_back(other.member);
     const bool is_behind = other.reach == Reach::kHasLeader && data.summary.revision > 1 &&
-                           s.IsAheadOf(other).is_yes();
+                           other.member.id != 0 && s.WeighAgainst(other).has_more.is_yes();
     if (is_behind || HaveSameData(s.self, other).is_no()) {
       report.differs_from.push_back(NameOf(other.member));
     }
@@ -80,8 +80,11 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   for (const raftlog::Member& up : OnRunningMachines(s)) report.seen_up.push_back(NameOf(up));
   report.has_data = s.has_data();
   report.is_intact = s.has_data() && !data.corruption.any() && !data.is_removed &&
-                     !s.access.unfinished_rejoin &&
+                     !s.IsRejoinUnfinished() &&
                      !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
+  report.is_unreadable = data.state == DataState::kUnknown;
+  report.has_better_copy = s.better_copy && !s.better_copy->copy->put_back.empty();
+  report.target = s.commands.target;
   report.responds = s.responds();
   report.serves = s.serves;
   report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
@@ -102,7 +105,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
 // Replacing this member loses nothing if it has no data, or if the cluster has all of it.
 bool IsDataSafe(const Situation& s) {
   if (s.data.state == DataState::kEmpty) return true;
-  const etcd::SurvivorSummary& own = s.data.summary;
+  const etcd::Copy& own = s.data.summary;
   return s.home != nullptr && !s.data.corruption.any() && own.unapplied_writes == 0 &&
          HaveSameData(s.self, *s.home).is_yes() && s.self.hash->revision >= own.revision;
 }

@@ -211,16 +211,6 @@ TEST_CASE("ACloneIsNeverToldToStart") {
   CHECK(Diagnose(seen).first().cure == Cure::kRejoin);
 }
 
-TEST_CASE("TheOldDataOfARejoinIsOfferedIfTheOthersAreLost") {
-  Observations seen = Stopped({Reach::kUnreachable, Reach::kUnreachable});
-  seen.data.state = DataState::kEmpty;
-  seen.access.unfinished_rejoin = true;
-  seen.access.old_data = {"/data/before-rejoin-1", {{.command = "mv it back"}}};
-  const Cause cause = Diagnose(seen).first();
-  CHECK(cause.details.front().contains("/data/before-rejoin-1"));
-  CHECK(TextOf(cause.if_yes) == "stop\nmv it back\netcd-rescue diagnose /data");
-}
-
 TEST_CASE("AMissingFileIsNotCalledCorrupt") {
   const auto summary = [](Corruption corruption) {
     Observations seen = Stopped({});

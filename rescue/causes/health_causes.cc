@@ -49,6 +49,22 @@ Detected FindUnverifiedMember(const Situation& s) {
   return {};
 }
 
+// What a healthy member's operator may want to know about its data directory.
+Steps Leftovers(const Situation& s) {
+  Steps steps;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_given_up || !steps.empty()) continue;
+    const etcd::Comparison pair = etcd::Compare({OwnCopy(s), copy.data});
+    if (pair.HasMoreWrites(1, 0)) steps = Say(DescribeBalance(pair, 0, 1));
+  }
+  std::string markers;
+  for (const std::string& marker : s.access.rejoin_markers) markers += " " + ShellWord(marker);
+  if (markers.empty()) return steps;
+  steps.push_back({.sentence = "an earlier rejoin has left its marker file, which can be removed",
+                   .command = "rm" + markers});
+  return steps;
+}
+
 }  // namespace
 
 Detected DiskStalls(const Situation& s) {
@@ -152,6 +168,7 @@ Detected Healthy(const Situation& s) {
   return Cause{.severity = Severity::kNone,
                .summary = fmt::format("etcd on {} is healthy.", s.name),
                .cure = Cure::kNone,
+               .note = Leftovers(s),
                .steps = Say("nothing to do", Action::kNothing)};
 }
 

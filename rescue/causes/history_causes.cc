@@ -15,7 +15,10 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   // If neither cluster expects the other's members, or both work, either may be the one to keep.
   const bool is_open = other.reach == Reach::kHasLeader && s.serves &&
                        (other.member.id == 0 || CountVoters(other.members) > 1);
-  if (is_open) return WithComparison(s, std::move(cause));
+  if (is_open) {
+    AddBalance(s, other, cause);
+    return WithComparison(s, std::move(cause));
+  }
   cause.steps = DiagnoseOn(other.member);
   if (s.serves && !ClientUrlOf(s.self.member).empty()) {
     cause.note = RejoinSteps({{.sentence = "if diagnose finds no other member there",
@@ -68,7 +71,7 @@ Detected ClusterSplit(const Situation& s) {
   const bool is_left_out = s.home != nullptr && !s.serves && !s.data.is_removed &&
                            std::ranges::contains(s.leading, s.home->member) &&
                            !s.home->members.empty() && !s.IsListedBy(*s.home) &&
-                           s.IsAheadOf(*s.home).is_yes();
+                           s.WeighAgainst(*s.home).has_more.is_yes();
   if (s.split.empty() && !is_left_out) return {};
   const bool is_stray = is_left_out || std::ranges::contains(s.split, s.home->member);
   const MemberState& other = is_stray ? *s.home : s.StateOf(s.split.front());
@@ -82,7 +85,10 @@ Detected ClusterSplit(const Situation& s) {
         fmt::format("etcd on {} has a cluster of its own, with the same cluster ID as {}.", s.name,
                     NamesOf(separate));
   }
-  if (s.serves && !s.IsListedBy(other)) return WithComparison(s, std::move(cause));
+  if (s.serves && !s.IsListedBy(other)) {
+    AddBalance(s, other, cause);
+    return WithComparison(s, std::move(cause));
+  }
   // A member exits for good as soon as a peer tells it that it was removed.
   if (!s.process.is_running && !s.split.empty()) {
     cause.note = Say("this data must not be started: it can make the other members exit");
@@ -128,7 +134,7 @@ Detected MembersDiverged(const Situation& s) {
     if (is_same.is_yes()) same.push_back(member);
     if (is_same.is_no()) different.push_back(member);
   }
-  if (s.IsAheadOf(*s.home).is_yes()) {
+  if (s.WeighAgainst(*s.home).has_more.is_yes()) {
     return WithRejoin(
         s, {.summary = fmt::format("{} has writes that its cluster lacks.", s.name),
             .evidence = "the other members were emptied or rolled back, and serve older data"});

@@ -162,6 +162,43 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   return permit;
 }
 
+// Returns what the result lacks of each other copy, or refuses to pass over a better one.
+Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const ApplyIntent& intent) {
+  std::vector<std::string> lines;
+  if (intent.restores_backup && intent.backup_revision == 0) return lines;
+  const etcd::Copy kept = intent.restores_backup
+                              ? etcd::CopyAtRevision("the backup", intent.backup_revision)
+                              : OwnCopy(s);
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_given_up) continue;
+    const etcd::Comparison pair = etcd::Compare({kept, copy.data});
+    const bool is_unknown = !copy.data.unreadable.empty();
+    const bool has_more = pair.HasMoreWrites(1, 0);
+    if (pair.Lost(0, 1).none() || (intent.restores_backup && !has_more && !is_unknown)) continue;
+    std::string line = is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}",
+                                                copy.data.label, copy.data.unreadable)
+                                  : DescribeBalance(pair, 0, 1);
+    const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
+    // The plan itself refuses data beside which a newer member directory lies.
+    const bool is_refused_later = !s.data.newer_history.empty() && !copy.is_other_member;
+    const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
+    if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&
+        !is_refused_later && (intent.writes || !is_alone)) {
+      Step diagnose = OwnCommand(s, Action::kDiagnose);
+      if (copy.is_other_member && !s.is_copy) diagnose.command = "etcd-rescue diagnose";
+      return WithRetry(
+          WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
+                         fmt::format("run `{}` to recover the better copy. To keep this data "
+                                     "anyway, add --accept-loss",
+                                     diagnose.command)),
+                    {diagnose}),
+          {{"--accept-loss"}});
+    }
+    lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
 }  // namespace
 
 Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent& intent) {
@@ -173,7 +210,9 @@ Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent
   if (!intent.ignores_running_members) RETURN_IF_ERROR(CheckNotConnected(s));
   const RunningMembers running(observations, s);
   RETURN_IF_ERROR(CheckRunningMembers(s, running, intent));
-  return DescribeDoubts(s, running);
+  ApplyPermit permit = DescribeDoubts(s, running);
+  ASSIGN_OR_RETURN(permit.left_behind, CheckOtherCopies(s, intent));
+  return permit;
 }
 
 ApplyPermit PermitForMembersOfBackup(const std::vector<raftlog::Member>& members) {

@@ -8,7 +8,9 @@ namespace rescue::causes {
 
 struct ApplyIntent {
   bool restores_backup = false;
+  std::uint64_t backup_revision = 0;  // 0 if it is not known yet
   bool compacts = false;
+  bool accepts_loss = false;
   // False as long as it is unknown whether the plan changes anything. A member that is a
   // single-member cluster already may then go on.
   bool writes = true;
@@ -24,11 +26,13 @@ struct ApplyPermit {
   bool is_member_running = false;                    // the warning is about such a member
   bool were_all_asked = true;
   std::string question = {};  // "are cp-1 and cp-2 switched off?"; may be empty
-  std::string caution = {};   // about members whose disks may be better; may be empty
+  // One line for each other copy on this machine that has writes which the result lacks.
+  std::vector<std::string> left_behind = {};
+  std::string caution = {};  // about members whose disks may be better; may be empty
 };
 
-// Errors (kRefused): "certificates-ended", "managed-etcd", "other-directory", "in-use" and
-// "members-answer". Error::retry has the override, if there is one.
+// Errors (kRefused): "certificates-ended", "managed-etcd", "other-directory", "in-use",
+// "members-answer" and "better-copy". Error::retry has the override, if there is one.
 Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent& intent);
 
 // Returns the permit for members that only a backup lists, which are never contacted.

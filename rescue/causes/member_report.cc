@@ -29,6 +29,14 @@ void ForEachReportField(Report& report, const auto& act) {
   act("rejoin", report.rejoin);
 }
 
+// Earlier releases did not write these.
+template <MaybeConst<MemberReport> Report>
+void ForEachOptionalField(Report& report, const auto& act) {
+  act("unreadable", report.is_unreadable);
+  act("better_copy", report.has_better_copy);
+  act("target", report.target);
+}
+
 json Encode(const auto& value) { return value; }
 json Encode(const Steps& steps) { return rescue::ToJson(steps); }
 json Encode(const raftlog::Member& member) {
@@ -80,8 +88,9 @@ void Decode(const json& value, Step& step) {
 
 json ToJson(const MemberReport& report) {
   json document;
-  ForEachReportField(report,
-                     [&](const char* name, const auto& value) { document[name] = Encode(value); });
+  const auto write = [&](const char* name, const auto& value) { document[name] = Encode(value); };
+  ForEachReportField(report, write);
+  ForEachOptionalField(report, write);
   return document;
 }
 
@@ -91,6 +100,9 @@ Result<MemberReport> ReadMemberReport(const json& document) {
   try {
     ForEachReportField(
         report, [&](const char* name, auto& value) { Decode(document.at(field = name), value); });
+    ForEachOptionalField(report, [&](const char* name, auto& value) {
+      if (document.contains(field = name)) Decode(document.at(name), value);
+    });
   } catch (const json::exception&) {
     return Fail(ErrorKind::kUsage, "bad-summary", field);
   }

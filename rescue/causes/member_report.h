@@ -16,13 +16,16 @@ struct MemberReport {
   std::vector<std::string> differs_from;  // the names of those that provably have other data
 
   bool has_data = false;
-  bool is_intact = false;  // etcd can run on its data as a voter
+  bool is_intact = false;        // etcd can run on its data as a voter
+  bool is_unreadable = false;    // so it is unknown whether it has data
+  bool has_better_copy = false;  // in a directory that was set aside
   bool responds = false;
   bool serves = false;
   bool is_repairable = false;
   std::string obstacle;  // a problem of the node that neither a start nor a repair cures
   std::string loss;      // of a repair; may be empty
 
+  std::string target;  // the arguments that name its data for etcd-rescue
   Steps start;
   Steps stop;
   Steps apply;           // restores a backup if the data is not repairable

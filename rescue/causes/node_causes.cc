@@ -137,6 +137,17 @@ Detected OtherDirectory(const Situation& s) {
                                           .action = Action::kDiagnose}}};
 }
 
+Detected ForceFlagLeft(const Situation& s) {
+  if (s.configuration.remove_force_flag.empty()) return {};
+  // Starting this member would take it out of a cluster that works, or that could.
+  const bool blocks_start = !s.serves && !OnRunningMachines(s).empty();
+  return Cause{
+      .severity = blocks_start ? Severity::kOutage : Severity::kDegraded,
+      .summary = fmt::format("etcd on {} will remove all other members at its next start.", s.name),
+      .evidence = "--force-new-cluster is still set, and it takes effect at every start",
+      .steps = s.configuration.remove_force_flag};
+}
+
 Detected DataLocked(const Situation& s) {
   if (s.process.lock_holder.empty()) return {};
   return Cause{.summary = s.Failing("") + ": another process has locked its database.",

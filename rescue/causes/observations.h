@@ -110,14 +110,21 @@ struct Data {
   UpgradeObstacles upgrade;
   std::vector<std::string> usage;  // what fills the database, at most two lines
   std::string beyond_compaction;   // what else it takes, if the live data nearly fill the quota
-  etcd::SurvivorSummary summary;   // its position, as `compare` needs it
+  etcd::Copy summary;              // its position, as `compare` needs it
   Repair repair;
+  bool can_undo = false;  // a rescue has written this data, and etcd has not started on it since
+  std::vector<raftlog::Member> removed_by_rescue;  // set only with `can_undo`
 };
 
-// Data that an unfinished rejoin has moved aside.
-struct OldData {
-  std::string path;
-  Steps put_back;
+// Another copy of this cluster's data on the same machine or disk.
+struct OtherCopy {
+  etcd::Copy data = {};
+  std::string path = {};         // of its member directory
+  bool is_other_member = false;  // another container's volume; otherwise it was set aside
+  bool is_from_rejoin = false;
+  // It was replaced on purpose, so it counts only if this member has no usable data.
+  bool is_given_up = false;
+  Steps put_back = {};  // make it this member's data; empty if it must not be
 };
 
 // Obstacles between etcd and its files. Each text is one line, and empty if there is none.
@@ -128,8 +135,10 @@ struct Access {
   std::string etcd_user;
   std::optional<Error> deleted_files;     // under a running etcd; its steps are the cure
   std::optional<Error> unfinished_apply;  // the same for an interrupted apply
-  bool unfinished_rejoin = false;
-  std::optional<OldData> old_data;
+  // The marker files of rejoins. They do not tell how far a rejoin has come; the data does.
+  std::vector<std::string> rejoin_markers;
+  bool has_rejoin_guard = false;
+  Steps remove_guard;  // takes back a rejoin that has placed its guard, but not moved the database
   // The refusals of apply that the node's configuration leads to. `--accept CODE` overrides each.
   std::vector<Error> refusals;
   std::string no_volume;          // the path in the container
@@ -164,6 +173,7 @@ struct Configuration {
   unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
   std::optional<std::uint64_t> quota;
   std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
+  Steps remove_force_flag;                 // set if etcd's next start has --force-new-cluster
   std::string foreign_address;             // one to listen on that this machine does not have
 };
 
@@ -211,6 +221,7 @@ struct Observations {
   MemberState self;
   std::vector<MemberState> others;
   Data data;
+  std::vector<OtherCopy> copies;
   Access access;
   Process process;
   Configuration configuration;

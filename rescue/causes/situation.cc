@@ -56,12 +56,14 @@ Situation::Situation(const Observations& observations)
   }
   home = FindHome();
   for (const MemberState& other : others) GroupOf(other).push_back(other.member);
+  better_copy = FindBetterCopy(*this, serves, IsRejoinUnfinished(), home);
 }
 
 // --initial-cluster often lists members that were removed long ago, and their machines may have been
 // reused. Such an address matters only if a cluster that is related to this member answers there.
 bool Situation::IsRelevant(const MemberState& other) const {
   if (other.member.id != 0 || !data.has_current_members) return true;
+  if (WasRemovedByRescue(other) && other.reach == Reach::kDown) return !other.is_on_this_machine;
   if (other.reach < (serves ? Reach::kHasLeader : Reach::kNoAnswer)) return false;
   if (!HasOtherClusterId(*this, other) || IsListedBy(other)) return true;
   if (other.reach != Reach::kHasLeader) return false;
@@ -129,12 +131,19 @@ bool Situation::IsListedBy(const MemberState& other) const {
   return FindByAddress(other.members, self.member) != nullptr;
 }
 
-Fact Situation::IsAheadOf(const MemberState& other) const {
-  if (data.state == DataState::kEmpty) return Fact::No();
-  if (!has_data() || !other.revision) return Fact::Unknown();
-  const etcd::SurvivorSummary& own = data.summary;
-  // Without a database, the WAL is all that shows how much this member has.
-  return Fact::Observed((own.revision > 1 ? own.revision : own.unapplied_writes) > *other.revision);
+Balance Situation::WeighAgainst(const MemberState& other) const {
+  if (data.state == DataState::kEmpty) return {.has_more = Fact::No()};
+  return Weigh(OwnCopy(*this), other);
+}
+
+bool Situation::WasRemovedByRescue(const MemberState& other) const {
+  return other.member.id == 0 && FindByAddress(data.removed_by_rescue, other.member) != nullptr;
+}
+
+bool Situation::IsRejoinUnfinished() const {
+  if (access.rejoin_markers.empty()) return false;
+  return access.has_rejoin_guard || data.state == DataState::kEmpty || self.member.is_learner ||
+         (has_data() && self.member.id == 0 && !data.corruption.any());
 }
 
 const MemberState& Situation::StateOf(const raftlog::Member& member) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/causes/diagnosis.h"
+#include "rescue/causes/local_copies.h"
 #include "rescue/causes/names.h"
 
 namespace rescue::causes {
@@ -37,6 +38,7 @@ struct Situation : Observations {
   // A member of the working cluster that this one belongs to, or would have to join. Null if none
   // is known.
   const MemberState* home = nullptr;
+  std::optional<BetterLocalCopy> better_copy;
 
   bool has_data() const { return data.state == DataState::kPresent; }
   // The local etcd has got past its startup checks.
@@ -50,8 +52,11 @@ struct Situation : Observations {
   std::size_t CountAvailableVoters() const;
   // Whether `other` lists a member at this member's peer address.
   bool IsListedBy(const MemberState& other) const;
-  // Whether this disk has a higher revision than the cluster of `other`, which has a leader.
-  Fact IsAheadOf(const MemberState& other) const;
+  // Counts this member's writes and those of `other`.
+  Balance WeighAgainst(const MemberState& other) const;
+  bool WasRemovedByRescue(const MemberState& other) const;
+  // A rejoin has moved the old data, or has begun to, and the new member is not a voter yet.
+  bool IsRejoinUnfinished() const;
   // `member` must be in one of the lists above.
   const MemberState& StateOf(const raftlog::Member& member) const;
   // Whether etcd has exited with one of the messages of the row with this code.

@@ -33,8 +33,14 @@ std::vector<Row> MakeRows() {
        "Correct the manifest, or mount the volume."},
       {"other-directory", OtherDirectory, "The node's etcd uses another data directory",
        "Run `diagnose` on that directory."},
+      {"better-copy", BetterCopy, "Better data was set aside",
+       "A directory such as `member.bak` has writes that the current data lacks. `diagnose` counts "
+       "the writes of both, and prints the commands that put it back. They delete nothing."},
       {"unfinished-repair", UnfinishedRepair, "An earlier `apply` or `rejoin` was interrupted",
        "Undo an interrupted `apply`. Run an interrupted `rejoin` again."},
+      {"force-flag-left", ForceFlagLeft, "`--force-new-cluster` is still set",
+       "Remove the flag. At every start it removes all other members, so that a restart splits the "
+       "cluster."},
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
@@ -60,6 +66,9 @@ std::vector<Row> MakeRows() {
       {"cloned-member", ClonedMember, "The data directory is another member's, or a copy of it",
        "Never start etcd on it. If its owner is running, replace this member with `etcd-rescue "
        "rejoin`."},
+      {"removed-member-returned", RemovedMemberReturned,
+       "A removed member is back before the rescued one has started",
+       "If it has newer writes, take the rescue back with `etcd-rescue undo`."},
       {"cluster-split", ClusterSplit, "Two clusters have the same cluster ID",
        "A member was bootstrapped again on an empty directory, or was forced to go on alone. "
        "`diagnose` shows which cluster to keep, and how to replace the other members."},

@@ -133,9 +133,9 @@ struct World {
     return state;
   }
 
-  etcd::SurvivorSummary SummaryOf(std::size_t number) const {
+  etcd::Copy SummaryOf(std::size_t number) const {
     const Machine& machine = machines[number];
-    etcd::SurvivorSummary summary;
+    etcd::Copy summary;
     if (machine.cluster_id == 0) return summary;
     summary.label = summary.member_name = MemberAt(number).name;
     summary.cluster_id = machine.cluster_id;

@@ -9,15 +9,15 @@
 namespace rescue::cli {
 namespace {
 
-std::string NodeOf(const etcd::SurvivorSummary& survivor) {
+std::string NodeOf(const etcd::Copy& survivor) {
   return ShellWord(survivor.member_name.empty() ? "its node" : Printable(survivor.member_name, 40));
 }
 
 // What `diagnose --json` or `inspect --json` has printed on another machine.
 struct ReportFile {
-  std::string name;                              // without its directory
-  std::optional<etcd::SurvivorSummary> summary;  // absent if the member has no readable data
-  std::optional<causes::MemberReport> member;    // absent for a copy, and from earlier releases
+  std::string name;                            // without its directory
+  std::optional<etcd::Copy> summary;           // absent if the member has no readable data
+  std::optional<causes::MemberReport> member;  // absent for a copy, and from earlier releases
   // The command that stops an etcd which runs there, and would go on as soon as it finds the others.
   std::string stop;
 };
@@ -59,15 +59,49 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
   return file;
 }
 
-// Returns nullopt unless every file is a report of a node itself, and all are of one cluster.
-std::optional<causes::ClusterPlan> PlanFromReports(const std::vector<ReportFile>& files) {
+// Returns nothing unless every file is a report of a node itself.
+std::vector<causes::NodeReport> NodesOf(const std::vector<ReportFile>& files) {
   std::vector<causes::NodeReport> nodes;
   for (const ReportFile& file : files) {
-    if (!file.member) return std::nullopt;
-    nodes.push_back({*file.member, file.summary.value_or(etcd::SurvivorSummary()), file.name});
+    if (!file.member) return {};
+    nodes.push_back({*file.member, file.summary.value_or(etcd::Copy()), file.name});
     nodes.back().data.label = causes::NameOf(file.member->member);
   }
-  return causes::PlanCluster(nodes);
+  return nodes;
+}
+
+std::unexpected<Error> RefuseKeep(std::string_view reason) {
+  return Fail(ErrorKind::kUsage, "no-target", fmt::format("cannot use --keep: {}", reason),
+              "give each node's `diagnose --json` output, and the name of a member that has usable "
+              "data");
+}
+
+// Adds the commands that print the plans for the other choices.
+void OfferOtherChoices(const causes::ClusterPlan& plan, const std::vector<std::string>& paths,
+                       std::vector<report::AnswerLine>& lines) {
+  std::string command = "etcd-rescue compare";
+  for (const std::string& path : paths) command += " " + ShellWord(path);
+  std::string label = "otherwise";
+  for (const etcd::Choice& choice : plan.choices) {
+    const std::string& name = plan.comparison.survivors[choice.kept].label;
+    if (name == plan.kept) continue;
+    lines.push_back({std::exchange(label, ""), command + " --keep " + ShellWord(name), true});
+  }
+}
+
+std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t directories,
+                           std::size_t local) {
+  if (!comparison.recommended) return {};
+  const std::size_t best = *comparison.recommended;
+  const etcd::Copy& survivor = comparison.survivors[best];
+  if (best >= local) return fmt::format("on {}: etcd-rescue plan", NodeOf(survivor));
+  std::string command = fmt::format("etcd-rescue plan {}{}", best >= directories ? "--disk " : "",
+                                    ShellWord(survivor.label));
+  if (const auto base = comparison.standings[best].base; base && *base < directories) {
+    command +=
+        " --from " + ShellWord(JoinPath(comparison.survivors[*base].label, etcd::kBackendPath));
+  }
+  return command;
 }
 
 // The exit code stays that of the comparison, but its message must not contradict the plan.
@@ -80,12 +114,12 @@ Status JudgeBesidePlan(const etcd::Comparison& comparison) {
 }
 
 // People know the nodes; programs get the places that were named.
-void NameByNode(std::vector<etcd::SurvivorSummary>& survivors) {
-  const std::vector<etcd::SurvivorSummary> all = survivors;
-  for (etcd::SurvivorSummary& survivor : survivors) {
+void NameByNode(std::vector<etcd::Copy>& survivors) {
+  const std::vector<etcd::Copy> all = survivors;
+  for (etcd::Copy& survivor : survivors) {
     if (survivor.member_name.empty()) continue;
     const bool is_alone =
-        std::ranges::count(all, survivor.member_name, &etcd::SurvivorSummary::member_name) == 1;
+        std::ranges::count(all, survivor.member_name, &etcd::Copy::member_name) == 1;
     const std::string name = Printable(survivor.member_name, 40);
     survivor.label = is_alone ? name : fmt::format("{} ({})", name, survivor.label);
   }
@@ -105,7 +139,8 @@ void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Fo
                                     comparison.common->compact_revision));
 }
 
-Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& looking, Found& found) {
+Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::string& keep,
+                  Looking& looking, Found& found) {
   PlaceWords here = words;
   const auto files = std::ranges::stable_partition(here.directories, [](const auto& path) {
     std::error_code error;
@@ -113,11 +148,14 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
            (std::filesystem::is_directory(path, error) || !std::filesystem::exists(path, error));
   });
   std::vector<ReportFile> reports;
-  std::vector<etcd::SurvivorSummary> inspected;
+  std::vector<etcd::Copy> inspected;
   std::vector<std::string> to_stop;
   for (const std::string& path : files) {
     ASSIGN_OR_RETURN(ReportFile report, ReadReportFile(path));
-    if (report.summary) inspected.push_back(*report.summary);
+    if (report.summary) {
+      inspected.push_back(report.member ? causes::CopyOf({*report.member, *report.summary})
+                                        : *report.summary);
+    }
     if (!report.stop.empty()) to_stop.push_back(report.stop);
     reports.push_back(std::move(report));
   }
@@ -135,25 +173,23 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
     std::ranges::move(inspected, std::back_inserter(comparison.survivors));
     comparison = etcd::Compare(std::move(comparison.survivors));
   }
-  std::string next;
-  if (comparison.recommended) {
-    const std::size_t best = *comparison.recommended;
-    const etcd::SurvivorSummary& survivor = comparison.survivors[best];
-    next = best >= requests.size() ? fmt::format("on {}: etcd-rescue plan", NodeOf(survivor))
-                                   : fmt::format("etcd-rescue plan {}{}",
-                                                 best >= here.directories.size() ? "--disk " : "",
-                                                 ShellWord(survivor.label));
-  }
+  const std::string next = PlanCommandFor(comparison, here.directories.size(), requests.size());
   if (!words.json && !words.verbose) {
     NameByNode(comparison.survivors);
     comparison = etcd::Compare(std::move(comparison.survivors));
   }
   found.Take(comparison);
-  if (const auto plan = requests.empty() ? PlanFromReports(reports) : std::nullopt) {
+  const auto plan = requests.empty() ? causes::PlanCluster(NodesOf(reports), keep) : std::nullopt;
+  if (!keep.empty() && !plan) return RefuseKeep("there is no plan for the whole cluster");
+  if (!keep.empty() && plan->kept.empty()) {
+    return RefuseKeep(fmt::format("no report has usable data of {}", Printable(keep, 40)));
+  }
+  if (plan) {
     found.document["plan"] = causes::ToJson(*plan);
     if (!words.verbose) found.lines.clear();
-    std::ranges::move(report::ToText(report::Answer(*plan, comparison)),
-                      std::back_inserter(found.lines));
+    std::vector<report::AnswerLine> answer = report::Answer(*plan, comparison);
+    OfferOtherChoices(*plan, words.directories, answer);
+    std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
     return JudgeBesidePlan(comparison);
   }
   if (!words.verbose) found.lines = report::Brief(comparison);
@@ -169,6 +205,7 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, Looking& look
 struct CompareCommand {
   PlaceWords places;
   std::uint64_t revision = 0;  // 0: the newest that all have
+  std::string keep;
 
   void Declare(CLI::App& command) {
     places.Declare(command);
@@ -178,11 +215,16 @@ struct CompareCommand {
                     "revision at which to compare survivors on other machines; default: the latest "
                     "revision that all of them have")
         ->type_name("REVISION");
+    command
+        .add_option(
+            "--keep", keep,
+            "print the plan that keeps this member's data; default: the one with most writes")
+        ->type_name("MEMBER");
     places.Add(command, session::Option::kReading);
   }
   int Run(const Typed&) const {
     return ShowFound(places, "compare", /*has_written=*/false, [&](Looking& looking, Found& found) {
-      return CompareAll(places, revision, looking, found);
+      return CompareAll(places, revision, keep, looking, found);
     });
   }
 };

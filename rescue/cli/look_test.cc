@@ -237,7 +237,7 @@ TEST_CASE("ASnapshotWithAWrongHashIsShownAndFails") {
 TEST_CASE("TablesFitAnEightyColumnTerminal") {
   etcd::Comparison comparison;
   for (std::uint64_t i = 0; i < 6; ++i) {
-    etcd::SurvivorSummary survivor;
+    etcd::Copy survivor;
     survivor.label = "/dev/disk/by-id/survivor-" + std::to_string(i);
     survivor.cluster_id = survivor.member_id = ~std::uint64_t{0} - i;
     survivor.member_name = "a-member-with-a-very-long-name-" + std::to_string(i);

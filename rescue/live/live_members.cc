@@ -234,6 +234,11 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     survey.skipped.push_back({.member = member, .problem = stored_skipped});
   }
 
+  if (!options.former_members.empty() && why_not(OwnUrls(stored)).empty()) {
+    std::ranges::copy_if(options.former_members, std::back_inserter(members),
+                         [known = members](const Member& it) { return !FindAt(known, it); });
+  }
+
   const bool may_ask = options.why_not.empty();
   const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
   std::vector<Peer> informants = endpoints;

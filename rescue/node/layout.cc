@@ -687,6 +687,8 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
         configured->quota_backend_bytes == runs->manifest.quota_backend_bytes) {
       layout.etcd->where[quota] = configured->where.at(quota);
     }
+    // A flag that was added since the start takes effect at the next one.
+    if (configured && configured->force_new_cluster) layout.etcd->force_new_cluster = true;
     layout.log_named = runs->manifest.wal_dir;
     layout.log_directory = runs->log_directory;
     layout.tls = runs->tls;

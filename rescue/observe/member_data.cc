@@ -74,15 +74,9 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
   return corruption;
 }
 
-// That an alarm was set or disarmed may be only in the WAL.
 causes::Alarms FindAlarms(const etcd::Findings& findings) {
-  auto active = findings.backend ? findings.backend->alarms : std::vector<etcd::Alarm>();
-  for (const etcd::AlarmAt& at : findings.alarm_requests) {
-    if (at.request.deactivate) std::erase(active, at.request.alarm);
-    if (at.request.activate) active.push_back(at.request.alarm);
-  }
   causes::Alarms alarms;
-  for (const etcd::Alarm& alarm : active) {
+  for (const etcd::Alarm& alarm : etcd::ActiveAlarms(findings)) {
     if (alarm.type == etcd::AlarmType::kNoSpace) alarms.no_space = true;
     if (alarm.type == etcd::AlarmType::kCorrupt) alarms.corrupt.push_back(alarm.member_id);
   }

@@ -109,13 +109,34 @@ std::vector<Error> FindRefusals(const datadir::Target& target) {
   return refusals;
 }
 
-std::optional<causes::OldData> FindOldData(const datadir::Target& target) {
-  if (Steps unguard = datadir::RemoveGuardSteps(target); !unguard.empty()) {
-    return causes::OldData{target.name, std::move(unguard)};
+void NoteRejoins(const datadir::Target& target, causes::Access& access) {
+  const auto runs = datadir::FindUnfinishedRejoins(*target.data);
+  if (!runs || runs->empty()) return;
+  for (const std::string& name : *runs) {
+    access.rejoin_markers.push_back(JoinPath(JoinPath(target.name, name), datadir::kRejoinMarker));
   }
-  const std::vector<datadir::KeptData> kept = datadir::FindKeptData(target);
-  if (kept.empty()) return std::nullopt;
-  return causes::OldData{kept.front().path, datadir::PutBackSteps(target, kept.front())};
+  access.has_rejoin_guard = target.data->Stat(datadir::kRejoinGuard).has_value();
+  if (target.volume == nullptr) access.remove_guard = datadir::RemoveGuardSteps(target);
+}
+
+// A running etcd keeps the arguments that it was started with, but its next start takes those of the
+// node's configuration.
+Steps FindForceFlag(const datadir::Target& target, bool is_running) {
+  const node::Manifest* etcd = target.manifest();
+  // A distribution that generates the flags does so again at each start.
+  const bool is_generated = !target.places.kind->edited_in.empty();
+  if (!etcd->force_new_cluster || (is_generated && !is_running)) return {};
+  node::Layout configured;
+  if (is_running) {
+    configured = node::LayoutOnMachine(*node::MachineFiles(), datadir::RealPathOf(target));
+    if (configured.etcd && !configured.etcd->shell_command) etcd = &*configured.etcd;
+  }
+  if (!etcd->force_new_cluster) return {};
+  const auto where = etcd->where.find("force-new-cluster");
+  const bool is_in_file = where != etcd->where.end() && where->second.place.starts_with('/');
+  return {{.sentence = is_in_file
+                           ? "remove " + Printable(where->second.Text(), 200)
+                           : "remove --force-new-cluster from etcd's flags, and restart etcd"}};
 }
 
 }  // namespace
@@ -169,6 +190,7 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   configuration.name = etcd->name;
+  configuration.remove_force_flag = FindForceFlag(target, is_running);
   const std::string& file = target.node->layout.manifest;
   if (!file.empty() && !configuration.is_generated) configuration.file = "/" + file;
   const auto origin = etcd->where.find("initial-advertise-peer-urls");
@@ -208,8 +230,7 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
                         space.f_files > 0 && space.f_favail == 0;
   access.is_sqlite_recent = !access.sqlite.empty() && IsSqliteRecent(target, node);
   access.refusals = FindRefusals(target);
-  access.unfinished_rejoin = datadir::HasUnfinishedRejoin(*target.data);
-  if (access.unfinished_rejoin && target.volume == nullptr) access.old_data = FindOldData(target);
+  NoteRejoins(target, access);
   if (const Status finished = datadir::RefuseUnfinished(target);
       !finished && finished.error().code == "unfinished-journal") {
     access.unfinished_apply = finished.error();

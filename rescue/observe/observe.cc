@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "rescue/base/text_encoding.h"
+#include "rescue/datadir/rescue_records.h"
 #include "rescue/host/processes.h"
 #include "rescue/live/certificate_checks.h"
 #include "rescue/live/changing_files.h"
@@ -17,7 +18,9 @@
 #include "rescue/observe/member_data.h"
 #include "rescue/observe/members.h"
 #include "rescue/observe/node_state.h"
+#include "rescue/observe/other_copies.h"
 #include "rescue/observe/repair.h"
+#include "rescue/observe/running_copies.h"
 #include "rescue/observe/tls_files.h"
 
 namespace rescue::observe {
@@ -106,7 +109,10 @@ class Observer {
     const node::CertificateFaults faults = live::FindCertificateFaults(target_);
     seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
     seen().commands = MakeCommands(target_, seen(), findings_, faults);
-    if (!options_.is_for_apply) Diagnose();
+    if (!options_.is_for_apply) return Diagnose();
+    if (!MayHaveOtherCopies(target_)) return;
+    if (has_data()) seen().data.summary = SummarizeData(target_, *findings_);
+    seen().copies = ReadOtherCopies(target_, seen());
   }
 
   causes::Observations& seen() { return result_.observations; }
@@ -122,6 +128,11 @@ class Observer {
     seen().data.summary = SummarizeData(target_, findings);
     // What a running etcd writes while it is read resembles damage.
     if (!is_settled) seen().data.summary.damage.clear();
+    if (seen().data.summary.alone && !process_.observed.is_running &&
+        datadir::CanUndoRescue(target_)) {
+      seen().data.can_undo = true;
+      seen().data.removed_by_rescue = datadir::ReadRescueRecords(target_).removed;
+    }
   }
 
   // On a starved machine this program's own delays look like timeouts of healthy members. In a
@@ -138,14 +149,15 @@ class Observer {
     const bool is_running = process_.observed.is_running;
     const bool is_outside = process_.id != 0 && !host::SharesNetworkWith(process_.id);
     const bool asks_local = is_running && !options_.is_for_apply && !is_outside;
-    survey() = options_.survey != nullptr && !is_running
+    survey() = options_.survey != nullptr && !is_running && !seen().data.can_undo
                    ? *options_.survey
                    : live::SurveyMembers(target_, has_data() ? findings_ : nullptr,
                                          {.name = options_.name,
                                           .why_not = options_.probe ? "" : "probing is disabled",
                                           .includes_local = asks_local,
                                           .logged_urls = FindLoggedCallers(log_),
-                                          .logged_cluster = FindLoggedCluster(log_)});
+                                          .logged_cluster = FindLoggedCluster(log_),
+                                          .former_members = seen().data.removed_by_rescue});
     if (has_data()) {
       seen().data.cluster_id = survey().cluster_id;
       seen().data.is_removed = survey().is_removed;
@@ -165,6 +177,8 @@ class Observer {
   void Diagnose() {
     CheckService(target_, survey(), seen());
     if (has_data() && options_.check_database) CompareHashes(target_, *findings_, survey(), seen());
+    seen().copies = ReadOtherCopies(target_, seen());
+    AskRevisions(target_, survey(), seen());
     if (seen().data.alarms.no_space) {
       AddUsage(target_, *findings_, seen().configuration.quota, seen().data);
     }
@@ -174,7 +188,9 @@ class Observer {
     NoteCoverage();
     result_.diagnosis = causes::Diagnose(seen());
     // Assessing a repair is as much work as a plan, so it is done only if the diagnosis states it.
-    if (result_.diagnosis.data.empty()) return;
+    const bool has_choice = has_data() && seen().data.corruption.any() && !seen().copies.empty() &&
+                            !result_.diagnosis.serves;
+    if (result_.diagnosis.data.empty() && !has_choice) return;
     CompleteRepair();
     result_.diagnosis = causes::Diagnose(seen());
   }
@@ -233,7 +249,9 @@ class Observer {
                         : causes::Repair();
       return fresh.is_settled && data.repair.is_possible.is_yes();
     });
-    if (!is_consistent) data.repair = {};
+    if (is_consistent) return;
+    data.repair = {};
+    data.summary.is_beyond_repair = false;
   }
 
   const datadir::Target& target_;

@@ -1,11 +1,12 @@
 #include "rescue/observe/repair.h"
 
+#include "rescue/datadir/rescue_records.h"
 #include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::observe {
 namespace {
 
-Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target,
+Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const FileView& data,
                                        const etcd::Findings& findings) {
   etcd::PlanOptions base;
   base.token = "etcd-rescue";  // only to see whether a restore with new IDs works
@@ -14,7 +15,7 @@ Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target,
     base.name = etcd->name;
     base.peer_urls = etcd->initial_advertise_peer_urls;
   }
-  return etcd::Advise(*target.data, findings, base);
+  return etcd::Advise(data, findings, base);
 }
 
 // A lost end of the WAL is not counted, because it already shortens the member's position.
@@ -29,19 +30,19 @@ std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) 
 
 }  // namespace
 
-etcd::SurvivorSummary SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
-  etcd::SurvivorSummary summary = etcd::Summarize(findings, target.name);
+etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
+  etcd::Copy summary = etcd::DescribeCopy(*target.data, findings, target.name,
+                                          datadir::ReadRescueRecords(target).bumps);
   if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
-  summary.samples = etcd::SampleHistory(*target.data, findings);
   return summary;
 }
 
 causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings& findings,
                             const etcd::Advice* advice, const causes::Alarms& alarms,
-                            etcd::SurvivorSummary& summary) {
+                            etcd::Copy& summary) {
   Result<etcd::Advice> made;
   if (advice == nullptr) {
-    made = PlanEveryStrategy(target, findings);
+    made = PlanEveryStrategy(target, *target.data, findings);
     if (!made) return {};
     advice = &*made;
   }
@@ -51,10 +52,12 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
         std::ranges::any_of(advice->alternatives, [](const etcd::Alternative& way) {
           return way.error && way.error->kind == ErrorKind::kUsage;
         });
+    summary.is_beyond_repair = !lacks_input;
     return {.is_possible = lacks_input ? Fact::Unknown() : Fact::No()};
   }
   const etcd::Alternative& way = advice->alternatives[*advice->recommended];
   const etcd::PlanOptions& options = way.options;
+  summary.is_beyond_repair = false;
   summary.repair_loss = CountGaps(findings, way.loss);
   causes::Repair repair{.is_possible = Fact::Yes()};
   if (!way.loss.none()) repair.loss = etcd::Describe(way.loss);
@@ -71,6 +74,12 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
   if (options.accept_loss) repair.consents.push_back({"--accept-loss"});
   for (const std::string& code : options.accepted) repair.consents.push_back({"--accept", code});
   return repair;
+}
+
+void AssessCopy(const datadir::Target& target, const FileView& data, const etcd::Findings& findings,
+                etcd::Copy& copy) {
+  const auto advice = PlanEveryStrategy(target, data, findings);
+  if (advice) (void)AssessRepair(target, findings, &*advice, {}, copy);
 }
 
 }  // namespace rescue::observe

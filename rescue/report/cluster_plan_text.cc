@@ -15,6 +15,9 @@ std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comp
   say("because", plan.comparison.reasons);
   say("diverged", all.divergence);
   say("warning", plan.comparison.warnings);
+  std::vector<std::string> choices;
+  for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
+  say("choice", choices);
   say("lost", plan.lost, AnswerLine::Weight::kBad);
   if (!plan.question.empty()) {
     lines.push_back({"question", plan.question});

@@ -35,7 +35,7 @@ std::string Letter(std::size_t position) {
                        : fmt::format("#{}", position + 1);
 }
 
-std::string SurvivorState(const etcd::SurvivorSummary& survivor) {
+std::string SurvivorState(const etcd::Copy& survivor) {
   if (!survivor.usable()) return "unusable";
   if (survivor.removed) return "removed";
   if (!survivor.damage.empty()) return "CORRUPT";
@@ -43,14 +43,14 @@ std::string SurvivorState(const etcd::SurvivorSummary& survivor) {
   return survivor.alone ? "single member" : "healthy";
 }
 
-using CellOf = std::function<std::string(const etcd::SurvivorSummary&)>;
+using CellOf = std::function<std::string(const etcd::Copy&)>;
 
 std::string Number(bool known, std::uint64_t value) {
   return known ? fmt::format("{}", value) : "-";
 }
 
 const std::vector<std::pair<const char*, CellOf>>& ComparisonRows() {
-  using S = etcd::SurvivorSummary;
+  using S = etcd::Copy;
   static const std::vector<std::pair<const char*, CellOf>> rows = {
       {"cluster", [](const S& s) { return s.has_log ? Hex16(s.cluster_id) : "-"; }},
       {"member", [](const S& s) { return s.has_log ? Hex16(s.member_id) : "-"; }},
@@ -94,7 +94,7 @@ void SurvivorTable(const etcd::Comparison& comparison, TextLines& lines) {
 }
 
 // Its name first: who brings files from other machines thinks of nodes.
-std::string SurvivorName(const etcd::SurvivorSummary& survivor) {
+std::string SurvivorName(const etcd::Copy& survivor) {
   return survivor.member_name.empty() || survivor.label.starts_with(survivor.member_name)
              ? survivor.label
              : fmt::format("{} ({})", Cell(survivor.member_name, 40), survivor.label);
@@ -254,6 +254,11 @@ TextLines Brief(const etcd::Comparison& comparison) {
   List(lines, "because", comparison.reasons);
   List(lines, "DIVERGENCE", comparison.divergence);
   List(lines, "warning", comparison.warnings);
+  TextLines choices;
+  for (etcd::Choice& choice : etcd::ListChoices(comparison)) {
+    choices.push_back(std::move(choice.text));
+  }
+  List(lines, "choice", choices);
   return lines;
 }
 

@@ -86,13 +86,13 @@ struct Outcome {
   std::int64_t ended_at = 0;
   std::int64_t started_at = 0;
   std::string journal_path;
-  std::string log_path;                          // empty: in the data directory
-  std::vector<std::string> other_directories;    // beside this one, each of an etcd of its own
-  std::vector<edit::JournalInfo> journals;       // that are there at the end
-  std::optional<etcd::Findings> findings;        // as found
-  std::optional<causes::Diagnosis> diagnosis;    // of kDiagnose, and where it was asked for
-  std::optional<etcd::Findings> restored;        // what comes from a backup, as far as it was read
-  std::optional<etcd::SurvivorSummary> summary;  // of kInspect, and with a diagnosis
+  std::string log_path;                        // empty: in the data directory
+  std::vector<std::string> other_directories;  // beside this one, each of an etcd of its own
+  std::vector<edit::JournalInfo> journals;     // that are there at the end
+  std::optional<etcd::Findings> findings;      // as found
+  std::optional<causes::Diagnosis> diagnosis;  // of kDiagnose, and where it was asked for
+  std::optional<etcd::Findings> restored;      // what comes from a backup, as far as it was read
+  std::optional<etcd::Copy> summary;           // of kInspect, and with a diagnosis
   std::optional<etcd::Advice> advice;  // when it was asked for, or the plan could not be made
   std::optional<etcd::Plan> plan;
   causes::ApplyPermit members;                // what is unknown about the other members

@@ -29,7 +29,9 @@ Status ApplyGate::Check(const Context& context, const datadir::Target& target) {
   const Request& request = context.request;
   Outcome& outcome = context.outcome;
   causes::ApplyIntent intent = {.restores_backup = RestoresBackup(request),
+                                .backup_revision = outcome.backup ? outcome.backup->revision : 0,
                                 .compacts = request.change.options.compact,
+                                .accepts_loss = request.change.options.accept_loss,
                                 .writes = outcome.plan && !outcome.plan->nothing_to_do(),
                                 .accepted = request.change.options.accepted};
   auto permit = causes::MayApply(observed_->observations, intent);
@@ -57,7 +59,11 @@ Status ApplyGate::Explain(const Context& context, const datadir::Target& target,
 
 void ApplyGate::AddMembersOfBackup(const std::vector<raftlog::Member>& members) {
   const bool knows_members = observed_ && !observed_->observations.others.empty();
-  if (!knows_members && !members.empty()) permit_ = causes::PermitForMembersOfBackup(members);
+  if (!knows_members && !members.empty()) {
+    auto left_behind = std::move(permit_.left_behind);
+    permit_ = causes::PermitForMembersOfBackup(members);
+    permit_.left_behind = std::move(left_behind);
+  }
 }
 
 }  // namespace rescue::session

@@ -205,6 +205,10 @@ void AddDoubts(const Context& context, const causes::ApplyPermit& permit) {
   Outcome& outcome = context.outcome;
   const bool writes = !outcome.plan->nothing_to_do();
   outcome.members = writes || permit.is_member_running ? permit : causes::ApplyPermit();
+  for (const std::string& line : outcome.members.left_behind) {
+    outcome.plan->warnings.push_back(line);
+    outcome.lasting_warnings.push_back(line);
+  }
   const std::string& warning = outcome.members.warning;
   if (warning.empty()) return;
   outcome.plan->warnings.insert(outcome.plan->warnings.begin(), warning);
@@ -264,7 +268,11 @@ Status Prepare(const Context& context, const Place& place, Change& change, Apply
   RETURN_IF_ERROR(gate.Check(context, target));
   AddWarnings(context, target);
   if (change.IsRehearsed(context.request)) RETURN_IF_ERROR(Rehearse(context, place, change));
-  if (RestoresBackup(context.request)) gate.AddMembersOfBackup(context.outcome.plan->removed);
+  if (RestoresBackup(context.request)) {
+    // Only now may the backup's revision be known.
+    RETURN_IF_ERROR(gate.Check(context, target));
+    gate.AddMembersOfBackup(context.outcome.plan->removed);
+  }
   AddDoubts(context, gate.permit());
   return {};
 }

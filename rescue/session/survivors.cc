@@ -12,12 +12,12 @@ struct OpenSurvivor {
   const datadir::Target* target = nullptr;
   std::string backend_path;
   edit::EditList amends;
-  etcd::SurvivorSummary summary;
+  etcd::Copy summary;
 };
 
 // All are open at this moment.
 Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
-  std::vector<etcd::SurvivorSummary> summaries;
+  std::vector<etcd::Copy> summaries;
   summaries.reserve(open.size());
   for (auto& survivor : open) summaries.push_back(std::move(survivor.summary));
   if (const auto common = etcd::FindCommonRevision(summaries)) {
@@ -80,7 +80,7 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
   survivor.summary = SummaryOf(target, findings);
   // A comparison rests on the samples, so a read error must not pass for a lack of them.
   const auto sample = [&](const FileView& data) -> Result<etcd::HistorySamples> {
-    return etcd::SampleHistory(data, findings);
+    return etcd::SampleHistory(data, findings, survivor.summary.bumps).samples;
   };
   ASSIGN_OR_RETURN(survivor.summary.samples, ReadAll(*target.data, sample));
   std::string text =
@@ -93,8 +93,8 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
 
 }  // namespace
 
-etcd::SurvivorSummary SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
-  etcd::SurvivorSummary summary = observe::SummarizeData(target, findings);
+etcd::Copy SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
+  etcd::Copy summary = observe::SummarizeData(target, findings);
   // What a repair loses is known only if every page was checked, or there are none.
   if (!summary.damage.empty() && (findings.check || !findings.backend) &&
       findings.Unknown() == nullptr) {

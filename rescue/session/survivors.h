@@ -8,7 +8,7 @@
 namespace rescue::session {
 
 // What `compare` needs to know of a survivor.
-etcd::SurvivorSummary SummaryOf(const datadir::Target& target, const etcd::Findings& findings);
+etcd::Copy SummaryOf(const datadir::Target& target, const etcd::Findings& findings);
 // The key space of an open survivor at a revision that others have, too. With `amends`, it is that
 // of the recovered database, from which a rescue would start.
 Result<etcd::KeySpaceHash> HashAt(const datadir::Target& target, const std::string& backend_path,

@@ -4,458 +4,236 @@
 #include <ranges>
 #include <tuple>
 
-#include "rescue/etcd/inspect/diagnosis.h"
-#include "rescue/etcd/inspect/membership.h"
-#include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/etcd/inspect/comparison_text.h"
 
 namespace rescue::etcd {
 namespace {
 
-using Survivors = std::vector<SurvivorSummary>;
+using Numbers = std::vector<std::size_t>;
 
-// Returns whether both hold the same data, or nullopt if their hashes cannot be compared.
-std::optional<bool> HasSameData(const SurvivorSummary& a, const SurvivorSummary& b) {
-  if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||
-      a.hash->compact_revision != b.hash->compact_revision) {
-    return std::nullopt;
+class Ranker {
+ public:
+  explicit Ranker(Comparison& comparison)
+      : result_(comparison), copies_(comparison.survivors), all_(copies_.size()) {
+    std::iota(all_.begin(), all_.end(), std::size_t{0});
   }
-  return a.hash->hash == b.hash->hash;
-}
 
-// Returns whether at least two members, and more than half of those with a comparable hash, hold
-// this survivor's data. Copies of one member count once.
-bool HasMajorityHash(const SurvivorSummary& survivor, const Survivors& all) {
-  std::set<std::uint64_t> same;
-  std::set<std::uint64_t> different;
-  for (const auto& other : all) {
-    if (const auto agrees = HasSameData(survivor, other)) {
-      (*agrees ? same : different).insert(other.member_id);
+  RankingNotes Run() && {
+    PartAll();
+    std::vector<Numbers> histories = GroupByHistory();
+    for (const Numbers& history : histories) {
+      for (const std::size_t copy : history) standing(copy).position = PositionOf(copy, history);
+      for (const std::size_t copy : history) standing(copy).base = FindBase(copy, history);
     }
-  }
-  return same.size() >= 2 && same.size() > different.size();
-}
-
-bool IsOutvoted(const SurvivorSummary& survivor, const Survivors& all) {
-  return std::ranges::any_of(all, [&](const auto& other) {
-    return HasSameData(survivor, other) == false && HasMajorityHash(other, all);
-  });
-}
-
-// The alarm may not have reached the marked member's own disk.
-bool HasCorruptAlarm(const SurvivorSummary& survivor, const Survivors& all) {
-  return survivor.member_id != 0 && std::ranges::any_of(all, [&](const auto& other) {
-           return other.cluster_id == survivor.cluster_id &&
-                  std::ranges::contains(other.corrupt_members, survivor.member_id);
-         });
-}
-
-// Best first. Damage is reported by the plan, while wrong values go unnoticed. Hashes outrank
-// alarms, because in etcd's periodic check a corrupt leader marks the intact followers.
-enum class Health { kHealthy, kDamaged, kCorruptAlarm, kOutvoted, kRemoved, kUnusable };
-
-Health HealthOf(const SurvivorSummary& survivor, const Survivors& all) {
-  if (!survivor.usable()) return Health::kUnusable;
-  if (survivor.removed) return Health::kRemoved;
-  if (IsOutvoted(survivor, all)) return Health::kOutvoted;
-  if (HasCorruptAlarm(survivor, all)) return Health::kCorruptAlarm;
-  return survivor.damage.empty() || survivor.repair_loss ? Health::kHealthy : Health::kDamaged;
-}
-
-bool LogAhead(const SurvivorSummary& a, const SurvivorSummary& b) {
-  return std::tie(a.last_term, a.last_index) > std::tie(b.last_term, b.last_index);
-}
-
-bool HoldsRun(const SurvivorSummary& survivor, const TermRun& run) {
-  return std::ranges::any_of(survivor.terms, [&](const TermRun& it) {
-    return it.leads_alone == run.leads_alone && it.term == run.term && it.first == run.first;
-  });
-}
-
-std::uint64_t TermAt(const SurvivorSummary& survivor, std::uint64_t index) {
-  const auto run = std::ranges::find_if(
-      survivor.terms, [&](const TermRun& it) { return it.first <= index && index <= it.last; });
-  return run == survivor.terms.end() ? 0 : run->term;
-}
-
-// Up to where its log counts beside all others.
-TermRun EndOf(const SurvivorSummary& survivor, const std::vector<SurvivorSummary>& all) {
-  const auto has = [&](const SurvivorSummary& other, const TermRun& run) {
-    if (other.terms.empty()) return true;
-    const TermRun& first = other.terms.front();
-    return first.first > run.first ? TermAt(survivor, first.first) == first.term
-                                   : HoldsRun(other, run);
-  };
-  TermRun end{survivor.last_term, 0, survivor.last_index};
-  for (const TermRun& run : survivor.terms | std::views::reverse) {
-    const bool is_own = run.leads_alone && !std::ranges::all_of(all, [&](const auto& other) {
-                          return has(other, run);
-                        });
-    if (is_own) end = {TermAt(survivor, run.first - 1), 0, run.first - 1};
-  }
-  return end;
-}
-
-// The first index at which both logs hold an entry, of different terms.
-std::optional<std::uint64_t> FirstConflict(const SurvivorSummary& a, const SurvivorSummary& b) {
-  auto left = a.terms.begin();
-  auto right = b.terms.begin();
-  while (left != a.terms.end() && right != b.terms.end()) {
-    const std::uint64_t from = std::max(left->first, right->first);
-    const std::uint64_t to = std::min(left->last, right->last);
-    if (from <= to && left->term != right->term) return from;
-    (left->last < right->last ? left : right)++;
-  }
-  return std::nullopt;
-}
-
-std::uint64_t PositionOf(const Comparison& comparison, std::size_t number) {
-  const auto reached = [&](std::size_t i) {
-    const SurvivorSummary& survivor = comparison.survivors[i];
-    const std::uint64_t end = comparison.ends[i].last;
-    return end < survivor.last_index ? end : std::max(end, survivor.consistent_index);
-  };
-  const SurvivorSummary& survivor = comparison.survivors[number];
-  // The term is unknown for a database that is ahead of its WAL, and for one of etcd 3.4.
-  const std::uint64_t term = comparison.ends[number].term;
-  std::uint64_t position = reached(number);
-  if (term == 0 || position > survivor.last_index) return position;
-  for (std::size_t i = 0; i < comparison.survivors.size(); ++i) {
-    if (comparison.ends[i].term <= term || reached(i) == 0) continue;
-    const auto conflict = FirstConflict(survivor, comparison.survivors[i]);
-    position = std::min(position, std::min(conflict.value_or(reached(i)), reached(i)) - 1);
-  }
-  return position;
-}
-
-// The number of entries that a rescue of this survivor keeps.
-std::uint64_t KeptBy(const Comparison& comparison, std::size_t number) {
-  const std::uint64_t position = comparison.positions[number];
-  return position - std::min(position, comparison.survivors[number].repair_loss.value_or(0));
-}
-
-bool Better(const Comparison& comparison, std::size_t left, std::size_t right) {
-  const SurvivorSummary& a = comparison.survivors[left];
-  const SurvivorSummary& b = comparison.survivors[right];
-  const auto health = [&](const SurvivorSummary& survivor) {
-    return std::pair(HealthOf(survivor, comparison.survivors),
-                     !survivor.damage.empty() && !survivor.repair_loss);
-  };
-  if (health(a) != health(b)) return health(a) < health(b);
-  if (KeptBy(comparison, left) != KeptBy(comparison, right)) {
-    return KeptBy(comparison, left) > KeptBy(comparison, right);
-  }
-  if (a.damage.empty() != b.damage.empty()) return a.damage.empty();
-  const TermRun& a_end = comparison.ends[left];
-  const TermRun& b_end = comparison.ends[right];
-  if (a_end != b_end) return std::tie(a_end.term, a_end.last) > std::tie(b_end.term, b_end.last);
-  if (LogAhead(a, b) || LogAhead(b, a)) return LogAhead(a, b);
-  if (a.learner != b.learner) return b.learner;
-  return std::tie(a.commit, a.consistent_index, a.revision) >
-         std::tie(b.commit, b.consistent_index, b.revision);
-}
-
-std::string LogEnd(const SurvivorSummary& survivor) {
-  return fmt::format("term {}, index {}", survivor.last_term, survivor.last_index);
-}
-
-// Why one comes after the best.
-std::string WhyAfter(const Comparison& comparison, std::size_t after, std::size_t first) {
-  const SurvivorSummary& worse = comparison.survivors[after];
-  const SurvivorSummary& best = comparison.survivors[first];
-  const TermRun& end = comparison.ends[after];
-  if (!worse.usable()) return "it has neither a readable WAL nor a readable database";
-  if (worse.removed && !best.removed) {
-    return "it was removed from the cluster; only a restore with a new member ID could use it";
-  }
-  const Survivors& all = comparison.survivors;
-  const Health health = HealthOf(worse, all);
-  if (health > HealthOf(best, all) && health != Health::kDamaged) {
-    if (health == Health::kCorruptAlarm) return "etcd has raised a CORRUPT alarm for this member";
-    return fmt::format("its data differs from that of the majority{}",
-                       HasCorruptAlarm(worse, all) ? ", and the member has a CORRUPT alarm" : "");
-  }
-  if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
-  if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
-    return "its repair would lose more writes";
-  }
-  if (end.last < worse.last_index && end != comparison.ends[first]) {
-    return fmt::format(
-        "it was forced to become a single-member cluster at entry {}, and is missing writes that "
-        "the "
-        "other members had by then",
-        end.last + 1);
-  }
-  if (worse.last_term < best.last_term) {
-    return fmt::format("its Raft log ends in an older term ({})", LogEnd(worse));
-  }
-  if (worse.last_index < best.last_index) {
-    return fmt::format("its Raft log ends {} entries earlier ({})",
-                       best.last_index - worse.last_index, LogEnd(worse));
-  }
-  if (worse.learner && !best.learner) return "it has the same Raft log, but is a learner";
-  if (worse.commit < best.commit) {
-    return fmt::format(
-        "this member has the same Raft log as the best survivor, but a lower commit index ({})",
-        worse.commit);
-  }
-  if (worse.consistent_index < best.consistent_index) {
-    return fmt::format(
-        "this member has the same Raft log as the best survivor, but has applied fewer entries (up "
-        "to {})",
-        worse.consistent_index);
-  }
-  return HasSameData(worse, best) == false ? "it has different data" : "it is equally good";
-}
-
-std::set<std::uint64_t> ClusterIds(const Survivors& survivors) {
-  std::set<std::uint64_t> clusters;
-  for (const auto& survivor : survivors) {
-    if (survivor.cluster_id != 0) clusters.insert(survivor.cluster_id);
-  }
-  return clusters;
-}
-
-void Recommend(Comparison& comparison) {
-  const auto& survivors = comparison.survivors;
-  const auto clusters = ClusterIds(survivors);
-  if (clusters.size() > 1) {
-    comparison.reasons.push_back(
-        fmt::format("the survivors belong to different clusters ({}), so you must choose the "
-                    "cluster to recover",
-                    fmt::join(std::views::transform(clusters, Hex16), ", ")));
-    return;
-  }
-  const std::size_t first = comparison.ranking.front();
-  const SurvivorSummary& best = survivors[first];
-  if (!best.usable()) {
-    comparison.reasons.emplace_back("no survivor has a readable WAL or database");
-    return;
-  }
-  // The order of the arguments must not decide between different data.
-  for (const std::size_t other : comparison.ranking) {
-    if (Better(comparison, first, other) || HasSameData(best, survivors[other]) != false) continue;
-    comparison.reasons.push_back(fmt::format(
-        "{} and {} hold different data, and no alarm or third member shows which is right",
-        best.label, survivors[other].label));
-    return;
-  }
-  comparison.recommended = first;
-  comparison.reasons.push_back(
-      best.has_log ? fmt::format("{}: its Raft log ends at {}", best.label, LogEnd(best))
-                   : fmt::format("{}: it has no WAL, and its database ends at index {}", best.label,
-                                 best.consistent_index));
-  for (const std::size_t other : comparison.ranking) {
-    if (other == first) continue;
-    comparison.reasons.push_back(
-        fmt::format("{}: {}", survivors[other].label, WhyAfter(comparison, other, first)));
-  }
-}
-
-void WarnAboutRecommended(Comparison& comparison) {
-  if (!comparison.recommended) return;
-  const SurvivorSummary& best = comparison.survivors[*comparison.recommended];
-  for (const auto& other : comparison.survivors) {
-    // The database of etcd 3.4 records no term, but all entries that it has applied were committed.
-    const bool is_ahead =
-        other.has_log && best.has_log ? LogAhead(other, best) : other.last_index > best.last_index;
-    if (!is_ahead) continue;
-    comparison.warnings.push_back(
-        fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
-                    "only in that log would be lost",
-                    other.label, LogEnd(other)));
-  }
-  if (best.removed) {
-    comparison.warnings.push_back(fmt::format(
-        "{} was removed from the cluster, so only the restore strategy can use it", best.label));
-  } else if (!best.damage.empty()) {
-    comparison.warnings.push_back(fmt::format("{} is corrupt, but no other survivor is better: {}",
-                                              best.label, best.damage.front()));
-  }
-  if (HasCorruptAlarm(best, comparison.survivors)) {
-    comparison.warnings.push_back(fmt::format(
-        "etcd has raised a CORRUPT alarm for {}, and no other survivor is better", best.label));
-  } else if (std::ranges::contains(best.corrupt_members, std::uint64_t{0})) {
-    comparison.warnings.emplace_back(
-        "etcd has raised a CORRUPT alarm without a member ID: compare the hashes of all members to "
-        "find the corrupt one");
-  }
-  if (best.learner) {
-    comparison.warnings.push_back(
-        fmt::format("{} is a learner: a rescue promotes it, but it may be missing writes that the "
-                    "voting members acknowledged",
-                    best.label));
-  }
-}
-
-// 3.5.0 to 3.5.2 may lose the place up to which a backend was applied (etcd issue 13766).
-bool MayHaveDiverged(std::string_view version) {
-  return version == "3.5.0" || version == "3.5.1" || version == "3.5.2";
-}
-
-void WarnAboutPairs(Comparison& comparison) {
-  const auto& survivors = comparison.survivors;
-  for (std::size_t i = 0; i < survivors.size(); ++i) {
-    const auto& a = survivors[i];
-    if (MayHaveDiverged(a.server_version)) {
-      comparison.warnings.push_back(
-          fmt::format("{} was written by etcd {}, in which a crash can make members inconsistent: "
-                      "compare the members' hashes",
-                      a.label, a.server_version));
+    for (Numbers& history : histories) {
+      std::ranges::sort(history);
+      std::ranges::stable_sort(history, std::greater(),
+                               [&](std::size_t copy) { return WeightInHistory(copy); });
     }
-    for (std::size_t j = i + 1; j < survivors.size(); ++j) {
-      const auto& b = survivors[j];
-      if (a.cluster_id == 0 || a.cluster_id != b.cluster_id) continue;
-      if (a.member_id == b.member_id) {
-        comparison.warnings.push_back(fmt::format(
-            "{} and {} are the same member: one is a copy of the other", a.label, b.label));
-      } else if (a.alone && b.alone) {
-        comparison.warnings.push_back(
-            fmt::format("{} and {} were recovered separately and are now two clusters with the "
-                        "same cluster ID: never start both",
-                        a.label, b.label));
+    OrderHistories(histories);
+    return std::move(notes_);
+  }
+
+ private:
+  Standing& standing(std::size_t copy) { return result_.standings[copy]; }
+  const Standing& standing(std::size_t copy) const { return result_.standings[copy]; }
+  const Parting& Between(std::size_t a, std::size_t b) const { return notes_.partings[a][b]; }
+
+  void PartAll() {
+    const WriteNumbering numbering(copies_);
+    result_.standings.resize(copies_.size());
+    notes_.partings.resize(copies_.size());
+    for (const std::size_t a : all_) {
+      standing(a).writes = numbering.Total(copies_[a]);
+      for (const std::size_t b : all_) {
+        Parting parting;
+        parting.is_one_history = true;
+        if (a != b) parting = FindParting(copies_[a], copies_[b], numbering);
+        standing(a).loses.push_back(parting.only_second);
+        notes_.partings[a].push_back(parting);
       }
     }
   }
-}
 
-void CompareLogs(Comparison& comparison) {
-  const auto& survivors = comparison.survivors;
-  for (std::size_t i = 0; i < survivors.size(); ++i) {
-    for (std::size_t j = i + 1; j < survivors.size(); ++j) {
-      const auto& a = survivors[i];
-      const auto& b = survivors[j];
-      if (a.cluster_id != b.cluster_id) continue;
-      const auto conflict = FirstConflict(a, b);
-      const bool is_committed = conflict && *conflict <= std::min(a.commit, b.commit);
-      // Hashes cover all records, so they need no help from the samples.
-      const auto differs =
-          HasSameData(a, b).has_value() ? std::nullopt : FirstDifference(a.samples, b.samples);
-      if (differs && !is_committed) {
-        comparison.divergence.push_back(fmt::format("{} and {} have different data at revision {}",
-                                                    a.label, b.label, *differs));
-      }
-      if (!conflict) continue;
-      if (is_committed) {
-        comparison.divergence.push_back(
-            fmt::format("{} and {} have committed different entries from index {} on", a.label,
-                        b.label, *conflict));
+  // A copy that is far behind, or has no WAL, may fit several histories. It joins the longest.
+  std::vector<Numbers> GroupByHistory() const {
+    Numbers order = all_;
+    std::ranges::stable_sort(order, std::greater(), [&](std::size_t copy) {
+      return std::pair(copies_[copy].cluster_id != 0, standing(copy).writes);
+    });
+    std::vector<Numbers> histories;
+    for (const std::size_t copy : order) {
+      const auto fits = [&](std::size_t other) { return Between(copy, other).is_one_history; };
+      const auto found = std::ranges::find_if(
+          histories, [&](const Numbers& history) { return std::ranges::all_of(history, fits); });
+      (found == histories.end() ? histories.emplace_back() : *found).push_back(copy);
+    }
+    return histories;
+  }
+
+  std::uint64_t PositionOf(std::size_t number, const Numbers& history) const {
+    const auto reached = [](const Copy& it) {
+      return std::max(it.last_index, it.consistent_index);
+    };
+    const Copy& copy = copies_[number];
+    std::uint64_t position = reached(copy);
+    // The term is unknown for a database that is ahead of its WAL, and for one of etcd 3.4.
+    if (copy.last_term == 0 || position > copy.last_index) return position;
+    for (const std::size_t i : history) {
+      const Copy& other = copies_[i];
+      if (other.last_term <= copy.last_term || reached(other) == 0) continue;
+      const std::uint64_t conflict = FirstConflict(copy, other).value_or(reached(other));
+      position = std::min(position, Excess(std::min(conflict, reached(other)), 1));
+    }
+    return position;
+  }
+
+  std::optional<std::size_t> FindBase(std::size_t number, const Numbers& history) const {
+    const Copy& copy = copies_[number];
+    if (copy.damage.empty() || copy.repair_loss == 0U || !copy.is_log_intact ||
+        copy.terms.empty()) {
+      return std::nullopt;
+    }
+    std::optional<std::size_t> base;
+    for (const std::size_t i : history) {
+      const Copy& other = copies_[i];
+      const bool connects = other.consistent_index + 1 >= copy.terms.front().first &&
+                            standing(i).position < standing(number).position;
+      if (!other.has_backend || !other.damage.empty() || !connects ||
+          HasCorruptAlarm(other, copies_)) {
         continue;
       }
-      const auto& older = LogAhead(a, b) ? b : a;
-      comparison.warnings.push_back(fmt::format(
-          "from index {} on, {} holds entries of an older term that a later leader replaced",
-          *conflict, older.label));
+      if (!base || other.consistent_index > copies_[*base].consistent_index) base = i;
     }
+    return base;
   }
-}
 
-void CompareHashes(Comparison& comparison) {
-  std::map<std::uint32_t, std::vector<std::string>> groups;
-  const KeySpaceHash* first = nullptr;
-  for (const auto& survivor : comparison.survivors) {
-    if (!survivor.hash) continue;
-    if (first == nullptr) first = &*survivor.hash;
-    const bool alike = survivor.hash->revision == first->revision &&
-                       survivor.hash->compact_revision == first->compact_revision;
-    if (alike) groups[survivor.hash->hash].push_back(survivor.label);
+  std::uint64_t RepairLoss(std::size_t copy) const {
+    return standing(copy).base ? 0 : copies_[copy].repair_loss.value_or(0);
   }
-  if (groups.size() < 2) return;
-  const auto held = [](const auto& group) {
-    return fmt::format("hash {} in {}", group.first, fmt::join(group.second, ", "));
-  };
-  comparison.divergence.push_back(
-      fmt::format("at revision {} the data differs: {}", first->revision,
-                  fmt::join(std::views::transform(groups, held), "; ")));
-}
 
-std::vector<TermRun> TermRuns(const Findings& findings) {
-  std::set<std::uint64_t> forced;
-  for (const ConfChangeAt& at : findings.conf_changes) {
-    if (at.done() != nullptr && at.done()->is_forced) forced.insert(at.index);
+  bool CanBeKept(std::size_t copy) const {
+    return copies_[copy].usable() && (!copies_[copy].is_beyond_repair || standing(copy).base);
   }
-  std::vector<TermRun> runs;
-  for (const auto& entry : findings.log->entries) {
-    const bool leads_alone = forced.contains(entry.index) && !forced.contains(entry.index - 1);
-    if (!runs.empty() && !leads_alone && runs.back().term == entry.term &&
-        runs.back().last + 1 == entry.index) {
-      runs.back().last = entry.index;
-    } else {
-      runs.push_back({entry.term, entry.index, entry.index, leads_alone});
+
+  // Only a restore can use a removed member, so it is kept only for writes that no other copy has.
+  bool IsRemovedInVain(std::size_t copy) const {
+    return copies_[copy].removed && std::ranges::any_of(all_, [&](std::size_t other) {
+             return CanBeKept(other) && !copies_[other].removed &&
+                    standing(other).writes >= standing(copy).writes;
+           });
+  }
+
+  using CopyWeight = std::tuple<bool, bool, bool, bool, bool, std::uint64_t, bool, std::uint64_t,
+                                std::uint64_t, bool, std::uint64_t, std::uint64_t, std::uint64_t>;
+
+  CopyWeight WeightInHistory(std::size_t number) const {
+    const Copy& copy = copies_[number];
+    const bool has_known_repair = copy.damage.empty() || copy.repair_loss || standing(number).base;
+    return {CanBeKept(number),
+            standing(number).writes > 0,
+            !IsRemovedInVain(number),
+            !HasCorruptAlarm(copy, copies_),
+            has_known_repair,
+            Excess(standing(number).position, RepairLoss(number)),
+            copy.damage.empty(),
+            copy.last_term,
+            copy.last_index,
+            !copy.learner,
+            copy.commit,
+            copy.consistent_index,
+            copy.revision};
+  }
+
+  // Copies of one member count once.
+  std::size_t CountMembers(const Numbers& history) const {
+    std::set<std::uint64_t> members;
+    for (const std::size_t copy : history) members.insert(copies_[copy].member_id);
+    return members.size();
+  }
+
+  // Whether at least two members, and more than disagree, have this copy's hash.
+  bool HasMajorityHash(std::size_t copy) const {
+    Numbers same;
+    Numbers different;
+    for (const std::size_t other : all_) {
+      const Fact agrees = HaveSameHash(copies_[copy], copies_[other]);
+      if (!agrees.is_unknown()) (agrees.is_yes() ? same : different).push_back(other);
     }
+    return CountMembers(same) >= 2 && CountMembers(same) > CountMembers(different);
   }
-  return runs;
-}
 
-void TakeLog(const Findings& findings, SurvivorSummary& summary) {
-  if (!findings.log) return;
-  const raftlog::Log& log = *findings.log;
-  summary.has_log = true;
-  summary.cluster_id = log.metadata.cluster_id;
-  summary.member_id = log.metadata.node_id;
-  if (log.hard_state) summary.term = log.hard_state->term;
-  summary.commit = findings.CommitIndex();
-  summary.last_index = log.last_index();
-  summary.last_term = log.last_term();
-  summary.terms = TermRuns(findings);
-}
-
-void TakeBackend(const Findings& findings, SurvivorSummary& summary) {
-  if (!findings.backend) return;
-  const Backend& backend = *findings.backend;
-  summary.has_backend = true;
-  summary.consistent_index = backend.consistent_index;
-  summary.compact_revision = backend.compacted;
-  summary.revision = std::max({backend.latest.main, backend.compacted, std::uint64_t{1}});
-  if (!findings.log) {
-    summary.last_index = backend.consistent_index;
-    summary.last_term = backend.term;
+  // Hashes outrank alarms, because a corrupt leader raises alarms for the intact followers.
+  Suspicion FindSuspicion(const Numbers& history, const std::vector<Numbers>& histories) const {
+    const std::size_t copy = history.front();
+    Suspicion suspicion = Suspicion::kNone;
+    for (const Numbers& rival : histories) {
+      const Copy& witness = copies_[rival.front()];
+      const Parting& parting = Between(copy, rival.front());
+      if (!parting.differs || parting.is_explained) continue;
+      if (!parting.has_forked && HaveSameHash(copies_[copy], witness).is_no() &&
+          HasMajorityHash(rival.front())) {
+        return Suspicion::kOutvoted;
+      }
+      const auto& alarms = witness.corrupt_members;
+      const auto& own_alarms = copies_[copy].corrupt_members;
+      const std::uint64_t id = copies_[copy].member_id;
+      if (id != 0 && CountMembers(rival) >= CountMembers(history) &&
+          (std::ranges::contains(alarms, id) || std::ranges::contains(own_alarms, id)) &&
+          !HasCorruptAlarm(witness, copies_)) {
+        suspicion = Suspicion::kCorruptAlarm;
+      }
+    }
+    return suspicion;
   }
-}
 
-// The newest alarm changes may exist only in the WAL.
-void TakeCorruptAlarms(const Findings& findings, SurvivorSummary& summary) {
-  auto alarms = findings.backend ? findings.backend->alarms : std::vector<Alarm>();
-  for (const AlarmAt& at : findings.alarm_requests) {
-    if (at.request.activate || at.request.deactivate) std::erase(alarms, at.request.alarm);
-    if (at.request.activate) alarms.push_back(at.request.alarm);
-  }
-  for (const Alarm& alarm : alarms) {
-    if (alarm.type == AlarmType::kCorrupt) summary.corrupt_members.push_back(alarm.member_id);
-  }
-}
-
-void TakeMembership(const Findings& findings, SurvivorSummary& summary) {
-  const MembershipAudit audit = AuditMembership(findings);
-  for (const auto& row : audit.rows) {
-    if (!row.survivor) continue;
-    summary.member_name = row.name;
-    for (std::size_t i = 0; i < audit.places.size(); ++i) {
-      if (row.roles[i] == MemberRole::kRemoved) summary.removed = true;
-      if (audit.places[i].place == MembershipPlace::kLog) {
-        summary.learner = row.roles[i] == MemberRole::kLearner;
+  void OrderHistories(std::vector<Numbers>& histories) {
+    notes_.suspicions.resize(copies_.size());
+    for (const Numbers& history : histories) {
+      const Suspicion suspicion = FindSuspicion(history, histories);
+      for (const std::size_t copy : history) notes_.suspicions[copy] = suspicion;
+    }
+    const auto weight = [&](const Numbers& history) {
+      const std::size_t best = history.front();
+      return std::tuple(
+          CanBeKept(best), standing(best).writes > 0, -std::to_underlying(notes_.suspicions[best]),
+          Excess(standing(best).writes, RepairLoss(best)), !copies_[best].removed,
+          CountMembers(history), copies_[best].damage.empty(), copies_[best].unreadable.empty());
+    };
+    // Labels break a tie, so that the order of the arguments does not matter.
+    std::ranges::stable_sort(histories, {}, [&](const Numbers& history) -> const std::string& {
+      return copies_[history.front()].label;
+    });
+    std::ranges::stable_sort(histories, std::greater(), weight);
+    notes_.is_tie = histories.size() > 1 && weight(histories[0]) == weight(histories[1]);
+    for (std::size_t number = 0; number < histories.size(); ++number) {
+      for (const std::size_t copy : histories[number]) {
+        standing(copy).history = number;
+        result_.ranking.push_back(copy);
       }
     }
   }
-  summary.alone = SimulateBoot(findings, RuleFor(findings)).leads_alone;
-}
 
-// Damage means here what it means everywhere; a removal is no damage, and counts by itself.
-void TakeDamage(const Findings& findings, SurvivorSummary& summary) {
-  for (const auto& diagnosis : Diagnose(findings)) {
-    if (diagnosis.severity != Severity::kDamage) continue;
-    if (diagnosis.code == "survivor-removed") {
-      summary.removed = true;
-    } else {
-      summary.damage.push_back(fmt::format("{}: {}", diagnosis.code, diagnosis.text));
-    }
-  }
-  if (!findings.backend) return;
-  for (const auto& problem : findings.backend->problems) summary.damage.push_back(problem);
-}
+  Comparison& result_;
+  const std::vector<Copy>& copies_;
+  Numbers all_;
+  RankingNotes notes_;
+};
 
 }  // namespace
 
-std::optional<CommonRevision> FindCommonRevision(const std::vector<SurvivorSummary>& survivors) {
+bool Comparison::HasMoreWrites(std::size_t a, std::size_t b) const {
+  return survivors[a].usable() && survivors[b].unreadable.empty() &&
+         standings[a].writes > standings[b].writes && !Lost(b, a).none();
+}
+
+std::vector<std::size_t> Comparison::History(std::size_t number) const {
+  Numbers history = ranking;
+  std::erase_if(history, [&](std::size_t copy) { return standings[copy].history != number; });
+  return history;
+}
+
+std::optional<CommonRevision> FindCommonRevision(const std::vector<Copy>& survivors) {
   std::optional<CommonRevision> common;
   std::size_t backends = 0;
   for (const auto& survivor : survivors) {
@@ -469,37 +247,12 @@ std::optional<CommonRevision> FindCommonRevision(const std::vector<SurvivorSumma
   return common;
 }
 
-bool HaveDiverged(const SurvivorSummary& a, const SurvivorSummary& b) {
-  const auto conflict = a.cluster_id == b.cluster_id ? FirstConflict(a, b) : std::nullopt;
-  return (conflict && *conflict <= std::min(a.commit, b.commit)) ||
-         FirstDifference(a.samples, b.samples).has_value();
-}
-
-Comparison Compare(std::vector<SurvivorSummary> survivors) {
+Comparison Compare(std::vector<Copy> copies) {
   Comparison comparison;
-  comparison.survivors = std::move(survivors);
-  const auto& all = comparison.survivors;
-  if (all.empty()) return comparison;
-  comparison.common = FindCommonRevision(all);
-  for (const auto& survivor : all) comparison.ends.push_back(EndOf(survivor, all));
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    comparison.positions.push_back(PositionOf(comparison, i));
-  }
-  comparison.ranking.resize(all.size());
-  std::iota(comparison.ranking.begin(), comparison.ranking.end(), std::size_t{0});
-  std::stable_sort(comparison.ranking.begin(), comparison.ranking.end(),
-                   [&](std::size_t a, std::size_t b) { return Better(comparison, a, b); });
-  Recommend(comparison);
-  WarnAboutRecommended(comparison);
-  WarnAboutPairs(comparison);
-  CompareLogs(comparison);
-  if (comparison.common) {
-    // Different clusters differ anyway.
-    if (ClusterIds(all).size() <= 1) CompareHashes(comparison);
-  } else if (all.size() > 1) {
-    comparison.warnings.emplace_back(
-        "the data cannot be compared, because the survivors have no revision in common");
-  }
+  comparison.survivors = std::move(copies);
+  if (comparison.survivors.empty()) return comparison;
+  comparison.common = FindCommonRevision(comparison.survivors);
+  ExplainRanking(Ranker(comparison).Run(), comparison);
   return comparison;
 }
 
@@ -520,19 +273,6 @@ Status Judge(const Comparison& comparison) {
                  : Fail(ErrorKind::kRefused, "different-clusters",
                         "cannot recommend a survivor: " + reason,
                         "compare the survivors of one cluster at a time");
-}
-
-SurvivorSummary Summarize(const Findings& findings, std::string label) {
-  SurvivorSummary summary;
-  summary.label = std::move(label);
-  summary.cluster_version = findings.ClusterVersion();
-  summary.unapplied_writes = findings.tail.may_write;
-  TakeLog(findings, summary);
-  TakeBackend(findings, summary);
-  TakeCorruptAlarms(findings, summary);
-  TakeMembership(findings, summary);
-  TakeDamage(findings, summary);
-  return summary;
 }
 
 }  // namespace rescue::etcd

@@ -1,106 +1,88 @@
-// Which of several survivors of one cluster is ahead, and do they hold the same data? Pure: works
-// on summaries, which are made from findings.
+// The one rule for choosing among copies of etcd's data: it places them in their histories, and says
+// what is lost by keeping each one. Every command and interface that chooses calls Compare. Pure.
 //
-// The order is raft's own (Raft paper 5.4.1, raft's log.isUpToDate): the higher term of the last
-// log entry wins, then the higher index. Whatever was acknowledged is in a prefix that the winner
-// of a majority shares; among survivors that are less than a majority the one that is ahead by this
-// rule lacks the least. The state of the data takes precedence over that order: usable survivors
-// come first, then corrupt ones whose repair is impossible or unknown, those that etcd marked
-// CORRUPT, those whose hash differs from the majority's, and removed ones. A corrupt survivor that
-// can be repaired counts as usable, less the writes that the repair loses.
+// Histories are ordered by these criteria, the first of which counts most:
+//  1. It can be started or repaired.
+//  2. It has writes. An empty cluster never wins.
+//  3. It is not known to be wrong, by the hash of a majority or by a CORRUPT alarm. That applies only
+//     to a difference that no rescue or restore explains.
+//  4. It has more writes, less those that its repair loses. Revisions and terms are not writes.
+//  5. More members have it.
 //
-// A member that was made to lead alone goes on in terms of its own: they prove nothing. Beside those
-// that were not with it then, its log counts up to there.
+// Within one history the order is Raft's (Raft paper 5.4.1): the copy that has more of the entries
+// that no later leader has replaced comes first, less the writes that its repair loses. A copy whose
+// repair is impossible or unknown, or that has a CORRUPT alarm, comes after the others.
+//
+// Not guaranteed: that the history with more writes is the one that the operator wants. Callers
+// show the loss of both choices.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/inspect/history_samples.h"
-#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/inspect/parting.h"
 
 namespace rescue::etcd {
 
-// Consecutive log entries of one term.
-struct TermRun {
-  std::uint64_t term = 0;
-  std::uint64_t first = 0;  // indexes
-  std::uint64_t last = 0;
-  // It begins with the removal of the others by force: etcd --force-new-cluster, or a rescue.
-  bool leads_alone = false;
-  bool operator==(const TermRun&) const = default;
-};
-
-struct SurvivorSummary {
-  std::string label;             // how the operator named it: a directory or a disk
-  std::uint64_t cluster_id = 0;  // 0: no log
-  std::uint64_t member_id = 0;
-  std::string member_name;
-  std::string cluster_version;  // "3.5.0"
-  std::string server_version;   // "3.5.16", from the node's manifest; empty when not known
-
-  bool has_log = false;
-  std::uint64_t term = 0;        // of the last hard state
-  std::uint64_t last_term = 0;   // of the last entry; without a log, of what was applied
-  std::uint64_t last_index = 0;  // the same
-  std::uint64_t commit = 0;      // as far as the disk knows
-  std::vector<TermRun> terms;    // of the log's entries, ascending
-
-  bool has_backend = false;
-  std::uint64_t consistent_index = 0;
-  std::uint64_t revision = 0;
-  std::uint64_t compact_revision = 0;
-  std::optional<KeySpaceHash> hash;  // at the common revision
-  HistorySamples samples;
-  std::uint64_t unapplied_writes = 0;  // in the WAL, at most
-  // How many writes before its position a repair loses. Absent if that was not worked out, or if
-  // no strategy can repair this data.
-  std::optional<std::uint64_t> repair_loss;
-
-  bool learner = false;
-  bool removed = false;             // from the cluster, before it broke down
-  bool alone = false;               // it is the only member already: it was repaired
-  std::vector<std::string> damage;  // one line each; empty: healthy
-  // The IDs of all members with an active CORRUPT alarm, as recorded in this survivor's data. ID 0
-  // means that etcd found a difference and could not determine which member is wrong.
-  std::vector<std::uint64_t> corrupt_members;
-
-  bool usable() const { return has_log || has_backend; }
-};
-
-SurvivorSummary Summarize(const Findings& findings, std::string label);
-
-// Where all of them can be hashed: the highest revision that every backend has reached, and the
-// highest compact revision. Nothing when one was compacted beyond another's end, or when fewer than
-// two have a backend.
+// Where all of them can be hashed: the highest revision that every database has reached, and the
+// highest compact revision. Absent if one was compacted beyond another's end, or if fewer than two
+// have a database.
 struct CommonRevision {
   std::uint64_t revision = 0;
   std::uint64_t compact_revision = 0;
 };
-std::optional<CommonRevision> FindCommonRevision(const std::vector<SurvivorSummary>& survivors);
+std::optional<CommonRevision> FindCommonRevision(const std::vector<Copy>& survivors);
 
-struct Comparison {
-  std::vector<SurvivorSummary> survivors;  // as given
-  std::optional<CommonRevision> common;
-  std::vector<TermRun> ends;  // up to where each log counts: a term and its last entry
-  // The last entry of each that no later leader has replaced. It may be in the database alone.
-  std::vector<std::uint64_t> positions;
-  std::vector<std::size_t> ranking;        // positions in survivors, best first
-  std::optional<std::size_t> recommended;  // position in survivors
-  std::vector<std::string> reasons;        // why that one, or why none
-  std::vector<std::string> warnings;
-  // Data that must be equal and is not: different hashes at the common revision, different
-  // committed log entries. Not to be decided by a program.
-  std::vector<std::string> divergence;
+// What is known about one copy beside all others.
+struct Standing {
+  std::uint64_t writes = 0;  // in its whole history
+  // Its last entry that no later leader has replaced. It may be in the database alone.
+  std::uint64_t position = 0;
+  std::size_t history = 0;  // 0 is the best one; copies of one history can form one cluster
+  // If this copy is kept: for each copy, the writes that only that one has.
+  std::vector<WriteCount> loses;
+  // An intact copy whose database this corrupt copy's WAL continues. `apply --from` with that
+  // database repairs this copy without a loss.
+  std::optional<std::size_t> base;
 };
 
-// Returns whether the two have committed different Raft entries, or have different records at the
-// same revision. Starting both in one cluster would then mix two histories.
-bool HaveDiverged(const SurvivorSummary& a, const SurvivorSummary& b);
+// Copies are named by their positions in `survivors`.
+struct Comparison {
+  std::vector<Copy> survivors;  // as given
+  std::vector<Standing> standings;
+  std::optional<CommonRevision> common;
+  std::vector<std::size_t> ranking;  // best first
+  // The first of the ranking, unless the copies have different cluster IDs or cannot be told apart.
+  std::optional<std::size_t> recommended;
+  std::vector<std::string> reasons;  // why that one, or why none
+  std::vector<std::string> warnings;
+  // Data that should be equal and is not: different hashes, records or committed entries.
+  std::vector<std::string> divergence;
 
-// `survivors` carry their hashes at the common revision where those could be made.
-Comparison Compare(std::vector<SurvivorSummary> survivors);
+  // The writes that only `given_up` has.
+  const WriteCount& Lost(std::size_t kept, std::size_t given_up) const {
+    return standings[kept].loses[given_up];
+  }
+  // Whether `a` is proven to have more writes than `b`, since they parted or in all.
+  bool HasMoreWrites(std::size_t a, std::size_t b) const;
+  // The copies of one history, best first.
+  std::vector<std::size_t> History(std::size_t number) const;
+};
 
-// What a script should see: no error when a survivor is recommended and nothing diverges; else
+// `copies` carry their hashes at the common revision where those could be made.
+Comparison Compare(std::vector<Copy> copies);
+
+// Returns a line for each history, or unreadable copy, that has writes which `kept` lacks: "300
+// writes that only m1 and m2 have".
+std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept);
+
+// One copy that can be kept, and what that loses, including what its own repair loses.
+struct Choice {
+  std::size_t kept = 0;
+  std::string text;  // "keeping m0 loses 300 writes that only m1 and m2 have"
+};
+// Returns the choices, best first, if each of them loses something. Otherwise it returns none,
+// because the best copy has everything.
+std::vector<Choice> ListChoices(const Comparison& comparison);
+
+// What a script should see: no error if a copy is recommended and nothing diverges; otherwise
 // "survivors-diverge" (kDataDamaged), "different-clusters" (kRefused) or "no-survivor"
 // (kDataDamaged).
 Status Judge(const Comparison& comparison);

@@ -16,9 +16,8 @@ namespace {
 constexpr std::uint64_t kCluster = 77;
 
 // A healthy voter whose log holds entries 1 to `index`, all of `term`.
-SurvivorSummary Voter(std::string label, std::uint64_t member, std::uint64_t term,
-                      std::uint64_t index) {
-  SurvivorSummary survivor;
+Copy Voter(std::string label, std::uint64_t member, std::uint64_t term, std::uint64_t index) {
+  Copy survivor;
   survivor.label = std::move(label);
   survivor.cluster_id = kCluster;
   survivor.member_id = member;
@@ -34,48 +33,47 @@ SurvivorSummary Voter(std::string label, std::uint64_t member, std::uint64_t ter
   return survivor;
 }
 
-SurvivorSummary With(SurvivorSummary survivor,
-                     const std::function<void(SurvivorSummary&)>& change) {
+Copy With(Copy survivor, const std::function<void(Copy&)>& change) {
   change(survivor);
   return survivor;
 }
 
-SurvivorSummary Damaged(SurvivorSummary survivor) {
+Copy Damaged(Copy survivor) {
   survivor.damage = {"backend: 1 problem(s)"};
   return survivor;
 }
 
-SurvivorSummary Removed(SurvivorSummary survivor) {
+Copy Removed(Copy survivor) {
   survivor.removed = true;
   return survivor;
 }
 
-SurvivorSummary Learner(SurvivorSummary survivor) {
+Copy Learner(Copy survivor) {
   survivor.learner = true;
   return survivor;
 }
 
-SurvivorSummary Unusable(SurvivorSummary survivor) {
+Copy Unusable(Copy survivor) {
   survivor.has_log = survivor.has_backend = false;
   survivor.last_term = survivor.last_index = 0;
   survivor.damage = {"nothing can be read"};
   return survivor;
 }
 
-SurvivorSummary Hashed(SurvivorSummary survivor, std::uint32_t hash) {
+Copy Hashed(Copy survivor, std::uint32_t hash) {
   survivor.hash = KeySpaceHash{.hash = hash};
   return survivor;
 }
 
 // The survivor's data records CORRUPT alarms for these members.
-SurvivorSummary Alarms(SurvivorSummary survivor, std::vector<std::uint64_t> members) {
+Copy Alarms(Copy survivor, std::vector<std::uint64_t> members) {
   survivor.corrupt_members = std::move(members);
   return survivor;
 }
 
 struct Case {
   std::string name;
-  std::vector<SurvivorSummary> survivors;
+  std::vector<Copy> survivors;
   std::string ranking;      // labels, best first
   std::string recommended;  // a label; "" for none
   std::string reason;       // part of a reason
@@ -448,7 +446,7 @@ TEST_CASE("TheOrderOfTheArgumentsDoesNotDecide") {
 }
 
 TEST_CASE("ADatabaseWithoutATermIsComparedByItsIndex") {
-  const SurvivorSummary without_wal = With(Damaged(Voter("A", 1, 0, 900)), [](auto& s) {
+  const Copy without_wal = With(Damaged(Voter("A", 1, 0, 900)), [](auto& s) {
     s.has_log = false;
     s.terms.clear();
   });

@@ -147,7 +147,7 @@ json KeyJson(const ListedKey& key) {
 }
 
 // Written on one machine and read on another.
-template <MaybeConst<SurvivorSummary> Survivor, typename Act>
+template <MaybeConst<Copy> Survivor, typename Act>
 void ForEachField(Survivor& survivor, const Act& act) {
   act("place", survivor.label);
   act.Id("cluster_id", survivor.cluster_id);
@@ -330,18 +330,27 @@ json ToJson(const BootVerdict& verdict) {
 void to_json(json& run, const TermRun& terms) {
   run = {terms.term, terms.first, terms.last};
   if (terms.leads_alone) run.push_back(true);
+  if (terms.writes_since) run.push_back(*terms.writes_since);
 }
 void from_json(const json& run, TermRun& terms) {
   terms = {run.at(0).get<std::uint64_t>(), run.at(1).get<std::uint64_t>(),
            run.at(2).get<std::uint64_t>(), run.size() > 3};
+  if (run.size() > 4) terms.writes_since = run.at(4).get<std::uint64_t>();
+}
+void to_json(json& pair, const RevisionBump& bump) { pair = {bump.from, bump.to}; }
+void from_json(const json& pair, RevisionBump& bump) {
+  bump = {pair.at(0).get<std::uint64_t>(), pair.at(1).get<std::uint64_t>()};
 }
 // NOLINTEND(readability-identifier-naming)
 
-json ToJson(const SurvivorSummary& survivor) {
+json ToJson(const Copy& survivor) {
   json document;
   ForEachField(survivor, FieldWriter{document});
   document["corrupt_members"] = Ids(survivor.corrupt_members);
   document["samples"] = survivor.samples;
+  document["bumps"] = survivor.bumps;
+  document["intact_log"] = survivor.is_log_intact;
+  document["beyond_repair"] = survivor.is_beyond_repair;
   document["unapplied_writes"] = survivor.unapplied_writes;
   if (survivor.repair_loss) document["repair_loss"] = *survivor.repair_loss;
   if (survivor.hash) {
@@ -352,8 +361,8 @@ json ToJson(const SurvivorSummary& survivor) {
   return document;
 }
 
-Result<SurvivorSummary> ReadSummary(const json& document) {
-  SurvivorSummary survivor;
+Result<Copy> ReadSummary(const json& document) {
+  Copy survivor;
   const char* field = "";
   try {
     ForEachField(survivor, FieldReader{document, field});
@@ -362,6 +371,9 @@ Result<SurvivorSummary> ReadSummary(const json& document) {
       survivor.corrupt_members.push_back(ParseHex16(id.get<std::string>()).value_or(0));
     }
     survivor.samples = document.value(field = "samples", HistorySamples());
+    survivor.bumps = document.value(field = "bumps", std::vector<RevisionBump>());
+    survivor.is_log_intact = document.value(field = "intact_log", false);
+    survivor.is_beyond_repair = document.value(field = "beyond_repair", false);
     survivor.unapplied_writes = document.value(field = "unapplied_writes", std::uint64_t{0});
     field = "repair_loss";
     if (document.contains(field)) survivor.repair_loss = document.at(field).get<std::uint64_t>();
@@ -457,7 +469,7 @@ json ToJson(const MembershipAudit& audit) {
 }
 
 json ToJson(const Comparison& comparison) {
-  const auto survivor = [](const SurvivorSummary& it) { return ToJson(it); };
+  const auto survivor = [](const Copy& it) { return ToJson(it); };
   const auto label = [&](std::size_t it) { return comparison.survivors[it].label; };
   json document = {{"survivors", List(comparison.survivors, survivor)},
                    {"ranking", List(comparison.ranking, label)},
@@ -466,6 +478,22 @@ json ToJson(const Comparison& comparison) {
                    {"reasons", comparison.reasons},
                    {"warnings", comparison.warnings},
                    {"divergence", comparison.divergence}};
+  document["choices"] = List(comparison.ranking, [&](std::size_t kept) -> json {
+    json loses = json::array();
+    for (const std::size_t other : comparison.ranking) {
+      const WriteCount& lost = comparison.Lost(kept, other);
+      if (lost.none()) continue;
+      loses.push_back({{"place", label(other)},
+                       {"at_least", lost.at_least},
+                       {"at_most", lost.at_most ? json(*lost.at_most) : json()}});
+    }
+    const Standing& standing = comparison.standings[kept];
+    return {{"keep", label(kept)},
+            {"history", standing.history},
+            {"writes", standing.writes},
+            {"base", standing.base ? json(label(*standing.base)) : json()},
+            {"loses", std::move(loses)}};
+  });
   if (comparison.recommended) {
     document["recommended"] = comparison.survivors[*comparison.recommended].label;
   }

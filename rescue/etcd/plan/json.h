@@ -33,8 +33,8 @@ nlohmann::json ToJson(const Usage& usage);
 nlohmann::json ToJson(const MembershipAudit& audit);
 nlohmann::json ToJson(const Comparison& comparison);
 // What `compare` needs to know of a survivor, from the machine where it is.
-nlohmann::json ToJson(const SurvivorSummary& survivor);
+nlohmann::json ToJson(const Copy& survivor);
 // Error: kUsage "bad-summary"; the message is the field that is missing or another.
-Result<SurvivorSummary> ReadSummary(const nlohmann::json& document);
+Result<Copy> ReadSummary(const nlohmann::json& document);
 
 }  // namespace rescue::etcd

@@ -1,0 +1,25 @@
+#include "rescue/observe/running_copies.h"
+
+#include "rescue/live/member_checks.h"
+
+namespace rescue::observe {
+
+void AskRevisions(const datadir::Target& target, const live::MemberSurvey& survey,
+                  causes::Observations& seen) {
+  const bool has_data = seen.data.state == causes::DataState::kPresent;
+  const bool has_set_aside = !std::ranges::all_of(seen.copies, &causes::OtherCopy::is_given_up);
+  for (std::size_t i = 0; i < survey.others.size(); ++i) {
+    const live::Peer& peer = survey.others[i];
+    causes::MemberState& other = seen.others[i];
+    if (peer.contact != live::Contact::kAnswered || other.revision) continue;
+    const bool lists_this_member =
+        std::ranges::contains(peer.members, seen.self.member.id, &raftlog::Member::id);
+    const bool may_have_parted =
+        peer.member.id == 0 || peer.cluster_id != seen.data.cluster_id || !lists_this_member;
+    if ((has_data && may_have_parted) || (has_set_aside && peer.has_leader.is_yes())) {
+      other.revision = live::HashMembers(target, {peer}, 0, seen.data.size).front().revision;
+    }
+  }
+}
+
+}  // namespace rescue::observe
