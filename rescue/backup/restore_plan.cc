@@ -130,6 +130,11 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wa
   RETURN_IF_ERROR(etcd::SummarizeLoss(both, findings, member.plan));
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
+  restore.plan.warnings.insert(
+      restore.plan.warnings.begin(),
+      fmt::format("this member's database is corrupt or missing, so the backup replaces it; the {} "
+                  "later entries of this member's WAL are replayed on top of the backup",
+                  restore.plan.carried_entries));
   restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
   restore.options.mark_compacted = restore.plan.lists_again && restore.options.bump() > 0;
   restore.options.name = restore.plan.survivor.name;
