@@ -85,6 +85,11 @@ class History:
         self.compacted = max(self.compacted, self.revision - self.draw.randrange(1, 30))
         return "/v3/kv/compaction", {"revision": str(self.compacted), "physical": True}
 
+    def future_compaction(self):
+        """etcd rejects it, although the history usually reaches that revision later."""
+        revision = revision_of(self.admin.call("/v3/kv/range", {"key": b64(self.keys[0])})) + self.draw.choice((1, 20, 100, 5000))
+        return "/v3/kv/compaction", {"revision": str(revision)}
+
     def users(self):
         """From now on somebody is often forbidden to write."""
         if self.guest:
@@ -100,7 +105,7 @@ class History:
         self.guest.token = self.admin.call("/v3/auth/authenticate", {"name": "guest", "password": "x"})["token"]
         return self.write()
 
-    KINDS = ((write, 40), (delete, 12), (several, 9), (compare, 16), (lease, 14), (alarm, 2), (compaction, 1))
+    KINDS = ((write, 40), (delete, 12), (several, 9), (compare, 16), (lease, 14), (alarm, 2), (compaction, 1), (future_compaction, 1))
 
     def live(self, with_users):
         kinds, weights = zip(*self.KINDS)

@@ -82,10 +82,9 @@ void DiagnoseLogEnd(const Findings& findings, Diagnoses& out) {
                                findings.CommitIndex())});
   }
   if (findings.backend && ci > last) {
-    out.push_back({"log-ends-before-backend", kDamage,
-                   fmt::format("the WAL ends at entry {}, but the database has applied entry {}: "
-                               "etcd would start and silently drop new writes",
-                               last, ci)});
+    out.push_back(
+        {"log-ends-before-backend", kDamage,
+         DescribeOlderWal(findings) + ", so etcd would start and silently drop new writes"});
   } else if (findings.backend && last > ci && !log.CanReplayAfter(ci)) {
     out.push_back(
         {"log-hole", kDamage,

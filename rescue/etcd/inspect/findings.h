@@ -164,6 +164,9 @@ struct Findings {
 // Returns true if the WAL lacks entries that were on the disk: it is corrupt, or ends too early.
 bool WalHasLostWrites(const Findings& findings);
 
+// For a database that has applied entries after the WAL's last one.
+std::string DescribeOlderWal(const Findings& findings);
+
 // Returns why the database's structure is corrupt, or an empty string.
 std::string FindCorruptStructure(const Findings& findings);
 

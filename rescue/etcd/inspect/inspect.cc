@@ -492,6 +492,13 @@ bool WalHasLostWrites(const Findings& findings) {
                           findings.ConsistentIndex() > findings.LastIndex());
 }
 
+std::string DescribeOlderWal(const Findings& findings) {
+  return fmt::format(
+      "the WAL is older than the database (it ends at entry {}, but the database has applied entry "
+      "{})",
+      findings.LastIndex(), findings.ConsistentIndex());
+}
+
 std::string FindCorruptStructure(const Findings& findings) {
   if (findings.backend_error) return findings.backend_error->message;
   if (findings.check) {

@@ -200,6 +200,8 @@ class KeySelector {
       if (it.trust == Trust::kCorrupt && !it.is_compacted) {
         return doubts_.Add(AsText(it.record.key), it.record.revision.main, Harm::kCorrupt);
       }
+      // The value that an older WAL has is better than none.
+      if (it.trust == Trust::kCorrupt && fill_.end_of_older_wal != 0) return;
       std::uint64_t* const last = it.record.key.empty() ? nullptr : last_records.At(it.record.key);
       is_full = is_full || (last == nullptr && !it.record.key.empty());
       if (last == nullptr) return;
@@ -218,13 +220,27 @@ class KeySelector {
     return fill_.explained.ContainsAll(since + 1, compacted());
   }
 
+  // A compaction has removed the record after the WAL's end, so the key was deleted or overwritten.
+  // Returns true if the WAL shows the key alive, and the write that replaced the record may be lost.
+  // Dropping the record could then leave less than the WAL proves.
+  bool MayBeOverwrittenAfterWal(const KeyRecord& record) const {
+    const std::uint64_t end = fill_.end_of_older_wal;
+    const std::uint64_t main = record.revision.main;
+    if (end == 0 || end >= compacted()) return false;
+    const bool is_alive_at_end =
+        main > end ? record.create_revision <= end : fill_.explained.Contains(main);
+    return is_alive_at_end &&
+           (fill_.has_unknown_end || fill_.holes.ContainsAny(std::max(main, end) + 1, compacted()));
+  }
+
   // Of a key's last record up to the compaction. If a later write of the key is lost, an older
   // value is better than none.
   bool IsDeleted(const MergedRecord& it) {
     const std::uint64_t main = it.record.revision.main;
     if (it.record.tombstone) return main < compacted() || it.is_compacted;
     return it.is_compacted && !fill_.explained.ContainsAll(main, compacted()) &&
-           !doubts_.HasLostWriteAfter(AsText(it.record.key), main);
+           !doubts_.HasLostWriteAfter(AsText(it.record.key), main) &&
+           !MayBeOverwrittenAfterWal(it.record);
   }
 
   void Take(const MergedRecord& it) {

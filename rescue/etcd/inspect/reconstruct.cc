@@ -59,7 +59,7 @@ class Reconstructor {
     const StateTarget target{fill.consistent_index,
                              std::min(compacted_, fill.last_revision),
                              keys.finishes_compaction,
-                             fill.last_revision,
+                             FindScheduledCompaction(fill),
                              fill.other_requests,
                              fill.first_entry_read,
                              &keys.leases};
@@ -152,24 +152,31 @@ class Reconstructor {
     return {};
   }
 
-  // Returns the first compaction in the WAL that includes the revision.
+  // Returns the first compaction in the WAL that includes the revision, and that etcd may have run.
   Result<std::optional<std::uint64_t>> FindCompactionOf(std::uint64_t revision) const {
-    constexpr std::uint32_t kLargestCompactionRequest = kKiB;
     if (!findings_.log) return std::nullopt;
-    raftlog::EntryReader reader(data_, *findings_.log);
-    for (const auto* const entries : {&findings_.log->entries, &findings_.entries_after_end}) {
-      for (const raftlog::EntryRef& entry : *entries) {
-        if (!entry.has_request() || entry.data_size > kLargestCompactionRequest) continue;
-        ASSIGN_OR_RETURN(const ByteView encoded, reader.ReadData(entry));
-        const auto request = DecodeRequest(encoded);
-        // Each entry takes one revision at most. etcd has rejected a compaction of a future one.
-        if (request && request->compaction >= revision &&
-            request->compaction - revision <= entry.index) {
-          return request->compaction;
-        }
-      }
+    ASSIGN_OR_RETURN(const Coverage coverage, MeasureCoverage(files_, revision));
+    const KeyMerge pages(files_, revision);
+    ASSIGN_OR_RETURN(const WalFill fill,
+                     FillFromWal({data_, *findings_.log, findings_.entries_after_end, pages,
+                                  coverage, commit_}));
+    for (const WalCompaction& it : fill.compactions) {
+      const bool may_have_run = it.is_accepted.is_yes() ||
+                                (it.is_accepted.is_unknown() && it.revision <= coverage.highest);
+      if (it.revision >= revision && may_have_run) return it.revision;
     }
     return std::nullopt;
+  }
+
+  // A compaction with an unknown outcome is left out, because keeping more history does no harm.
+  std::uint64_t FindScheduledCompaction(const WalFill& fill) const {
+    std::uint64_t scheduled = compacted_;
+    for (const WalCompaction& it : fill.compactions) {
+      if (it.is_accepted.is_yes() && it.index <= fill.consistent_index) {
+        scheduled = std::max(scheduled, it.revision);
+      }
+    }
+    return std::min(scheduled, fill.last_revision);
   }
 
   Result<WalFill> Fill(const KeyMerge& pages, const Coverage& coverage) {

@@ -154,20 +154,6 @@ class RootRecovery {
     return best;
   }
 
-  // etcd runs a compaction that the WAL has requested since the last one.
-  std::uint64_t FindScheduledCompaction() const {
-    std::uint64_t scheduled = target_.compacted;
-    for (const WalRequest& it : target_.window) {
-      if (it.request.kind != RequestKind::kCompaction) continue;
-      const auto request = DecodeRequest(it.entry.data);
-      if (request && it.entry.index <= target_.consistent_index &&
-          request->compaction <= target_.last_revision) {
-        scheduled = std::max(scheduled, request->compaction);
-      }
-    }
-    return scheduled;
-  }
-
   void SetSettings(bool has_root) {
     BucketRecords& meta = state_.buckets["meta"];
     meta["consistent_index"] = EncodeNumber(target_.consistent_index);
@@ -184,7 +170,7 @@ class RootRecovery {
       meta[key] = ToBytes(ByteView(revision).first(kRevisionSize));
       if (main == 0) meta.erase(key);
     };
-    set_revision("scheduledCompactRev", FindScheduledCompaction());
+    set_revision("scheduledCompactRev", target_.scheduled);
     set_revision("finishedCompactRev", target_.is_compaction_finished ? target_.compacted : 0);
     const std::string cluster_version = findings_.ClusterVersion();
     if (has_root || cluster_version.empty()) return;

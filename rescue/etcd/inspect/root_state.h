@@ -39,7 +39,7 @@ struct StateTarget {
   std::uint64_t consistent_index = 0;
   std::uint64_t compacted = 0;
   bool is_compaction_finished = true;  // Otherwise etcd resumes it.
-  std::uint64_t last_revision = 0;
+  std::uint64_t scheduled = 0;  // the last compaction that etcd accepted, which it runs at startup
   // The WAL's requests that name no key, newest first, from the entry `window_start` on.
   std::span<const WalRequest> window;
   std::uint64_t window_start = 0;  // 0 if the WAL does not fit the database

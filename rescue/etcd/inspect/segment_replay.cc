@@ -32,6 +32,11 @@ bool IgnoresKeys(const Operation& operation) {
           std::ranges::all_of(operation.success, IsPlainPut));
 }
 
+// Returns true for a transaction that takes a revision, whatever its other operations find.
+bool AlwaysPuts(const Operation& operation) {
+  return operation.comparisons.empty() && std::ranges::any_of(operation.success, IsPlainPut);
+}
+
 bool HasWritingBranches(const Operation& operation) {
   const auto writes = [](const Operation& it) { return it.kind != Operation::Kind::kRange; };
   return std::ranges::any_of(operation.success, writes) &&
@@ -164,9 +169,11 @@ class SegmentReplayer {
     if (presume_ == Presume::kNothing || HasWritingBranches(write.request().operation)) {
       return std::nullopt;
     }
-    if (presume_ == Presume::kGuardHeld) {
-      const bool is_guarded = FindGuard(write.request()) && write.is_admitted.is_yes();
-      return is_guarded && effect.may_write ? std::optional(true) : std::nullopt;
+    if (presume_ == Presume::kLikelyWritten) {
+      const bool is_likely = FindGuard(write.request()) ||
+                             (AlwaysPuts(write.request().operation) && !write.has_unknown_lease);
+      const bool writes = is_likely && write.is_admitted.is_yes() && effect.may_write;
+      return writes ? std::optional(true) : std::nullopt;
     }
     const bool writes = presume_ == Presume::kWritten && effect.may_write;
     (writes ? has_presumed_write_ : has_presumed_no_write_) = true;

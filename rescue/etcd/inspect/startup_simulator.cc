@@ -70,9 +70,7 @@ Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_t
   if (findings.ConsistentIndex() > last) {
     return Damaged(
         "log-ends-before-backend",
-        fmt::format("the WAL ends at entry {}, but the database has applied entry {}, so etcd "
-                    "would silently drop new writes",
-                    last, findings.ConsistentIndex()),
+        DescribeOlderWal(findings) + ", so etcd would silently drop new writes",
         "use the restore strategy with --keep-ids, which creates a new WAL for the database");
   }
   if (start.index > findings.ConsistentIndex()) {

@@ -18,20 +18,6 @@ constexpr std::uint64_t kEnough = 16;
 // Requests whose senders' knowledge is looked up.
 constexpr std::size_t kMostSeen = 100;
 
-// Returns the revisions at which the sender had seen keys created or last changed.
-std::vector<SeenRevision> SeenBy(const KeyRequest& request) {
-  std::vector<SeenRevision> seen;
-  for (const Condition& it : request.operation.comparisons) {
-    const bool names_revision =
-        it.target == Condition::Target::kCreation || it.target == Condition::Target::kModification;
-    if (names_revision && it.relation == Condition::Relation::kEqual && it.range_end.empty() &&
-        it.number != 0) {
-      seen.push_back({it.key, it.number});
-    }
-  }
-  return seen;
-}
-
 struct LoggedWrite {
   const WalRequest& logged;
   std::size_t position = 0;  // in the window

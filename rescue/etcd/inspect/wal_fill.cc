@@ -4,6 +4,7 @@
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/segment_replay.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
+#include "rescue/etcd/mvcc/revision_timeline.h"
 
 namespace rescue::etcd {
 namespace {
@@ -84,7 +85,11 @@ class WindowFill {
  public:
   WindowFill(const FillSources& sources, const raftlog::Log& readable,
              std::vector<WalRequest> window, WalFill& fill)
-      : sources_(sources), readable_(readable), window_(std::move(window)), fill_(fill) {}
+      : sources_(sources),
+        readable_(readable),
+        window_(std::move(window)),
+        timeline_(window_),
+        fill_(fill) {}
 
   // Matches the window with the revisions up to `highest`.
   Status AlignUpTo(std::uint64_t highest) {
@@ -100,6 +105,9 @@ class WindowFill {
     std::ranges::reverse(revisions_);
     MatchRevisions(window_, revisions_);
     anchors_ = FindAnchors(window_, revisions_);
+    for (const Anchor& anchor : anchors_) {
+      timeline_.AddWrite(window_[anchor.position].entry.index, anchor.revision);
+    }
     for (const RevisionRecords& revision : revisions_) {
       if (revision.writer) fill_.verified.Add(revision.main, revision.main);
       if (revision.is_anchor) ++fill_.agreements;
@@ -116,6 +124,7 @@ class WindowFill {
     } else if (is_newest && (!OldestAnchor() || OldestAnchor()->index > committed_index())) {
       StartAtLastCommit();
     }
+    if (position_) timeline_.AddState(position_->index, position_->revision);
     for (std::size_t i = 0; i < writes_.size(); ++i) {
       if (writes_[i].anchor == 0) continue;
       if (is_newest && writes_[i].anchor > highest() && writes_[i].index() > LastWantedEntry())
@@ -139,6 +148,10 @@ class WindowFill {
       EndAtNewestRecord();
     }
     fill_.has_unknown_end = fill_.has_unknown_end || is_misaligned_;
+    for (const auto& [index, revision, is_admitted] : compactions_) {
+      fill_.compactions.push_back(
+          {index, revision, JudgeCompaction(revision, timeline_.At(index), is_admitted)});
+    }
   }
 
   // The sender of a guarded write has seen the revision that it names.
@@ -209,6 +222,9 @@ class WindowFill {
       write.run_end = run_end;
       const KeyRequest& request = write.request();
       if (request.MayWrite() || GrantsLease(request)) write.is_admitted = admission.Admits(request);
+      if (request.kind == RequestKind::kCompaction) {
+        compactions_.push_back({write.index(), request.compaction, admission.Admits(request)});
+      }
       leases.Describe(write);
       leases.Follow(request, write.is_admitted);
       admission.Follow(request);
@@ -363,10 +379,17 @@ class WindowFill {
                             RunEndAt(index), *sources_.commit.last_revision};
   }
 
-  // No anchor follows that could prove a presumption.
+  // Returns true if the pages have revisions that the rest of the WAL cannot have written. A copy of
+  // a running member is like that if its WAL was read first.
+  bool IsWalOlderThanPages() const {
+    const std::uint64_t reachable = position_->revision + (writes_.size() - position_->next);
+    return etcd::WritesBetween(reachable, highest()) > 0;
+  }
+
+  // No anchor follows that could prove a presumption. It is made only if etcd cannot decide instead.
   void ExplainTail() {
-    const Presume presume =
-        HasHolesUpTo(position_->revision) ? Presume::kGuardHeld : Presume::kNothing;
+    const bool must_presume = HasHolesUpTo(position_->revision) || IsWalOlderThanPages();
+    const Presume presume = must_presume ? Presume::kLikelyWritten : Presume::kNothing;
     const std::uint64_t wanted = LastWantedEntry();
     for (const PendingWrite& write : WritesUpTo(position_->run_end)) {
       if (write.index() > wanted && position_->revision >= highest()) return;
@@ -415,6 +438,7 @@ class WindowFill {
       index = writes_.empty() ? last_index : writes_.front().index() - 1;
     }
     fill_.consistent_index = position_ ? std::max(index, position_->index) : index;
+    if (position_ && IsWalOlderThanPages()) fill_.end_of_older_wal = position_->revision;
     if (!position_) position_ = WalPosition();
     if (fill_.has_unknown_end || fill_.holes.ContainsAny(position_->revision + 1, highest())) {
       NoteUnexplained(WritesUpTo(fill_.consistent_index), highest() + 1);
@@ -434,6 +458,7 @@ class WindowFill {
   void Accept(const ReplayedSegment& segment) {
     for (const ReplayedWrite& write : segment.writes) {
       if (!write.is_open) Supply(write);
+      if (!write.is_presumed) timeline_.AddWrite(write.write->index(), write.revision);
     }
     if (segment.count == 0) return;
     const PendingWrite& last = writes_[position_->next + segment.count - 1];
@@ -485,7 +510,9 @@ class WindowFill {
 
   const FillSources& sources_;
   const raftlog::Log& readable_;
-  std::vector<WalRequest> window_;          // newest first
+  std::vector<WalRequest> window_;  // newest first
+  RevisionTimeline timeline_;
+  std::vector<WalCompaction> compactions_;  // judged only by the alarms
   std::vector<RevisionRecords> revisions_;  // newest first
   std::uint64_t first_revision_ = 0;        // that was read for `revisions_`
   std::vector<Anchor> anchors_;

@@ -44,6 +44,12 @@ struct KeyDoubt {
   Harm harm = Harm::kUncertain;
 };
 
+struct WalCompaction {
+  std::uint64_t index = 0;
+  std::uint64_t revision = 0;
+  Fact is_accepted;
+};
+
 struct WalFill {
   std::map<Revision, SuppliedRecord> records;
   RevisionSet explained;  // All writes of these revisions are known.
@@ -59,6 +65,9 @@ struct WalFill {
   bool has_unknown_end = false;  // The last writes up to the consistent index may be missing.
   std::vector<WalRequest> other_requests;  // that do not name keys, newest first
   std::uint64_t first_entry_read = 0;      // for `other_requests`
+  std::vector<WalCompaction> compactions;  // among `other_requests`, oldest first
+  // If the WAL is older than the pages: the last revision that it explains. Otherwise 0.
+  std::uint64_t end_of_older_wal = 0;
 };
 
 Result<WalFill> FillFromWal(const FillSources& sources);

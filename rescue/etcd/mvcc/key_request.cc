@@ -7,7 +7,9 @@ namespace rescue::etcd {
 namespace {
 
 constexpr std::string_view kWriteRequest = "request in a WAL entry";
-constexpr int kDeepestNesting = 16;
+// etcd accepts as many levels as --max-txn-ops, which is 128 by default. Code that walks a transaction
+// recurses, so deeper levels are flattened.
+constexpr int kDeepestNesting = 160;
 // An empty one takes two bytes there, and 150 here.
 constexpr std::size_t kMostOperations = 500'000;
 
@@ -47,19 +49,21 @@ bool TakeDeletion(ByteView message, Operation& deletion) {
 // Compare{result = 1, target = 2, key = 3, range_end = 64}, and one of version = 4,
 // create_revision = 5, mod_revision = 6, value = 7, lease = 8.
 bool TakeComparison(ByteView message, Condition& comparison) {
-  std::array<std::uint64_t, 4> numbers{};
-  const auto read = ReadMessage(
-      message, kWriteRequest, Field{1, comparison.relation}, Field{2, comparison.target},
-      Field{3, comparison.key}, Field{4, numbers[0]}, Field{5, numbers[1]}, Field{6, numbers[2]},
-      Field{7, comparison.value}, Field{8, numbers[3]}, Field{64, comparison.range_end});
-  // Another one than the target's counts as none.
+  using Relation = Condition::Relation;
   using Target = Condition::Target;
-  const auto target = static_cast<std::size_t>(comparison.target);
-  if (comparison.target == Target::kLease) {
-    comparison.number = numbers[3];
-  } else if (comparison.target != Target::kValue) {
-    comparison.number = numbers.at(target);
-  }
+  std::uint32_t relation = 0;
+  std::uint32_t target = 0;
+  std::array<std::uint64_t, CountOf<Target>()> numbers{};  // by target
+  const auto read = ReadMessage(
+      message, kWriteRequest, Field{1, relation}, Field{2, target}, Field{3, comparison.key},
+      Field{4, numbers[0]}, Field{5, numbers[1]}, Field{6, numbers[2]}, Field{7, comparison.value},
+      Field{8, numbers[4]}, Field{64, comparison.range_end});
+  comparison.relation =
+      static_cast<Relation>(std::min(relation, static_cast<std::uint32_t>(Relation::kUnknown)));
+  comparison.target =
+      static_cast<Target>(std::min(target, static_cast<std::uint32_t>(Target::kUnknown)));
+  // A number for another target counts as none.
+  comparison.number = numbers.at(static_cast<std::size_t>(comparison.target));
   return read.has_value();
 }
 
@@ -87,8 +91,8 @@ class TransactionReader {
 
   // TxnRequest{compare = 1, success = 2, failure = 3}.
   bool Take(ByteView message, int depth, Operation& transaction) {
-    if (depth > kDeepestNesting) return false;
     transaction.kind = Operation::Kind::kTransaction;
+    if (depth >= kDeepestNesting) return TakeFlattened(message, transaction);
     // Counting thousands of them is quicker than moving them as they become more.
     if (depth == 0 && !matters_) {
       transaction.success.reserve(std::min(kMostOperations, CountFields(message, 2)));
@@ -104,14 +108,18 @@ class TransactionReader {
       const auto key = matters_ ? KeyOfPlainPut(inner) : std::nullopt;
       if (key && std::exchange(has_put[tag - 2], true) && !matters_(*key)) return true;
       auto& branch = tag == 2 ? transaction.success : transaction.failure;
-      return TakeOperation(inner, depth, branch.emplace_back());
+      std::optional<ByteView> nested;
+      if (!TakeOperation(inner, branch.emplace_back(), nested)) return false;
+      return !nested || Take(*nested, depth + 1, branch.back());
     });
     return read.has_value();
   }
 
  private:
-  // RequestOp{request_range = 1, request_put = 2, request_delete_range = 3, request_txn = 4}.
-  bool TakeOperation(ByteView message, int depth, Operation& operation) {
+  // RequestOp{request_range = 1, request_put = 2, request_delete_range = 3, request_txn = 4}. A
+  // transaction is left to the caller, in `nested`.
+  static bool TakeOperation(ByteView message, Operation& operation,
+                            std::optional<ByteView>& nested) {
     const auto read = ReadFields(message, kWriteRequest, [&](ProtoReader& field) {
       const std::uint32_t tag = field.tag();
       ByteView inner;
@@ -119,9 +127,43 @@ class TransactionReader {
       if (tag == 1) return TakeRange(inner, operation);
       if (tag == 2) return TakePut(inner, operation);
       if (tag == 3) return TakeDeletion(inner, operation);
-      return tag != 4 || Take(inner, depth + 1, operation);
+      if (tag == 4) nested = inner;
+      return true;
     });
     return read.has_value();
+  }
+
+  // Lists the comparisons and operations of all levels in their order, without recursion. An
+  // operation counts as one of `failure` if it is in a failure branch at any level.
+  bool TakeFlattened(ByteView message, Operation& transaction) {
+    struct Level {
+      ProtoReader fields;
+      bool is_in_failure = false;
+    };
+    std::vector<Level> levels = {{ProtoReader(ProtoView(message))}};
+    while (!levels.empty()) {
+      ProtoReader& field = levels.back().fields;
+      if (!field.next()) {
+        levels.pop_back();
+        continue;
+      }
+      const std::uint32_t tag = field.tag();
+      ByteView inner;
+      if (!TakeValue(field, inner) || ++taken_ > kMostOperations) return false;
+      if (tag == 1 && !TakeComparison(inner, transaction.comparisons.emplace_back())) return false;
+      if (tag != 2 && tag != 3) continue;
+      const bool is_in_failure = levels.back().is_in_failure || tag == 3;
+      Operation operation;
+      std::optional<ByteView> nested;
+      if (!TakeOperation(inner, operation, nested)) return false;
+      if (nested) {
+        levels.push_back({ProtoReader(ProtoView(*nested)), is_in_failure});
+      } else {
+        (is_in_failure ? transaction.failure : transaction.success).push_back(std::move(operation));
+      }
+    }
+    transaction.is_opaque = !transaction.comparisons.empty();
+    return true;
   }
 
   const PutMatters& matters_;
@@ -165,6 +207,8 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
         return TakeDeletion(message, wanted.operation);
       case kTransactionField:
         return TransactionReader(matters).Take(message, 0, wanted.operation);
+      case kCompactionField:
+        return ReadMessage(message, kWriteRequest, Field{1, wanted.compaction}).has_value();
       case kLeaseGrantField:
         return ReadMessage(message, kWriteRequest, Field{1, wanted.lease_ttl},
                            Field{2, wanted.lease})

@@ -13,8 +13,9 @@ namespace rescue::etcd {
 
 // What a transaction compares: the property `target` of a key, or of all keys of a range.
 struct Condition {
-  enum class Relation { kEqual, kGreater, kLess, kNotEqual };
-  enum class Target { kVersion, kCreation, kModification, kValue, kLease };
+  // etcd validates neither. An unknown relation is true, and an unknown target compares as equal.
+  enum class Relation { kEqual, kGreater, kLess, kNotEqual, kUnknown };
+  enum class Target { kVersion, kCreation, kModification, kValue, kLease, kUnknown };
   Relation relation = Relation::kEqual;
   Target target = Target::kVersion;
   std::string_view key;
@@ -38,6 +39,9 @@ struct Operation {
   std::vector<Condition> comparisons;  // of a transaction, like what follows
   std::vector<Operation> success;
   std::vector<Operation> failure;
+  // The transaction is nested so deeply that these lists also hold everything inside it, and which
+  // of the operations run depends on comparisons. So its effect cannot be worked out.
+  bool is_opaque = false;
 };
 
 // The views end with the request.

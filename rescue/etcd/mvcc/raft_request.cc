@@ -27,6 +27,7 @@ Status DecodeV2(ByteView message, Request& request) {
   RETURN_IF_ERROR(
       ReadMessage(message, kMessage, Field{2, method}, Field{3, path}, Field{4, value}));
   request.kind = RequestKind::kOther;
+  request.is_v2 = !method.empty();
   request.v2_request = true;
   request.v2_key = !path.starts_with("/0") && (method == "PUT" || method == "POST");
   if (method != "PUT") return {};
@@ -116,7 +117,8 @@ Result<Request> DecodeInternal(ByteView data) {
 // Source: raft_internal.proto and rpc.proto (TxnRequest, Compare, RequestOp, RangeRequest,
 // CompactionRequest), the same in etcd 3.4 to 3.7.
 
-constexpr int kDeepestTransaction = 16;
+// More than fit into the largest request that etcd accepts by default.
+constexpr std::size_t kMostOpenMessages = 1'000'000;
 
 enum class Message { kInternal, kTransaction, kCompare, kOperation, kRange, kCompaction, kOther };
 
@@ -160,22 +162,51 @@ class Shifter {
   bool changed() const { return changed_; }
   const std::vector<std::uint64_t>& named() const { return named_; }
 
-  Result<std::string> Rewrite(Message message, ByteView data, int depth) {
-    if (depth > 4 * kDeepestTransaction) {
-      return Fail(ErrorKind::kDataDamaged, "bad-request",
-                  "cannot rewrite a WAL entry: its transactions are nested too deeply");
+  // Transactions can be nested to any depth, so this does not recurse.
+  Result<std::string> Rewrite(ByteView request) {
+    try {
+      Enter(Message::kInternal, 0, ProtoView(request));
+      while (!open_.empty()) {
+        if (!open_.back().fields.next()) {
+          Leave();
+        } else if (open_.size() > kMostOpenMessages || !CopyField()) {
+          return Fail(MalformedMessage(kMessage));
+        }
+      }
+    } catch (const protozero::exception&) {
+      return Fail(MalformedMessage(kMessage));
     }
     std::string rewritten;
-    ProtoWriter writer(rewritten);
-    Status inner;
-    RETURN_IF_ERROR(ReadFields(data, kMessage, [&](ProtoReader& field) {
-      return CopyField(message, field, depth, writer, inner);
-    }));
-    RETURN_IF_ERROR(inner);
+    for (const std::string& piece : pieces_) rewritten += piece;
     return rewritten;
   }
 
  private:
+  struct OpenMessage {
+    Message type = Message::kOther;
+    std::uint32_t tag = 0;  // in the message around it; 0 for the request itself
+    ProtoReader fields;
+    std::size_t head = 0;   // the piece for its tag and length
+    std::size_t start = 0;  // `size_` before its first field
+  };
+
+  void Enter(Message type, std::uint32_t tag, protozero::data_view message) {
+    open_.push_back({type, tag, ProtoReader(message), pieces_.size(), size_});
+    pieces_.resize(pieces_.size() + 2);
+  }
+
+  // Only now is the length of the message known.
+  void Leave() {
+    const OpenMessage& message = open_.back();
+    if (message.tag != 0) {
+      std::string& head = pieces_[message.head];
+      protozero::add_varint_to_buffer(&head, message.tag << 3 | 2);
+      protozero::add_varint_to_buffer(&head, size_ - message.start);
+      size_ += head.size();
+    }
+    open_.pop_back();
+  }
+
   // A negative one is never reached and stays.
   std::uint64_t Shift(std::uint64_t revision) {
     if (to_.earlier_bump_unit != 0 && revision > to_.above && revision <= kLargestRevision) {
@@ -203,40 +234,39 @@ class Shifter {
     return message == Message::kRange && tag == kReadAt ? ReadAt(value) : Shift(value);
   }
 
-  bool CopyField(Message message, ProtoReader& field, int depth, ProtoWriter& writer,
-                 Status& inner) {
+  bool CopyField() {
+    const Message message = open_.back().type;
+    ProtoReader& field = open_.back().fields;
     const std::uint32_t tag = field.tag();
+    std::string& piece = pieces_.back();
+    const std::size_t before = piece.size();
     switch (field.wire_type()) {
-      case protozero::pbf_wire_type::varint: {
-        writer.add_uint64(tag, Renumbered(message, tag, field.get_uint64()));
-        return true;
-      }
-      case protozero::pbf_wire_type::length_delimited: {
-        const Message child = Inside(message, tag);
-        const auto view = field.get_view();
-        if (child == Message::kOther) {
-          writer.add_bytes(tag, view);
+      case protozero::pbf_wire_type::varint:
+        ProtoWriter(piece).add_uint64(tag, Renumbered(message, tag, field.get_uint64()));
+        break;
+      case protozero::pbf_wire_type::length_delimited:
+        if (const Message child = Inside(message, tag); child != Message::kOther) {
+          Enter(child, tag, field.get_view());
           return true;
         }
-        auto body = Rewrite(child, FromProtoView(view), depth + 1);
-        if (!body) {
-          inner = Fail(std::move(body.error()));
-          return false;
-        }
-        writer.add_message(tag, *body);
-        return true;
-      }
+        ProtoWriter(piece).add_bytes(tag, field.get_view());
+        break;
       case protozero::pbf_wire_type::fixed64:
-        writer.add_fixed64(tag, field.get_fixed64());
-        return true;
+        ProtoWriter(piece).add_fixed64(tag, field.get_fixed64());
+        break;
       case protozero::pbf_wire_type::fixed32:
-        writer.add_fixed32(tag, field.get_fixed32());
-        return true;
+        ProtoWriter(piece).add_fixed32(tag, field.get_fixed32());
+        break;
       default:
         return false;
     }
+    size_ += piece.size() - before;
+    return true;
   }
 
+  std::vector<OpenMessage> open_;    // the innermost last
+  std::vector<std::string> pieces_;  // of the result
+  std::size_t size_ = 0;             // of all pieces
   const Renumbering& to_;
   bool changed_ = false;
   std::vector<std::uint64_t> named_;
@@ -286,6 +316,24 @@ Bytes EncodeClusterVersion(const std::string& version, std::size_t spare) {
   return EncodedBytes(encoded);
 }
 
+std::optional<Bytes> EncodeNoOperation(std::size_t size) {
+  constexpr std::size_t kLengthBytes = 5;
+  constexpr std::size_t kLeastPadding = 4;
+  std::string encoded;
+  ProtoWriter(encoded).add_uint64(kIdField, 1);
+  // etcd panics on a request that asks for nothing. This one lists the alarms.
+  ProtoWriter(encoded).add_message(kAlarmField, std::string());
+  encoded += static_cast<char>(kNoField << 3 | 2);
+  if (size < encoded.size() + kLengthBytes + kLeastPadding) return std::nullopt;
+  // With a length of fixed width, every size can be reached.
+  std::size_t padding = size - encoded.size() - kLengthBytes;
+  for (std::size_t left = kLengthBytes; left-- > 0; padding >>= 7) {
+    encoded += static_cast<char>((padding & 0x7f) | (left > 0 ? 0x80 : 0));
+  }
+  encoded.resize(size);
+  return EncodedBytes(encoded);
+}
+
 Bytes EndOfDowngrade() {
   std::string encoded;
   ProtoWriter writer(encoded);
@@ -296,7 +344,7 @@ Bytes EndOfDowngrade() {
 
 Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& renumbering) {
   Shifter shifter(renumbering);
-  ASSIGN_OR_RETURN(const std::string rewritten, shifter.Rewrite(Message::kInternal, data, 0));
+  ASSIGN_OR_RETURN(const std::string rewritten, shifter.Rewrite(data));
   if (!shifter.changed()) return std::optional<Bytes>();
   return std::optional<Bytes>(EncodedBytes(rewritten));
 }
@@ -304,7 +352,7 @@ Result<std::optional<Bytes>> ShiftRevisions(ByteView data, const Renumbering& re
 Result<std::vector<std::uint64_t>> NamedRevisions(ByteView data) {
   const Renumbering unchanged{.above = kLargestRevision};
   Shifter shifter(unchanged);
-  RETURN_IF_ERROR(shifter.Rewrite(Message::kInternal, data, 0));
+  RETURN_IF_ERROR(shifter.Rewrite(data));
   return shifter.named();
 }
 

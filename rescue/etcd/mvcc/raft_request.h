@@ -79,6 +79,7 @@ struct PublishedAttributes {
 struct AnyRequest {
   RequestKind kind = RequestKind::kOther;
   std::optional<AlarmRequest> alarm;  // kAlarm only
+  std::uint64_t compaction = 0;       // kCompaction only: the revision to compact
 
   // True when applying it may take a new revision.
   bool MayWrite() const {
@@ -93,8 +94,8 @@ struct Request : AnyRequest {
   std::optional<std::string> downgrade;  // kMembership only: begins one to this version, or ends it
   bool v2_key = false;                   // a key of the v2 API, which is kept in .snap files only
   bool v2_request = false;               // any v2 request but a member's attributes or the version
+  bool is_v2 = false;                    // any request in the v2 format, also those two
   bool changes_users = false;            // kAuth only: it is no login and no query
-  std::uint64_t compaction = 0;          // kCompaction only: the revision to compact
   unsigned oldest_writer = 0;            // 3006: only etcd 3.6 and later write this
 };
 
@@ -104,6 +105,10 @@ Result<Request> DecodeRequest(ByteView data);
 // The request that sets this version; it ends with so many zeros that etcd reads nothing in, whatever
 // they become.
 Bytes EncodeClusterVersion(const std::string& version, std::size_t spare);
+
+// Returns a request of exactly `size` bytes that has no effect in any version of etcd, whatever its
+// last four bytes become. Returns nothing if `size` is too small for that.
+std::optional<Bytes> EncodeNoOperation(std::size_t size);
 
 // The request by which a leader ends a downgrade. Etcd 3.5 and later know it.
 Bytes EndOfDowngrade();

@@ -37,6 +37,17 @@ std::string V2Message(const std::string& method, const std::string& path,
   return text;
 }
 
+TEST_CASE("ARequestWithoutEffectCanHaveAnySize") {
+  CHECK_FALSE(EncodeNoOperation(13));
+  for (const std::size_t size : {14U, 137U, 138U, 20'000U}) {
+    const Bytes encoded = EncodeNoOperation(size).value();
+    CHECK(encoded.size() == size);
+    const Request request = DecodeRequest(encoded).value();
+    CHECK(request.alarm == AlarmRequest());
+    CHECK_FALSE(request.is_v2);
+  }
+}
+
 TEST_CASE("KindsOfRequestsAreToldApart") {
   CHECK(DecodeRequest({})->kind == RequestKind::kEmpty);
   const std::pair<std::uint32_t, RequestKind> kinds[] = {

@@ -66,9 +66,11 @@ std::optional<bool> Compares(const Condition& comparison, const KeyState& state)
       case Relation::kLess:
         return is < wanted;
       case Relation::kNotEqual:
+        return is != wanted;
+      case Relation::kUnknown:
         break;
     }
-    return is != wanted;
+    return true;
   };
   const auto number = static_cast<std::int64_t>(comparison.number);
   const auto tell_number = [&](std::uint64_t is) {
@@ -83,6 +85,8 @@ std::optional<bool> Compares(const Condition& comparison, const KeyState& state)
       return tell_number(state.modified);
     case Condition::Target::kLease:
       return tell_number(state.lease);
+    case Condition::Target::kUnknown:
+      return tell(0, 0);
     case Condition::Target::kValue:
       break;
   }
@@ -111,6 +115,10 @@ ByteView TransactionOf(const KeyRequest& request) {
 }  // namespace
 
 std::optional<bool> KeySpace::Holds(const Condition& comparison) const {
+  const bool ignores_keys = comparison.target == Condition::Target::kUnknown ||
+                            (comparison.relation == Condition::Relation::kUnknown &&
+                             comparison.target != Condition::Target::kValue);
+  if (ignores_keys) return Compares(comparison, {});
   if (comparison.range_end.empty()) {
     const auto state = Find(comparison.key);
     return state ? Compares(comparison, *state) : std::nullopt;
@@ -225,7 +233,7 @@ void KeySpace::Try(const std::vector<Operation>& operations, Attempt& attempt) c
         TryDeletion(operation, attempt);
         break;
       case Operation::Kind::kTransaction:
-        if (const auto hold = Hold(operation.comparisons)) {
+        if (const auto hold = operation.is_opaque ? std::nullopt : Hold(operation.comparisons)) {
           Try(*hold ? operation.success : operation.failure, attempt);
         } else {
           attempt.effect.is_open = attempt.may_be_refused = true;
@@ -442,8 +450,17 @@ void KeyReplay::ApplyPresumed(const KeyRequest& request, std::vector<Effect>& po
   applied.records = std::move(effect.records);
 }
 
+Fact JudgeCompaction(std::uint64_t revision, const RevisionRange& current, Fact is_admitted) {
+  if (is_admitted.is_no() || revision > current.highest) return Fact::No();
+  return revision <= current.lowest ? is_admitted : Fact::Unknown();
+}
+
 Applied KeyReplay::Apply(const KeyRequest& request) {
   Applied applied;
+  if (request.kind == RequestKind::kCompaction) {
+    const auto current = is_presumed_ ? RevisionRange() : RevisionRange{revision_, revision_};
+    applied.compacts = JudgeCompaction(request.compaction, current, admission().Admits(request));
+  }
   if (request.MayWrite()) applied.is_admitted = admission().Admits(request);
   std::vector<Effect> possible = space_.Possible(request, revision_ + 1);
   const bool is_certain = applied.is_by_rules = possible.size() == 1;

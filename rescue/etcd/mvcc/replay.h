@@ -124,6 +124,17 @@ struct HeldRecords {
   std::span<const HeldRecord> Of(std::uint64_t revision) const;
 };
 
+// Bounds for the revision of the key space at some entry.
+struct RevisionRange {
+  std::uint64_t lowest = 1;
+  std::uint64_t highest = kLargestRevision;
+};
+
+// Returns whether etcd accepted a request to compact `revision`. It rejects a future revision, and
+// everything under a CORRUPT alarm. A revision that was compacted before counts as accepted, because
+// the result is the same.
+Fact JudgeCompaction(std::uint64_t revision, const RevisionRange& current, Fact is_admitted);
+
 struct Applied {
   enum class Outcome {
     kWrote,     // it took a revision
@@ -133,6 +144,7 @@ struct Applied {
   };
   Outcome outcome = Outcome::kNothing;
   Fact is_admitted = Fact::Yes();  // by alarms, users and permissions
+  Fact compacts = Fact::No();      // It is a compaction that etcd accepted.
 
   // With kUnknown, these three describe the presumed effect: a request that can have written did.
   std::uint64_t revision = 0;  // that it took, or 0

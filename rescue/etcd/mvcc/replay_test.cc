@@ -71,6 +71,73 @@ TEST_CASE("AWriteWithALeaseThatHasEndedIsRefused") {
   CHECK(log.Keys() == "b");
 }
 
+TEST_CASE("ACompactionIsJudgedByTheRevisionAtItsEntry") {
+  Log log;
+  const auto compact = [&](std::uint64_t revision) {
+    return log.Apply(Field(kCompactionField, Field(1, revision))).compacts;
+  };
+  CHECK(log.Apply(Field(4, Put("a", "1"))).compacts.is_no());
+  CHECK(compact(3).is_no());
+  CHECK(compact(~std::uint64_t{0}).is_no());
+  CHECK(log.Made(Field(4, Put("a", "2"))) == 3);
+  CHECK(compact(3).is_yes());
+  log.replay.PresumeRevision(3);
+  CHECK(compact(3).is_unknown());
+  log.Apply(Field(kAlarmField, Field(1, 1) + Field(2, 7) + Field(3, 2)));  // CORRUPT
+  CHECK(compact(1).is_no());
+}
+
+TEST_CASE("AnUnknownTargetIsEqualAndAnUnknownRelationIsTrue") {
+  const auto branch = [](std::uint64_t relation, std::uint64_t target) {
+    Log log;
+    const Text comparison =
+        Field(1, relation) + Field(2, target) + Field(3, Text("a")) + Field(6, 9);
+    log.Apply(Transaction(comparison, Put("then", "1"), Put("else", "1")));
+    return log.Keys();
+  };
+  CHECK(branch(0, 2) == "else");
+  CHECK(branch(0, 77) == "then");
+  CHECK(branch(3, 77) == "else");
+  CHECK(branch(77, 2) == "then");
+  CHECK(branch(77, 3) == "else");  // A missing key has no value to compare.
+}
+
+// Returns a request with `innermost` inside so many transactions, each in the success branch.
+Text Nested(const Text& innermost, std::size_t depth) {
+  std::vector<Text> heads;
+  std::size_t size = innermost.size();
+  const auto wrap = [&](std::uint32_t number) {
+    Text& head = heads.emplace_back(1, static_cast<char>(number << 3 | 2));
+    protozero::add_varint_to_buffer(&head, size);
+    size += head.size();
+  };
+  for (std::size_t level = 0; level < depth; ++level) {
+    wrap(4);
+    wrap(2);
+  }
+  wrap(kTransactionField);
+  Text request;
+  for (auto head = heads.rbegin(); head != heads.rend(); ++head) request += *head;
+  return request + innermost;
+}
+
+TEST_CASE("TransactionsMayBeNestedToAnyDepth") {
+  const std::size_t depth = GENERATE(20U, 128U, 50'000U);
+  const Text branches = Field(2, Field(2, Put("a", "1"))) + Field(3, Field(2, Put("b", "1")));
+  Log log;
+  CHECK(log.Apply(Nested(branches, depth)).outcome == Applied::Outcome::kWrote);
+  CHECK(log.Keys() == "a");
+
+  const Text guarded = Nested(Field(1, ChangedAt(127)) + branches, depth);
+  const bool is_decided = depth <= 128;
+  CHECK(log.Apply(guarded).outcome ==
+        (is_decided ? Applied::Outcome::kWrote : Applied::Outcome::kUnknown));
+  CHECK(log.Keys() == (is_decided ? "ab" : "a"));
+  // The revision grows by a byte, and so does every message around it.
+  const Bytes shifted = ShiftRevisions(AsBytes(guarded), {1, 1}).value().value();
+  CHECK(Equal(shifted, AsBytes(Nested(Field(1, ChangedAt(128)) + branches, depth))));
+}
+
 TEST_CASE("SeveralRejectedRequestsInARunOfEqualOnesAreNoCorruption") {
   HeldRecords held{{}, [](std::uint64_t) { return false; }};
   for (std::uint64_t revision = 2; revision <= 4; ++revision) {

@@ -35,6 +35,19 @@ bool ChangesRules(const WalRequest& request) {
   return !decoded || decoded->changes_users;
 }
 
+std::vector<SeenRevision> SeenBy(const KeyRequest& request) {
+  std::vector<SeenRevision> seen;
+  for (const Condition& it : request.operation.comparisons) {
+    const bool names_revision =
+        it.target == Condition::Target::kCreation || it.target == Condition::Target::kModification;
+    if (names_revision && it.relation == Condition::Relation::kEqual && it.range_end.empty() &&
+        it.number != 0) {
+      seen.push_back({it.key, it.number});
+    }
+  }
+  return seen;
+}
+
 std::optional<SeenRevision> FindGuard(const KeyRequest& request) {
   const Operation& transaction = request.operation;
   if (transaction.comparisons.size() != 1 || transaction.success.size() != 1) return std::nullopt;

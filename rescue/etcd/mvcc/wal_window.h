@@ -46,6 +46,9 @@ struct SeenRevision {
   std::uint64_t revision = 0;  // 0: the key did not exist
 };
 
+// Returns the revisions at which the sender had seen keys created or last changed.
+std::vector<SeenRevision> SeenBy(const KeyRequest& request);
+
 // Recognizes a transaction that writes a key only if it is unchanged, which is how Kubernetes
 // writes.
 std::optional<SeenRevision> FindGuard(const KeyRequest& request);

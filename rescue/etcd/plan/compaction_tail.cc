@@ -41,7 +41,7 @@ class TailExaminer {
     tail_.needs_alarm = tail_.needs_alarm || has_space.is_unknown() || MaySkipPermissions(request);
     has_users_ = has_users_ || request.enables_users;
     if (!change_.compacts) return;
-    if (request.kind == RequestKind::kCompaction) AddCompaction(request.encoded);
+    if (request.kind == RequestKind::kCompaction) AddCompaction(request.compaction);
     if (request.kind == RequestKind::kTransaction) MoveReads(index, request.encoded);
     if (!request.MayWrite()) return;
     ++tail_.writes;
@@ -95,8 +95,7 @@ class TailExaminer {
     return request.MayWrite() || DecodeRequest(request.encoded).value_or(Request()).changes_users;
   }
 
-  void AddCompaction(ByteView data) {
-    const std::uint64_t revision = DecodeRequest(data).value_or(Request()).compaction;
+  void AddCompaction(std::uint64_t revision) {
     if (revision <= revision_) readable_from_ = std::max(readable_from_, revision);
     tail_.compacts_to = std::max(tail_.compacts_to, revision);
   }

@@ -4,6 +4,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/rebuild_wal.h"
 #include "rescue/etcd/plan/replayed_keys.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/raftlog/continuation.h"
@@ -12,7 +13,6 @@ namespace rescue::etcd {
 namespace {
 
 constexpr std::string_view kSnapAside = "member/snap.before-rebuild";
-constexpr std::string_view kUseBackup = "restore from a backup (--from), or use another survivor";
 
 Status CheckRebuild(const PlanOptions& options) {
   if (options.compact) {
@@ -26,90 +26,6 @@ Status CheckRebuild(const PlanOptions& options) {
       ErrorKind::kUsage, "not-for-strategy",
       "the rebuild strategy does not support --clear-alarms: etcd replays all alarms from the WAL",
       "omit --clear-alarms, and run `etcdctl alarm disarm` after etcd starts");
-}
-
-bool WasRescuedBefore(const Findings& findings) {
-  return findings.LedAloneFrom() != 0 || LastEntryBeforeRescue(*findings.log) != 0;
-}
-
-// Requests name revisions: what they compare, what they compact. One that no entry before it can
-// have made was made by something that is not in the log; or a former rescue has raised it.
-Status CheckRevisions(const FileView& data, const Findings& findings) {
-  const raftlog::Log& log = *findings.log;
-  raftlog::EntryReader reader(data, log);
-  std::uint64_t reachable = 1;  // an empty key space
-  const auto without_bumps = [was_bumped = WasRescuedBefore(findings)](std::uint64_t revision) {
-    return was_bumped ? revision % kRevisionUnit : revision;
-  };
-  const auto lacks = [&](std::uint64_t index, std::string_view what) {
-    return Unsuitable(Strategy::kRebuild, "log-lacks-base",
-                      fmt::format("the WAL does not contain all of the cluster's writes: the WAL "
-                                  "entries up to index {} create at most {} revisions, but {}",
-                                  index, reachable - 1, what),
-                      kUseBackup);
-  };
-  for (const auto& ref : log.entries) {
-    if (ref.has_request()) {
-      ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
-      const auto request = DecodeRequest(entry.data);
-      if (request && request->MayWrite()) ++reachable;
-      const auto named = NamedRevisions(entry.data).value_or(std::vector<std::uint64_t>());
-      if (std::ranges::any_of(named,
-                              [&](std::uint64_t it) { return without_bumps(it) > reachable; })) {
-        return lacks(ref.index, "the entry at that index refers to a higher revision");
-      }
-    }
-    // Somebody may have removed the log, and started etcd as a new cluster: then it is the log that
-    // is of another past, and the backend has what counts.
-    const bool is_last_applied =
-        findings.backend &&
-        ref.index == (LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex());
-    if (is_last_applied && without_bumps(findings.backend->latest.main) > reachable) {
-      return lacks(ref.index,
-                   fmt::format("the database is at revision {}", findings.backend->latest.main));
-    }
-  }
-  return {};
-}
-
-Status NeedWholeLog(const FileView& data, const Findings& findings) {
-  if (!findings.log) {
-    Error error = findings.log_error.value_or(Error{});
-    error.hint = "use the restore strategy, which does not need a WAL";
-    return Fail(std::move(error.Within("cannot use the rebuild strategy")));
-  }
-  const raftlog::Log& log = *findings.log;
-  if (log.entries.empty() || log.entries.front().index != 1) {
-    return Unsuitable(
-        Strategy::kRebuild, "log-not-from-start",
-        log.entries.empty()
-            ? "the WAL has no entries"
-            : fmt::format(
-                  "the WAL starts at entry {}, and earlier writes exist only in the database",
-                  log.entries.front().index),
-        kUseBackup);
-  }
-  if (!findings.snaps.empty() && findings.snaps.front().metadata.index > findings.LastIndex()) {
-    return Unsuitable(
-        Strategy::kRebuild, "log-lacks-base",
-        "a .snap file is newer than the last WAL entry, so the WAL must have been re-created",
-        kUseBackup);
-  }
-  if (BeganWithARestore(log)) {
-    return Unsuitable(
-        Strategy::kRebuild, "log-lacks-base",
-        "the cluster was restored from a backup, and the backup's data is not in the WAL",
-        "restore from that backup (--from); newer writes in the WAL are replayed on top of it");
-  }
-  if (findings.ConsistentIndex() > findings.LastIndex()) {
-    return Unsuitable(Strategy::kRebuild, "log-ends-before-backend",
-                      fmt::format("the WAL ends at entry {}, but the database has applied entry {}",
-                                  findings.LastIndex(), findings.ConsistentIndex()),
-                      "use the restore strategy, which keeps the readable part of the database");
-  }
-  // Whoever sent a request may have been wrong about revisions.
-  const bool is_complete = findings.full_replay && findings.full_replay->is_complete;
-  return is_complete ? Status() : CheckRevisions(data, findings);
 }
 
 // A bbolt file whose only bucket is an empty key space, as etcd itself starts with.
@@ -129,31 +45,6 @@ Bytes EmptyBackend(std::uint64_t page_size) {
   const Bytes root = bolt::EncodePage(buckets, /*is_leaf=*/true, kRoot, 1, page_size);
   std::ranges::copy(root, file.begin() + static_cast<std::ptrdiff_t>(kRoot * page_size));
   return file;
-}
-
-// After a downgrade the log still sets the newer version first, at which the older etcd ends; and at
-// the beginning of a former downgrade, which was to a newer one than it is. The entry sets the one
-// that the cluster came to.
-Result<edit::EditList> PlanOneVersion(const FileView& data, const Findings& findings) {
-  edit::EditList edits;
-  if (!findings.log_was_downgraded) return edits;
-  const raftlog::Log& log = *findings.log;
-  const std::string& version = findings.log_cluster_version;
-  const std::size_t shortest = EncodeClusterVersion(version, raftlog::kFreeBytes).size();
-  raftlog::EntryReader reader(data, log);
-  for (const raftlog::EntryRef& ref : log.entries) {
-    if (ref.type != raftlog::EntryType::kNormal || ref.data_size < shortest) continue;
-    ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
-    const auto request = DecodeRequest(entry.data);
-    if (!request) continue;
-    const unsigned newest =
-        std::max(MinorOf(request->cluster_version), MinorOf(request->downgrade.value_or("")));
-    if (newest <= MinorOf(version)) continue;
-    const std::size_t spare = raftlog::kFreeBytes + entry.data.size() - shortest;
-    ASSIGN_OR_RETURN(edits.emplace_back(),
-                     PlanOtherData(data, log, ref, EncodeClusterVersion(version, spare)));
-  }
-  return edits;
 }
 
 struct Emptied {
@@ -179,8 +70,8 @@ Result<Emptied> PlanEmpty(const FileView& data, const Findings& findings) {
       edit::CreateFile{std::string(kBackendPath), EmptyBackend(page_size), std::move(file)});
   ASSIGN_OR_RETURN(auto marks, raftlog::PlanVoidMarks(data, *findings.log));
   std::ranges::move(marks, std::back_inserter(emptied.edits));
-  ASSIGN_OR_RETURN(auto versions, PlanOneVersion(data, findings));
-  std::ranges::move(versions, std::back_inserter(emptied.edits));
+  ASSIGN_OR_RETURN(auto entries, PlanReplayableEntries(data, findings));
+  std::ranges::move(entries, std::back_inserter(emptied.edits));
   return emptied;
 }
 
@@ -333,7 +224,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
                       "the database is intact, so there is nothing to rebuild",
                       "use the force-new-cluster strategy");
   }
-  RETURN_IF_ERROR(NeedWholeLog(data, findings));
+  ASSIGN_OR_RETURN(const std::string doubt, NeedWholeWal(data, findings));
 
   // As if nothing had ever been applied: from there on it is force-new-cluster.
   ASSIGN_OR_RETURN(Emptied emptied, PlanEmpty(data, findings));
@@ -390,6 +281,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
   if (plan.loss.none() && plan.lost.empty()) ExplainNoLoss(unapplied, plan);
   Explain(findings, emptied.aside, plan);
+  if (!doubt.empty()) plan.warnings.push_back(doubt);
   return plan;
 }
 

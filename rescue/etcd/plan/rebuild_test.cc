@@ -3,6 +3,7 @@
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
+#include "rescue/base/proto.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/keyspace.h"
@@ -208,6 +209,85 @@ TEST_CASE("AfterADowngradeTheLogSetsTheOlderVersionOnly") {
     const Bytes content = reader.Read(entry).value().data;
     CHECK(DecodeRequest(content).value().downgrade != "3.6.0");
   }
+}
+
+// A member without its database, whose WAL ends with these requests.
+struct LostDatabase {
+  LostDatabase(const std::string& name, const std::vector<Bytes>& requests)
+      : survivor(name), files(survivor.Files()) {
+    REQUIRE(files->Remove(kBackendPath));
+    const raftlog::Log log = raftlog::ReadLog(*files, kLogDirectory).value();
+    std::vector<raftlog::Entry> entries;
+    entries.reserve(requests.size());
+    for (const Bytes& request : requests) {
+      entries.push_back({log.last_term(), log.last_index() + entries.size() + 1,
+                         raftlog::EntryType::kNormal, request});
+    }
+    raftlog::HardState state = *log.hard_state;
+    state.commit = entries.back().index;
+    data =
+        edit::MakeOverlay(*files, raftlog::PlanAppend(log, entries, state).value().edits).value();
+    findings = Inspect(*data).value();
+  }
+  Result<Plan> Rebuilt() const { return MakePlan(*data, findings, Rebuild()); }
+
+  Unpacked survivor;
+  std::unique_ptr<RealFileSystem> files;
+  std::unique_ptr<FileView> data;
+  Findings findings;
+};
+
+Bytes CompactionOf(std::uint64_t revision) {
+  std::string compaction;
+  ProtoWriter(compaction).add_uint64(1, revision);
+  std::string request;
+  ProtoWriter(request).add_bytes(kCompactionField, compaction);
+  return EncodedBytes(request);
+}
+
+// A transaction that compares the revision of the key "k".
+Bytes GuardOf(std::uint64_t revision) {
+  std::string comparison;
+  ProtoWriter(comparison).add_uint64(2, 2);
+  ProtoWriter(comparison).add_bytes(3, "k");
+  ProtoWriter(comparison).add_uint64(6, revision);
+  std::string transaction;
+  ProtoWriter(transaction).add_bytes(1, comparison);
+  std::string request;
+  ProtoWriter(request).add_bytes(kTransactionField, transaction);
+  return EncodedBytes(request);
+}
+
+TEST_CASE("AFutureRevisionThatAClientNamesDoesNotBlockTheRebuild") {
+  const LostDatabase member("3516-leader", {CompactionOf(500'000), CompactionOf(600'000),
+                                            GuardOf(700'000), GuardOf(700'000)});
+  const auto plan = member.Rebuilt();
+  if (!plan) FAIL(plan.error().message);
+  CHECK(plan->loss.none());
+  CHECK(plan->warnings.back().contains("refers to revision 500000"));
+}
+
+TEST_CASE("AKeyThatAdvancesBeyondTheWalShowsEarlierData") {
+  const auto plan = LostDatabase("3516-leader", {GuardOf(700'000), GuardOf(700'001)}).Rebuilt();
+  REQUIRE_FALSE(plan);
+  CHECK(plan.error().code == "log-lacks-base");
+}
+
+// etcd 3.7.0 to 3.7.3 panic on them.
+TEST_CASE("AfterAnUpgradeTheRebuiltWalHasNoV2Requests") {
+  const std::string version = GENERATE("3.5.0", "3.7.0");
+  const LostDatabase member("3516-leader", {EncodeClusterVersion(version, 0)});
+  const auto plan = member.Rebuilt();
+  if (!plan) FAIL(plan.error().message);
+  const auto rehearsed = Rehearse(*member.data, member.findings, *plan);
+  if (!rehearsed) FAIL(rehearsed.error().message);
+  const auto view = edit::MakeOverlay(*member.data, plan->edits).value();
+  const raftlog::Log& log = *rehearsed->after().log;
+  raftlog::EntryReader reader(*view, log);
+  const bool has_v2 = std::ranges::any_of(log.entries, [&](const raftlog::EntryRef& entry) {
+    return entry.has_request() && DecodeRequest(reader.ReadData(entry).value()).value().is_v2;
+  });
+  CHECK(has_v2 == (version == "3.5.0"));
 }
 
 TEST_CASE("ASoundBackendIsNotGivenUp") {

@@ -4,6 +4,7 @@
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/mvcc/wal_window.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/rebuild_wal.h"
 
 namespace rescue::etcd {
 namespace {
@@ -74,7 +75,7 @@ class ReplayedState {
     if (!general.cluster_version.empty()) cluster_version_ = general.cluster_version;
     if (GrantsLease(request)) lease_ttls_.try_emplace(request.lease, request.lease_ttl);
     if (request.kind == RequestKind::kLeaseRevoke) lease_ttls_.erase(request.lease);
-    if (general.compaction <= revision_) compacted_ = std::max(compacted_, general.compaction);
+    if (entry.compacts.is_yes()) compacted_ = std::max(compacted_, request.compaction);
     for (std::size_t sub = 0; sub < entry.records.size(); ++sub) {
       const WrittenRecord& record = entry.records[sub];
       if (!record.deletes() && !record.value) return "keeps a value that it does not contain";
@@ -143,7 +144,9 @@ Result<ReplayedKeys> ReplayKeysBelow(const FileView& data, const Findings& findi
     const std::string_view obstacle = state.Add(*entry);
     if (!obstacle.empty()) return refuse(fmt::format("entry {} {}", index, obstacle));
   }
-  if (extent.first_bumped_entry <= extent.through || extent.lowest_bumped <= state.revision()) {
+  // Without an earlier rescue, such a revision is a client's mistake.
+  if (WasRescuedBefore(findings) &&
+      (extent.first_bumped_entry <= extent.through || extent.lowest_bumped <= state.revision())) {
     return refuse("their last write comes after an earlier revision bump");
   }
   return ReplayedKeys{extent.through, state.Finish()};

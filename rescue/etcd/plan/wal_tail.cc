@@ -17,9 +17,7 @@ std::string WhyNotCarried(const Findings& findings) {
   }
   if (LogIsForeign(findings)) return "the WAL does not match the database";
   // Of a backend that was just received there is nothing later.
-  if (last < ci && !findings.received_index) {
-    return fmt::format("the WAL ends at entry {}, but the database has applied entry {}", last, ci);
-  }
+  if (last < ci && !findings.received_index) return DescribeOlderWal(findings);
   return {};
 }
 
@@ -51,9 +49,9 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
                     findings.log->entries.size()));
   } else if (findings.log) {
     carried.lost.push_back(
-        fmt::format("an unknown number of writes after entry {} are lost, because the WAL ends "
-                    "before that entry: "
-                    "either the disk lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
+        fmt::format("an unknown number of writes after entry {} are lost, because the WAL is older "
+                    "than the database: the files were copied while etcd was running, the disk "
+                    "lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
                     ci));
   } else {
     carried.lost.push_back(

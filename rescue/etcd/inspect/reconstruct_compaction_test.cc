@@ -1,0 +1,190 @@
+// Reconstructions in which a compaction matters: one that etcd rejected, or one after the WAL's end.
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/base/proto.h"
+#include "rescue/bolt/transaction.h"
+#include "rescue/edit/overlay.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/reconstruct.h"
+#include "rescue/etcd/mvcc/history_testing.h"
+#include "rescue/raftlog/continuation.h"
+#include "tests/support/memory_file_system.h"
+
+namespace rescue::etcd::reconstruct_compaction_test {
+namespace {
+
+constexpr std::uint64_t kPageSize = 4096;
+
+// A member's history, from which its WAL and its database are made.
+class Member {
+ public:
+  // Each letter is a key, and each write has a value of its own.
+  void Put(std::string_view keys) {
+    for (const char key : keys) {
+      const std::string value = fmt::format("value-{}.", revision() + 1);
+      history_.Put(std::string(1, key), value);
+      std::string put;
+      ProtoWriter(put).add_bytes(1, std::string(1, key));
+      ProtoWriter(put).add_bytes(2, value);
+      Log(kPutField, put);
+    }
+  }
+  void Delete(const std::string& key) {
+    history_.Delete(key);
+    std::string deletion;
+    ProtoWriter(deletion).add_bytes(1, key);
+    Log(kDeleteRangeField, deletion);
+  }
+  void RequestCompaction(std::uint64_t revision) {
+    std::string compaction;
+    ProtoWriter(compaction).add_uint64(1, revision);
+    Log(kCompactionField, compaction);
+  }
+  // Later entries reach only the database.
+  void EndWal() { wal_end_ = log_.entries.size(); }
+  std::uint64_t revision() const { return history_.revision(); }
+
+  // Writes the files, without the leaf that holds the write of `lost_revision`. The root page may
+  // predate the compaction that the leaves show.
+  void Write(const testing::Compaction& compaction, std::uint64_t lost_revision,
+             bool is_compaction_recorded = true) {
+    const std::uint64_t applied = log_.entries.size();
+    log_.entries.resize(wal_end_.value_or(applied));
+    log_.last_state = raftlog::HardState{1, 0, log_.entries.size()};
+    files_.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
+                   raftlog::EncodeFreshLog(log_).value());
+    const Bytes database = testing::MakeBackend(history_, compaction).bytes();
+    files_.AddFile(std::string(kBackendPath), database);
+    bolt::TransactionRequest request;
+    auto& meta = request.buckets.emplace_back("meta").keys;
+    meta.push_back({ToBytes(AsBytes("consistent_index")), ToBytes(BytesOf(ub64(applied)))});
+    if (!is_compaction_recorded) {
+      meta.push_back({ToBytes(AsBytes("finishedCompactRev")), std::nullopt});
+      meta.push_back({ToBytes(AsBytes("scheduledCompactRev")), std::nullopt});
+    }
+    const auto commit = bolt::PlanCommit(*files_.Open(kBackendPath).value(), "db", request).value();
+    for (const edit::Edit& edit : commit.edits) {
+      const auto& write = std::get<edit::WriteRange>(edit);
+      REQUIRE(files_.WriteAt(kBackendPath, write.offset, write.bytes));
+    }
+    const std::size_t lost = AsText(database).find(fmt::format("value-{}.", lost_revision));
+    REQUIRE(lost != std::string_view::npos);
+    REQUIRE(files_.WriteAt(kBackendPath, lost / kPageSize * kPageSize, Bytes(kPageSize)));
+  }
+
+  struct Repaired {
+    std::map<std::string, std::uint64_t> revisions;  // of the keys that exist
+    std::uint64_t compacted = 0;
+    DatabaseLoss loss;
+  };
+  Repaired Repair() const {
+    Findings findings;
+    findings.backend_path = kBackendPath;
+    findings.log = raftlog::ReadLog(files_, kLogDirectory).value();
+    const Reconstruction result = Reconstruct(files_, findings).value().value();
+    const auto after = edit::MakeOverlay(files_, result.edits).value();
+    Repaired repaired{{}, ReadBackend(*after, kBackendPath).value().compacted, result.loss};
+    for (const auto& [key, value] : testing::RecordsOf(*after)) {
+      const KeyRecord record = DecodeKeyRecord(key, value).value();
+      const std::string name(AsText(record.key));
+      repaired.revisions[name] = record.revision.main;
+      if (record.tombstone) repaired.revisions.erase(name);
+    }
+    return repaired;
+  }
+
+  const FileView& files() const { return files_; }
+
+ private:
+  void Log(std::uint32_t field, const std::string& message) {
+    std::string request;
+    ProtoWriter(request).add_bytes(field, message);
+    log_.entries.push_back(
+        {1, log_.entries.size() + 1, raftlog::EntryType::kNormal, EncodedBytes(request)});
+  }
+
+  testing::History history_;
+  raftlog::FreshLog log_;
+  std::optional<std::uint64_t> wal_end_;
+  rescue::testing::MemoryFileSystem files_;
+};
+
+TEST_CASE("ACompactionOfAFutureRevisionIsNotCarriedOut") {
+  Member member;
+  member.Put("abcdefgabcdefg");
+  member.RequestCompaction(member.revision() + 1);
+  member.Put("abcdefgabcdefg");
+  member.Write({}, 10);
+  const auto repaired = member.Repair();
+  CHECK(repaired.compacted == 0);
+  CHECK(repaired.loss.none());
+}
+
+TEST_CASE("ACompactionThatEtcdAcceptedIsScheduledAgain") {
+  Member member;
+  member.Put("abcdefgabcdefg");
+  const std::uint64_t accepted = member.revision();
+  member.RequestCompaction(accepted);
+  member.Put("abcdefgabcdefg");
+  member.Write({}, 10);
+  CHECK(member.Repair().compacted == accepted);
+}
+
+TEST_CASE("CompactedLeavesAreExplainedByTheCompactionThatEtcdAccepted") {
+  Member member;
+  member.Put("XaaaYaaaZ");
+  member.RequestCompaction(25);
+  member.Put("aaab");
+  const std::uint64_t accepted = member.revision();
+  member.RequestCompaction(accepted);
+  member.Put("abcdefgabcdefgabcdefg");
+  member.Write({accepted, accepted}, 26, /*is_compaction_recorded=*/false);
+  CHECK(member.Repair().compacted == accepted);
+}
+
+// A copy of a running member, whose WAL was read before its database.
+TEST_CASE("NoKeyIsOlderThanAWalThatEndsBeforeTheCompaction") {
+  Member member;
+  member.Put("AaBbCcDdEeFfGgHhIiJjKz");
+  member.Delete("z");
+  member.EndWal();
+  const std::uint64_t wal_end = member.revision();
+  member.Put("LMNOPQRabcdefghijSTUVWXY");
+  const std::uint64_t compacted = member.revision();
+  member.Put("1234567");
+  member.Write({compacted, compacted}, wal_end + 12);
+
+  const auto repaired = member.Repair();
+  std::uint64_t older_keys = 0;
+  for (const char letter : std::string_view("abcdefghij")) {
+    const std::string key(1, letter);
+    INFO(key);
+    REQUIRE(repaired.revisions.contains(key));
+    if (repaired.revisions.at(key) > wal_end) continue;
+    ++older_keys;
+    CHECK(repaired.loss.keys.names.contains(key));
+  }
+  CHECK(older_keys > 0);
+  CHECK_FALSE(repaired.revisions.contains("z"));
+
+  const auto diagnoses = Diagnose(Inspect(member.files()).value());
+  const auto older = std::ranges::find(diagnoses, "log-ends-before-backend", &Diagnosis::code);
+  REQUIRE(older != diagnoses.end());
+  CHECK(older->text.starts_with("the WAL is older than the database"));
+}
+
+TEST_CASE("AKeyThatThePagesProveDeletedAfterTheWalStaysDeleted") {
+  Member member;
+  member.Put("AzBCDEFGHIJKLM");
+  member.EndWal();
+  member.Put("NOP");
+  member.Delete("z");
+  member.Put("QRSTUVW");
+  const std::uint64_t compacted = member.revision();
+  member.Put("abcdefghijklmnopqrstu");
+  member.Write({compacted, compacted}, compacted + 11);
+  CHECK_FALSE(member.Repair().revisions.contains("z"));
+}
+
+}  // namespace
+}  // namespace rescue::etcd::reconstruct_compaction_test
