@@ -4,10 +4,11 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
-PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|du|tail|cat|ssh|docker|k3s|k0s|oc"
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|rm|du|tail|cat|ssh|docker|k3s|k0s|oc"
             r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
-LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?) {2,}(.*)")
+# The label `otherwise` is so long that only one space follows it.
+LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?(?= {2})|otherwise) +(.*)")
 NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
                    r"|on (?P<machine>\S+)): +")

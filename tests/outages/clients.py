@@ -31,6 +31,17 @@ class Clients:
         return sum(all(self._request(leader, number) for number in range(count))
                    and leader.client.leads() for leader in self._rack.leaders())
 
+    def write_to(self, machine, count):
+        """Returns whether the machine's cluster accepted all of `count` requests."""
+        return all(self._request(machine, number) for number in range(count))
+
+    def forget_all_but(self, served):
+        """Keeps the newest change that explains each key, so that an old loss counts only once."""
+        newest = {change.key: change for change in self.attempted
+                  if served.get(change.key) == change.value}
+        self.acknowledged = sorted(newest.values(), key=lambda change: change.serial)
+        self.attempted = list(self.acknowledged)
+
     def _request(self, leader, number):
         self.serial += 1
         value = f"<{self.serial:05d}:{self._chance.randbytes(120).hex()}>"

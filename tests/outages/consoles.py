@@ -6,10 +6,15 @@ import time
 
 from etcdlab.machines import wait_for
 from faults import junk, remove_force_flag
+from meanwhile import Undisturbed
+from terminal import Terminal
 
 CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
 # How image/guides/nodes.md runs the program on Talos.
 TALOS_LAUNCHER = "talosctl -n {} debug IMAGE --args /etcd-rescue"
+PROMPT = re.compile(r"(?:Go on only if the answer is yes: (?P<question>.*)\n)?"
+                    r"Type (?P<word>\S+) to .* to cancel: ")
+REJOIN_WAITS = "waiting for etcd"
 
 
 @dataclasses.dataclass
@@ -27,10 +32,22 @@ class Record:
     end: str = ""
 
 
+@dataclasses.dataclass
+class Dialogue:
+    """What became of a command that may have asked for confirmation."""
+    status: int = 0
+    output: str = ""  # after the prompt
+    word: str = ""  # with which the operator confirmed
+    decision: object = None  # the state of the disks at the confirmation
+    was_abandoned: bool = False  # by a dropped connection, a power cut or the answer "no"
+
+
 class Consoles:
-    def __init__(self, rack, watch):
+    def __init__(self, rack, watch, meanwhile=Undisturbed()):
         """`watch.look` is told of everything that may have changed the cluster."""
-        self.rack, self.record = rack, Record()
+        self.rack, self.record, self.meanwhile = rack, Record(), meanwhile
+        self.is_diagnosis_outdated = False  # by something that has happened since
+        self._is_step_outdated = False  # etcd-rescue has not looked again since then
         self.tried_to_start = set()
         self.newcomer = None  # the machine that has returned last, until it is a member again
         self.last_output = ""  # of the last command that printed something
@@ -42,6 +59,8 @@ class Consoles:
         """Returns the exit status and the output."""
         self.record.commands += 1
         start = time.monotonic()
+        if command.startswith("etcd-rescue "):
+            self._is_step_outdated = False
         if not machine.supervisor.has_shell:
             command = _through_talosctl(machine, command)
         status, output = machine.run(self._functions.get(machine, "") + command)
@@ -50,6 +69,44 @@ class Consoles:
         seconds = time.monotonic() - start
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
         return status, output
+
+    def converse(self, machine, verb, command, is_true):
+        """Types a command at a terminal, and confirms if `is_true(question)` or without one."""
+        self.record.commands += 1
+        self._is_step_outdated = False
+        start, terminal, dialogue = time.monotonic(), Terminal(machine, command), Dialogue()
+        text, prompt = terminal.read_until(PROMPT)
+        print(f"\n{machine.name}# {command}\n{text}", end="")
+        if prompt:
+            # The operator answers by what was true when the prompt appeared.
+            if not prompt["question"] or is_true(prompt["question"]):
+                self.reach(f"{verb}-prompt", machine, terminal)
+                self._is_step_outdated = False  # The command has to look again before it writes.
+                if not terminal.was_interrupted:
+                    dialogue.word = prompt["word"]
+                    dialogue.decision = self.meanwhile.look(verb, machine)
+            terminal.type(dialogue.word or "no")
+            text = ""
+        if dialogue.word and verb == "rejoin" and self.meanwhile.is_due("rejoin-wait"):
+            text, is_waiting = terminal.read_until(REJOIN_WAITS)
+            print(text, end="")
+            if is_waiting:
+                self.reach("rejoin-wait", machine, terminal)
+        dialogue.status, rest = terminal.finish()
+        dialogue.output = text + rest
+        dialogue.was_abandoned = terminal.was_interrupted or bool(prompt and not dialogue.word)
+        print(f"{rest}[exit {dialogue.status}, {time.monotonic() - start:.1f} s]")
+        return dialogue
+
+    def reach(self, moment, machine, terminal=None):
+        """Lets the plan's events for this moment happen, of which the operator knows nothing."""
+        if not self.meanwhile.reach(moment, machine, terminal):
+            return
+        self.is_diagnosis_outdated = self._is_step_outdated = True
+        self.tried_to_start.clear()
+        if self.newcomer and not self.newcomer.is_on:
+            self.newcomer = None
+        self.serves = self._watch.look()
 
     def define_function(self, machine, definition):
         self.by_hand(machine, definition)
@@ -63,18 +120,24 @@ class Consoles:
     def let_settle(self, advised_action=""):
         """Follows every action that may have changed something."""
         self.rack.settle()
-        self.serves = self._watch.look(advised_action)
+        served = self.serves
+        self.serves = self._watch.look("" if self._is_step_outdated else advised_action)
+        if self.serves and not served and self.meanwhile.is_due("serving"):
+            for leader in self.rack.leaders()[:1]:
+                self.reach("serving", leader)
 
     def gone(self):
         return [machine for machine in self.rack.machines if not machine.is_on]
 
     def bring_back(self, candidates, starts_etcd=True):
-        """Once etcd serves, lost machines return one at a time, with an empty disk."""
+        """Once etcd serves, lost machines return one at a time, with the disk that they have."""
         gone = [machine for machine in self.gone() if machine in candidates]
         if not gone or not self.serves or self.newcomer:
             return
         self.newcomer = gone[0]
-        print(f"\n== {self.newcomer.name} returns as an empty machine")
+        has_data = any(self.newcomer.data.glob("member/*"))
+        print(f"\n== {self.newcomer.name} returns "
+              + ("with its data" if has_data else "as an empty machine"))
         self.newcomer.supervisor.set_wanted(starts_etcd)
         self.newcomer.power_on()
         # No advice caused what the machine does by itself, but the advice has to cure it.

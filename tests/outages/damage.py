@@ -12,12 +12,16 @@ from clients import VALUE
 NOTHING_TO_DAMAGE = (FileNotFoundError, IndexError, struct.error)
 PAGE_SIZE = 4096
 BRANCH, LEAF = 1, 2
+UNUSED = bytes(256 << 10)
 
 
 def used_part(file):
-    """A WAL file is mostly preallocated space, and no round writes more than this."""
+    """A WAL file is mostly preallocated space. No damage is as long as one of these chunks."""
+    chunks = []
     with open(file, "rb") as opened:
-        return opened.read(8 << 20)
+        while (chunk := opened.read(len(UNUSED))) and chunk != UNUSED:
+            chunks.append(chunk)
+    return b"".join(chunks)
 
 
 def _overwrite(file, offset, data):

@@ -1,6 +1,7 @@
 """Makes the events of a plan happen."""
 
 import os
+import shutil
 import signal
 import time
 
@@ -8,9 +9,16 @@ import damage
 import founding
 from etcdlab import LabError, folder
 from etcdlab.machines import SUBNET, wait_for
+from etcdlab.platforms.base import Platform
+from etcdlab.supervisors import DATA
 from plans import PARTITIONS
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
+WITHOUT_DAMAGE = {"applied", "started", "promoted", "healed", "busy"}
+STAYS_OFF = {"gone", "off", "asleep"}
+POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
+              "restored", "forced", "flag-left", "moved", "disk-full", "expired"}
+BUSY_WRITES = 45
 FORCE = "--force-new-cluster"
 
 
@@ -45,9 +53,47 @@ def _change_members(leader, method, body):
     return bool(wait_for(7, lambda: has_changed() or not leader.runs_etcd()))
 
 
+def _apply_by_mistake(machine):
+    """Leaves etcd stopped, as somebody would who has not finished the recovery."""
+    machine.run(machine.supervisor.stop_command())
+    command = f"etcd-rescue apply {DATA} --yes"
+    status, output = machine.run(command)
+    print(f"\n{machine.name}# {command}\n{output}[exit {status}]")
+    return status == 0
+
+
+def _promote(learner):
+    def is_voter():
+        member_id = learner.client.member_id()
+        for leader in learner.rack.leaders() if member_id else []:
+            leader.client.ask("cluster/member/promote", {"ID": member_id})
+            if any(member["ID"] == member_id and not member.get("isLearner")
+                   for member in leader.client.member_list()):
+                return True
+        return False
+
+    if not learner.supervisor.is_wanted():
+        learner.supervisor.set_wanted(True)
+    return bool(wait_for(15, is_voter))
+
+
+def _replace_machine(machine):
+    junk(machine).unlink(missing_ok=True)
+    machine.supervisor.reinstall()
+    machine.open_firewall()
+    if not isinstance(machine.supervisor, Platform):
+        remove_force_flag(machine)
+        # An earlier rescue has left undo journals, and data that was set aside.
+        for entry in machine.data.iterdir():
+            if entry.is_dir():
+                shutil.rmtree(entry)
+            else:
+                entry.unlink()
+
+
 class Faults:
-    def __init__(self, rack, chance):
-        self._rack, self._chance = rack, chance
+    def __init__(self, rack, clients, chance):
+        self._rack, self._clients, self._chance = rack, clients, chance
         self._asleep = set()  # switched off until the outage is noticed
         self._gone = set()
         self._added = 0
@@ -61,6 +107,8 @@ class Faults:
             return self._partition(name, [machine for _, machine in faults])
         if name in ONLINE:
             return self._strike_online(name, machine)
+        if name in WITHOUT_DAMAGE:
+            return machine.is_on and self._intervene(name, machine)
         return self._strike_offline(faults)
 
     def wake_up(self):
@@ -80,6 +128,21 @@ class Faults:
                 machine.block_peer_port()
         time.sleep(2.5)  # A leader steps down after up to two election timeouts.
         return True
+
+    def _intervene(self, name, machine):
+        match name:
+            case "applied":
+                return _apply_by_mistake(machine)
+            case "promoted":
+                return _promote(machine)
+            case "busy":
+                return self._clients.write_to(machine, BUSY_WRITES)
+            case "started":
+                machine.supervisor.set_wanted(True)
+                return bool(wait_for(3, machine.runs_etcd))
+        was_filtered = machine.is_filtered
+        machine.open_firewall()
+        return was_filtered
 
     def _strike_online(self, name, machine):
         if name == "hung":
@@ -103,9 +166,16 @@ class Faults:
 
     def _strike_offline(self, faults):
         """The machines lose power at the same moment, and are damaged while they are off."""
+        returning = [machine for name, machine in faults if name == "back" and not machine.is_on]
+        for name, machine in faults:
+            if name == "back":
+                machine.supervisor.hurry()  # The machine may be on, with etcd in a back-off.
+        faults = [(name, machine) for name, machine in faults if name != "back"]
+        restarting = [machine for name, machine in faults
+                      if machine.is_on and name not in STAYS_OFF]
         for _, machine in faults:
             machine.is_on = False
-        has_struck = False
+        has_struck = bool(returning)
         for name, machine in faults:
             machine.power_off()
             try:
@@ -114,11 +184,14 @@ class Faults:
             except (*damage.NOTHING_TO_DAMAGE, LabError):
                 print(f"== {name}:{machine.name} found nothing to damage")
         for name, machine in faults:
-            if machine not in self._gone | self._asleep:
+            if machine in restarting:
                 machine.power_on()
-            if name == "forced":
+            if name in ("forced", "flag-left"):
                 wait_for(8 if machine.runs_etcd() else 0, machine.client.leads)
+            if name == "forced":
                 remove_force_flag(machine)
+        for machine in returning:
+            machine.power_on()
         return has_struck
 
     def _break(self, name, machine):
@@ -126,9 +199,7 @@ class Faults:
         match name:
             case "gone":
                 self._gone.add(machine)
-                junk(machine).unlink(missing_ok=True)
-                supervisor.reinstall()
-                machine.open_firewall()
+                _replace_machine(machine)
             case "emptied":
                 supervisor.empty()
             case "wiped":
@@ -144,13 +215,15 @@ class Faults:
                 machine.adopt_data()
             case "restored":
                 founding.restore(founding.earlier_copy(machine) / "snap/db", machine, [machine])
-            case "forced":
+            case "moved":
+                (machine.data / "member").rename(machine.data / "member.bak")
+            case "forced" | "flag-left":
                 supervisor.set_flags([*supervisor.flags, FORCE])
             case "disk-full":
                 _fill_disk(machine)
             case "expired":
                 machine.expire_certificates()
-            case "reboot":
+            case "reboot" | "off":
                 pass
             case _:
                 damage.BY_NAME[name](machine.data / "member", self._chance)

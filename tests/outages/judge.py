@@ -1,5 +1,6 @@
 """Judges a rescue by what etcd serves and by the bytes on the disks, without etcd-rescue."""
 
+import contextlib
 import dataclasses
 
 from clients import PREFIX, VALUE
@@ -27,6 +28,10 @@ class Watch:
         self.most_clusters = max(self.most_clusters, clusters)
         self._tolerated = min(self._tolerated, clusters) if advised_action else clusters
         return clusters > 0
+
+    def count(self):
+        """Returns the number of clusters that accept writes."""
+        return self._clients.write(1)
 
 
 def _hash_of(machine):
@@ -75,19 +80,23 @@ class Arrival:
     serves: bool
 
 
+def traces_in(files, clients):
+    """Returns the traces of the acknowledged changes whose bytes are in one of the files."""
+    found = set()
+    for file in files:
+        with contextlib.suppress(FileNotFoundError):  # A running program may have moved it.
+            found.update(trace.decode() for trace in VALUE.findall(used_part(file)))
+    return found & {change.trace for change in clients.acknowledged}
+
+
 def record_arrival(rack, clients, backup):
-    known = {change.trace for change in clients.acknowledged}
-
-    def traces(files):
-        found = {trace.decode() for file in files for trace in VALUE.findall(used_part(file))}
-        return found & known
-
     disks = {}
     for machine in rack.machines:
-        in_database = traces(machine.data.glob("member/snap/*db"))
-        in_wal = traces(machine.data.glob("member/wal/*.wal"))
+        in_database = traces_in(machine.data.glob("member/snap/*db"), clients)
+        in_wal = traces_in(machine.data.glob("member/wal/*.wal"), clients)
         disks[machine.name] = Disk(in_database | in_wal, bool(in_database))
-    return Arrival(disks, traces([backup] if backup else []), clients.serial, bool(rack.leaders()))
+    return Arrival(disks, traces_in([backup] if backup else [], clients), clients.serial,
+                   bool(rack.leaders()))
 
 
 def _recoverable(arrival, record):
@@ -102,7 +111,7 @@ def _recoverable(arrival, record):
     return on_disks
 
 
-def _find_lost(expected, attempted, served):
+def find_lost(expected, attempted, served):
     """A change is lost unless its key has the result of that change or of a later one."""
     newest_match = {change.key: change.serial for change in attempted
                     if served.get(change.key) == change.value}
@@ -139,13 +148,13 @@ def judge_loss(arrival, clients, record, served):
         return {"loss": "no data left" if is_lost else "nothing served", "lost": 0}
     expected = {change.key: change for change in clients.acknowledged
                 if change.trace in recoverable or change.serial > arrival.serial}.values()
-    lost = _find_lost(expected, clients.attempted, served)
+    lost = find_lost(expected, clients.attempted, served)
     earlier = {change for change in expected if change.trace in recoverable}
     better = _better_disks(arrival, record, earlier, earlier - lost)
     # An operator who restores a backup knows that later changes are lost.
     is_after_backup = not any(change.trace in arrival.backup for change in lost)
     apply_stated_it = ((record.restored and is_after_backup)
-                       or any(verb == "apply" for verb, _ in record.consents))
+                       or any(verb in ("apply", "compare") for verb, _ in record.consents))
 
     def rejoin_stated(change):
         return any(change.trace in arrival.disks[name].traces or change.leader == name

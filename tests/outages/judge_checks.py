@@ -2,6 +2,7 @@
 
 import types
 
+import timeline_checks
 from clients import Change
 from consoles import Record
 from etcdlab import check
@@ -51,7 +52,7 @@ OUTAGES = [
 ]
 
 
-def run(_bench):
+def run(bench):
     clients = types.SimpleNamespace(attempted=CHANGES, acknowledged=CHANGES)
     for number, (first, second, record, served, expected) in enumerate(RESCUES, 1):
         arrival = Arrival({"m1": first, "m2": second}, BACKUP, len(CHANGES), serves=False)
@@ -61,4 +62,5 @@ def run(_bench):
         arrival = Arrival({"m1": disk}, set(), len(CHANGES), serves=False)
         loss = judge_loss(arrival, clients, Record(), None)["loss"]
         check(loss == expected, f"outage {number}: the loss is {loss}, not {expected}")
-    return f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one"
+    interrupted = timeline_checks.run(bench)
+    return f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, {interrupted}"

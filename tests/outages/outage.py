@@ -9,24 +9,27 @@ import founding
 import judge
 import plans
 import results
+import timeline
 from clients import Clients
 from consoles import Consoles
 from etcdlab import LabError, platforms, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Kubelet, Systemd
 from faults import Faults
+from meanwhile import Meanwhile
 from person import Operator
 
 SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
+EVENTFUL_STEPS = 16
 MOST_SLOWDOWN = 20  # At about 40, healthy members no longer respond within etcd-rescue's 2 s.
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
-def _inject_events(plan, rack, clients, chance):
+def _inject_events(outage, rack, clients, chance):
     """Returns the number of events that had an effect."""
-    faults, struck = Faults(rack, chance), 0
-    for event in plan.events:
+    faults, struck = Faults(rack, clients, chance), 0
+    for event in outage.events:
         has_struck = faults.inject(event)
         struck += has_struck
         rack.settle(4)
@@ -45,15 +48,23 @@ def _print_last_log_lines(rack):
             print(f"== log of {machine.name}: {last[:300]}")
 
 
-def _play_on(rack, plan, chance):
-    clients = Clients(rack, chance, plan.has_deletions)
-    try:
-        founding.found_cluster(plan, rack, clients, chance)
-    except LabError:
+def _rescue(consoles, watch, operator, most_steps):
+    """Returns what etcd serves after the rescue, and the result without the loss."""
+    rack, record = consoles.rack, consoles.record
+    record.end = operator.rescue(most_steps)
+    converged = record.end == "all healthy" and judge.becomes_whole(rack)
+    is_split = not converged and watch.count() > 1
+    if not converged:
+        record.end = record.end.replace("all healthy", "falsely healthy")
         _print_last_log_lines(rack)
-        raise
-    struck = _inject_events(plan, rack, clients, chance)
-    backup = founding.backup_file(rack) if plan.has_backup else None
+    return judge.read_served(rack, expects_leader=converged), {
+        "converged": converged, "second_cluster": watch.second_cluster, "is_split": is_split,
+        "most_clusters": watch.most_clusters, **dataclasses.asdict(record)}
+
+
+def _play_undisturbed(rack, plan, clients, chance, backup):
+    outage, = plan.outages
+    struck = _inject_events(outage, rack, clients, chance)
     arrival = judge.record_arrival(rack, clients, backup)
     counts = {name: len(disk.traces) for name, disk in arrival.disks.items()}
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
@@ -61,17 +72,68 @@ def _play_on(rack, plan, chance):
 
     watch = judge.Watch(clients)
     consoles = Consoles(rack, watch)
-    record = consoles.record
-    record.end = Operator(consoles, chance, plan.visits, backup).rescue(12 if plan.size < 5 else 14)
+    operator = Operator(consoles, chance, outage.visits, backup)
+    served, result = _rescue(consoles, watch, operator, 12 if plan.size < 5 else 14)
+    return {"faults": struck, **result,
+            **judge.judge_loss(arrival, clients, consoles.record, served)}
 
-    converged = record.end == "all healthy" and judge.becomes_whole(rack)
-    if not converged:
-        record.end = record.end.replace("all healthy", "falsely healthy")
+
+def _play_interrupted(rack, outage, clients, chance, backup):
+    """Returns what etcd serves after one outage of an eventful plan, and the result."""
+    meanwhile = Meanwhile(rack, clients, chance, outage, backup)
+    meanwhile.begin(outage.events)
+    print("== of the acknowledged requests, " + meanwhile.timeline.describe())
+
+    watch = judge.Watch(clients)
+    consoles = Consoles(rack, watch, meanwhile)
+    operator = Operator(consoles, chance, outage.visits, backup)
+    served, result = _rescue(consoles, watch, operator, EVENTFUL_STEPS)
+    loss = timeline.judge_loss(meanwhile.timeline.history, clients, served,
+                               meanwhile.timeline.copies())
+    print(f"\n== the judge: {loss}")
+    return served, {"faults": meanwhile.struck, "interruptions": meanwhile.interruptions,
+                    **result, **loss}
+
+
+def _survives_reboot(rack, clients, chance, served):
+    """Returns whether the cluster is whole after a power cut of all machines, without any help."""
+    print("\n== all machines are rebooted")
+    Faults(rack, clients, chance).inject(
+        [plans.Fault("reboot", machine.name) for machine in rack.machines])
+    rack.settle()
+    if judge.becomes_whole(rack) and judge.read_served(rack, expects_leader=True) == served:
+        return True
+    _print_last_log_lines(rack)
+    return False
+
+
+def _play_eventful(rack, plan, clients, chance, backup):
+    """Plays the outages until one ends badly."""
+    first, *later = plan.outages
+    served, result = _play_interrupted(rack, first, clients, chance, backup)
+    for outage in later:
+        if results.verdict(result) != results.GOOD or not result["converged"]:
+            break
+        if not _survives_reboot(rack, clients, chance, served):
+            return {**result, "fails_at_reboot": True}
+        if outage.events:
+            clients.forget_all_but(served)
+            founding.require("writes", lambda: clients.write(15))
+            served, following = _play_interrupted(rack, outage, clients, chance, backup)
+            result = results.combine(result, following)
+    return result
+
+
+def _play_on(rack, plan, chance):
+    clients = Clients(rack, chance, plan.has_deletions)
+    try:
+        founding.found_cluster(plan, rack, clients, chance)
+    except LabError:
         _print_last_log_lines(rack)
-    served = judge.read_served(rack, expects_leader=converged)
-    return {"faults": struck, "converged": converged, "second_cluster": watch.second_cluster,
-            "most_clusters": watch.most_clusters, **dataclasses.asdict(record),
-            **judge.judge_loss(arrival, clients, record, served)}
+        raise
+    backup = founding.backup_file(rack) if plan.has_backup else None
+    play_outages = _play_eventful if plan.is_eventful() else _play_undisturbed
+    return play_outages(rack, plan, clients, chance, backup)
 
 
 def _scheduled():

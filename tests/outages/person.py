@@ -16,15 +16,17 @@ from steps import CHECK_NETWORK, Steps
 
 WORKS = re.compile(r"etcd on \S+ (works|is healthy)")
 UNREACHABLE = re.compile(r"cannot be reached|cannot reach|unreachable|not reachable")
+REMOVE_MARKER = re.compile(r"\brm (-f )?\S+/unfinished\b")
 
 
 class Operator:
     def __init__(self, consoles, chance, first_visits, backup):
         self._consoles, self._rack, self._record = consoles, consoles.rack, consoles.record
-        self._steps = Steps(consoles, backup)
+        self._steps, self._chance = Steps(consoles, backup), chance
         shuffled = chance.sample(self._rack.machines, len(self._rack.machines))
         # The machine that was not seen for the longest time is first.
         self._queue = list(dict.fromkeys([*map(self._rack.find, first_visits), *shuffled]))
+        self._prefers_next = consoles.meanwhile.has_prompts and chance.random() < 0.5
         self._seen = set()  # since the last new advice
 
     def rescue(self, most_steps):
@@ -40,7 +42,8 @@ class Operator:
             if self._record.steps == most_steps:
                 return "out of steps"
             machine, answer = found
-            advice = (machine, answer.gist(), self._record.repairs)
+            advice = (machine, answer.gist(), self._record.repairs,
+                      len(self._consoles.meanwhile.interruptions))
             if not followed[advice]:
                 self._seen = {machine}
             elif followed[advice] > 1 and self._seen >= set(self._rack.switched_on()):
@@ -66,16 +69,25 @@ class Operator:
             self._queue.append(machine)
             self._seen.add(machine)
             status, output = self._consoles.type(machine, "etcd-rescue diagnose")
+            self._consoles.is_diagnosis_outdated = False
             answer = Answer(output)
             self._record.last_advice[machine.name] = answer.gist()
             if status != 0:
                 return machine, answer
+            # A note on a healthy member is easily overlooked, and must then do no harm.
+            if (marker := REMOVE_MARKER.search(answer.text("note"))) and self._chance.randrange(2):
+                self._steps.paste(machine, marker[0])
             if machine is self._consoles.newcomer:
                 self._consoles.newcomer = None
         return None
 
     def _follow(self, machine, answer):
         items = self._steps.choose(machine, answer)
+        meanwhile = self._consoles.meanwhile
+        meanwhile.note_decision(meanwhile.look("diagnose", machine))
+        if answer["lost"]:
+            meanwhile.note_stated_plan()
+        self._consoles.reach("diagnosed", machine)
         # The operator does not doubt a command that writes, so a harmful one shows in the result.
         writes = any(verb_of(bare(item)) in ("apply", "rejoin") for item in items)
         note, *commands = answer["note"] or [""]
@@ -115,7 +127,7 @@ class Operator:
         elif found := re.match(r"if (.*) lost for good, stop etcd on (.*) and recover", note):
             tried = self._consoles.tried_to_start
             # On a platform, the operator does not know the data directory, and follows `next`.
-            if (not isinstance(machine.supervisor, Platform)
+            if (not isinstance(machine.supervisor, Platform) and not self._prefers_next
                     and all(not each.is_on or each in tried for each in named(found[1]))):
                 self._recover_the_best(machine, named(found[2]))
                 return True

@@ -4,6 +4,8 @@ import collections
 import dataclasses
 import random
 
+import eventful_plans
+
 DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
           "snap-missing"]
 PARTITIONS = ["cut", "blocked"]
@@ -35,7 +37,21 @@ PLATFORMS = {
     "openshift": DISTRIBUTION,
 }
 
+MOMENTS = ["diagnosed", "apply-prompt", "after-apply", "serving", "rejoin-prompt", "rejoin-wait",
+           "after-rejoin"]
+
 Fault = collections.namedtuple("Fault", "name member")
+
+
+@dataclasses.dataclass
+class Outage:
+    # An event is a list of the faults that strike at the same moment.
+    events: list = dataclasses.field(default_factory=list)  # before the operator arrives
+    interruptions: dict = dataclasses.field(default_factory=dict)  # the events at each moment
+    visits: list = dataclasses.field(default_factory=list)  # the machines that are visited first
+
+    def all_events(self):
+        return [*self.events, *(each for events in self.interruptions.values() for each in events)]
 
 
 @dataclasses.dataclass
@@ -46,24 +62,43 @@ class Plan:
     history: str
     has_deletions: bool
     has_backup: bool
-    events: list  # each is a list of the faults that strike at the same moment
-    visits: list  # the names of the machines that the operator visits first
+    outages: list  # with a reboot of all machines between them
+
+    def is_eventful(self):
+        return len(self.outages) > 1
+
+    def all_events(self):
+        return [event for outage in self.outages for event in outage.all_events()]
 
     def members_with(self, *names):
         """Returns the names of the members that one of these faults strikes."""
-        return {fault.member for event in self.events for fault in event if fault.name in names}
+        return {fault.member for event in self.all_events() for fault in event
+                if fault.name in names}
 
 
 def parse(text):
     kind, series, size, history, *words = text.split()
-    events, visits = [], []
+    outages = [Outage()]
     for word in words:
-        if word.startswith("visit:"):
-            visits += word.removeprefix("visit:").split(",")
+        outage = outages[-1]
+        if word == "then":
+            outages.append(Outage())
+        elif word.startswith("visit:"):
+            outage.visits += word.removeprefix("visit:").split(",")
         elif word not in ("deletions", "backup"):
-            events.append([Fault(*part.split(":")) for part in word.split("+")])
-    return Plan(kind, series, int(size), history, "deletions" in words, "backup" in words, events,
-                visits)
+            moment, _, event = word.rpartition("/")
+            if moment and (moment not in MOMENTS or "then" not in words):
+                raise ValueError(f"{word} needs one of {MOMENTS}, and a plan with `then`")
+            events = outage.interruptions.setdefault(moment, []) if moment else outage.events
+            events.append([Fault(*part.split(":")) for part in event.split("+")])
+    return Plan(kind, series, int(size), history, "deletions" in words, "backup" in words, outages)
+
+
+def resolve(event, here, members):
+    """Returns the event with the names of members in place of `here` and `others`."""
+    meanings = {"here": [here], "others": [member for member in members if member != here]}
+    return [Fault(fault.name, member) for fault in event
+            for member in meanings.get(fault.member, [fault.member])]
 
 
 def describe(event):
@@ -106,7 +141,9 @@ def _draw_kind_and_series(chance, seed):
 
 
 def draw(seed):
-    """Returns the text of a plan with one to three events."""
+    """Returns the text of a plan with one to three events, or of an eventful one."""
+    if seed >= eventful_plans.FIRST_SEED:
+        return eventful_plans.draw(seed)
     chance = random.Random(seed)
     kind, series = _draw_kind_and_series(chance, seed)
     size = chance.choices([1, 3, 5], [1, 7, 2])[0]

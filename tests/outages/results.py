@@ -21,13 +21,27 @@ def verdict(result):
             faults.append(f"{len(result['came_back'])} of them had been deleted")
     if result["second_cluster"]:
         faults.append("a second cluster accepted writes after " + result["second_cluster"])
+    if result.get("is_split"):
+        faults.append("a second cluster was overlooked")
+    if result.get("fails_at_reboot"):
+        faults.append("the cluster was not whole after a reboot")
     if not result["converged"] and result["loss"] != "no data left":
         faults.append(f"not converged ({result['end']})")
     if result["failed"]:
         faults.append("a printed command failed: " + result["failed"][0][:200])
     if result["unasked"]:
         faults.append("next has an --accept option: " + result["unasked"][0])
-    return "FAULT: " + "; ".join(faults) if faults else GOOD
+    when = "in the second outage, " if result.get("is_second_outage") else ""
+    return "FAULT: " + when + "; ".join(faults) if faults else GOOD
+
+
+def combine(first, second):
+    """Returns the result of a round whose first outage has ended well."""
+    sums = {key: first[key] + second[key]
+            for key in ("faults", "interruptions", "commands", "steps", "repairs", "unclear")}
+    loss = {key: first[key] for key in ("loss", "lost", "of")} if second["loss"] == "none" else {}
+    return {**second, **sums, **loss, "is_second_outage": True,
+            "most_clusters": max(first["most_clusters"], second["most_clusters"])}
 
 
 def _has_loss(loss):
@@ -41,6 +55,8 @@ COLUMNS = {
     "both": lambda result: result["converged"] and result["loss"] == "none",
     **{loss: _has_loss(loss) for loss in ("consented", *WRONG_LOSSES, "nothing served")},
     "second cluster": lambda result: bool(result["second_cluster"]),
+    "overlooked cluster": lambda result: bool(result.get("is_split")),
+    "bad reboot": lambda result: bool(result.get("fails_at_reboot")),
     "failed command": lambda result: bool(result["failed"]),
     "unasked accept": lambda result: bool(result["unasked"]),
     "loop": lambda result: result["end"] in ("loop", "out of steps"),
@@ -63,12 +79,18 @@ def _table_by(head, group_of, judged):
     return [*lines, ""]
 
 
+def _first_interruption(result):
+    return (result.get("interruptions") or ["none"])[0]
+
+
 def table(results):
     """Returns Markdown tables by faults and by kind of node, and a line for each bad round."""
     judged = [each for each in results if not verdict(each).startswith("BROKEN")
               and each["faults"] and each["loss"] != "no data left"]
     lines = _table_by("faults", lambda result: result["faults"], judged)
     lines += _table_by("kind", lambda result: result["plan"].split()[0], judged)
+    if any("interruptions" in each for each in judged):
+        lines += _table_by("first interruption", _first_interruption, judged)
     lines += [f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
               "no fault took effect, or no data was left.",
               "Repeated because the test's machine was overloaded: "

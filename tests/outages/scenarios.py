@@ -8,6 +8,7 @@ class Scenario:
     plan: str
     control: str = ""  # a similar plan without the special condition; it runs with --long
     needs_second_cluster: bool = False  # whether that arises depends on timing
+    most_applies: int | None = None  # in the last outage
 
 
 SCENARIOS = {
@@ -112,4 +113,59 @@ SCENARIOS = {
     # All data is lost, and one node is cut off: the answer "no" needs a way on.
     "all-lost-and-cut-off": Scenario(
         "existing 3.6 3 full backup cut:m2 wiped:m1+wiped:m2+wiped:m3 visit:m3"),
+}
+
+# Something happens during the rescue. Every run has these scenarios.
+EVENTFUL = {
+    # The connection drops during rejoin, and the member becomes a voter. Its old data is obsolete.
+    "stale-data-put-back": Scenario(
+        "new 3.5 3 full page:m3 rejoin-wait/hang-up:here rejoin-wait/promoted:here "
+        "rejoin-wait/gone:others visit:m3 then"),
+    # The revision bump of a mistaken apply must not outweigh the majority's writes.
+    "bump-outweighs-writes": Scenario(
+        "new 3.6 3 full off:m2+off:m3 applied:m1 back:m2+back:m3 busy:m2 visit:m1 then"),
+    # Two emptied nodes found an empty cluster beside the restored one.
+    "restored-beside-empty-cluster": Scenario(
+        "new 3.5 3 full backup wiped:m1+gone:m2+gone:m3 serving/back:others visit:m1 then",
+        needs_second_cluster=True),
+    # A member with newer writes returns while undo is still possible.
+    "better-member-back-before-start": Scenario(
+        "new 3.6 3 full off:m1 off:m2+gone:m3+back:m1 applied:m1 back:m2 visit:m1 then"),
+}
+
+# The same, only with --long.
+EVENTFUL_IF_LONG = {
+    # The only copy of the newest writes has been renamed.
+    "data-moved-aside": Scenario(
+        "existing 3.5 3 full backup gone:m2+gone:m3+moved:m1 visit:m1 then"),
+    # The flag would split the cluster at the next start.
+    "force-flag-left": Scenario("new 3.6 3 full gone:m2+gone:m3 flag-left:m1 visit:m1 then"),
+    # The marker of an interrupted rejoin is left on a healthy voter, which needs no recovery.
+    "marker-on-healthy-voter": Scenario(
+        "new 3.6 3 full gone:m2+gone:m3 rejoin-wait/hang-up:here rejoin-wait/promoted:here "
+        "visit:m1 then", most_applies=1),
+    # The member accepts writes while rejoin waits at its prompt.
+    "rejoin-prompt-outdated": Scenario(
+        "new 3.5 3 full off:m2+off:m3 rejoin-prompt/off:m1 rejoin-prompt/back:m2+back:m3 "
+        "rejoin-prompt/back:m1 visit:m1 then"),
+    # Quorum returns while apply waits at its prompt.
+    "back-at-apply-prompt": Scenario(
+        "new 3.5 3 full off:m2+off:m3 apply-prompt/back:m2 visit:m1 then", most_applies=0),
+    # Quorum is lost while rejoin waits at its prompt.
+    "others-lost-at-rejoin-prompt": Scenario(
+        "existing 3.5 3 full page:m1 rejoin-prompt/gone:others visit:m1 then"),
+    # The old members return after the restored cluster has accepted more writes than they have.
+    "old-pair-boots-late": Scenario(
+        "existing 3.5 3 full backup wiped:m1+off:m2+off:m3 serving/busy:m1 serving/back:others "
+        "visit:m1 then"),
+    # Both sides have writes, and the old members have more.
+    "old-pair-serves-meanwhile": Scenario(
+        "kubeadm 3.5 3 full off:m1+off:m2 after-apply/off:m3 after-apply/back:others "
+        "after-apply/busy:m1 after-apply/back:m3 visit:m3 then"),
+    # apply ran on a member that was only cut off.
+    "partition-heals-after-apply": Scenario(
+        "existing 3.5 3 full cut:m1 applied:m1 healed:m1 visit:m1 then"),
+    # The power fails while rejoin waits for etcd. Later, that member is the only survivor.
+    "reboot-in-rejoin": Scenario(
+        "new 3.7 3 full page:m2 rejoin-wait/reboot:here visit:m2 then gone:m1+gone:m3 visit:m2"),
 }

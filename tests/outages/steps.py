@@ -5,6 +5,7 @@ import re
 import shutil
 
 from answers import COMMAND, PLACE, PROGRAMS, Answer, bare, is_placed, verb_of, without_number
+from consoles import Dialogue
 from procedures import Procedures
 
 MAX_DEPTH = 5  # of commands that were printed by printed commands
@@ -20,19 +21,22 @@ BRING_BACK = re.compile(r"bring (.*) back\b.*:")
 THE_SAME = "then do the same with "
 ACCEPTS_LOSS = re.compile(r"--accept(-loss|-cut-tail| survivor-removed)\b")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
+WRITTEN_FILE = re.compile(r"etcd-rescue snapshot save .*--out (\S+)")
+COPY_FILE = re.compile(r"copy (\S+) to (\S+)")
 CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
 ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only member)\b")
 ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
 NEEDS_NO_ACTION = re.compile(
     r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
     r"|restart the API servers")
+WRITING_VERBS = ("apply", "rejoin", "undo")
 
 
-def _unattended(command):
-    """Returns the command as it is typed by somebody who does not wait for prompts."""
+def _as_typed(command, has_prompts):
+    """Returns the command as it is typed by somebody who does not wait for minutes."""
     verb = verb_of(command)
-    if verb in ("apply", "rejoin", "undo") and "--yes" not in command:
-        command += " --yes"
+    if verb in WRITING_VERBS:
+        command = command.replace(" --yes", "") + ("" if has_prompts else " --yes")
     if verb == "rejoin" and "--timeout" not in command:
         command += f" --timeout {REJOIN_SECONDS}"
     return command.replace("--command-timeout=10m", f"--command-timeout={ETCDCTL_SECONDS}s")
@@ -60,7 +64,14 @@ def _is_listed(machine, by):
 
 
 def _only_reads(command):
-    return verb_of(command) in ("plan", "compare") or command.startswith(("du ", "tail ", "cat "))
+    return (verb_of(command) in ("plan", "compare", "snapshot")
+            or command.startswith(("du ", "tail ", "cat ")))
+
+
+def _copy(name, source, target):
+    if source is not target and target.is_on:
+        print(f"\n== {name} is copied from {source.name} to {target.name}")
+        shutil.copy(source.path("/root") / name, target.path("/root") / name)
 
 
 class Steps:
@@ -69,7 +80,9 @@ class Steps:
         self._consoles, self._rack, self._record = consoles, consoles.rack, consoles.record
         self._backup = backup
         self._saved = {}  # the machine that has each file to be compared; None if it is gone
+        self._written = {}  # the machine on which each database file was saved
         self._depth = 0
+        self._has_lost_track = False  # of the current steps, and so runs diagnose again
         self._foresees_missing_peer = False  # by a remark in the current steps
         self._procedures = Procedures(consoles, self.paste)
         self.sent_to = None  # the machine on which the operator was told to run diagnose
@@ -87,6 +100,7 @@ class Steps:
 
     def choose(self, machine, answer, asks_for_consent=False):
         """Returns the items to carry out, after a truthful reply to the answer's question."""
+        self._has_lost_track = False
         self._record.unasked += [item for item in answer["next"] if "--accept" in (
             ACCEPTS_LOSS.sub("", item) if asks_for_consent else item)]
         skips_check = "--accept " in ACCEPTS_LOSS.sub("", answer.text("override"))
@@ -147,6 +161,8 @@ class Steps:
             if not is_plan or verb_of(text) != "apply":
                 self.do(place, text)
             elif not self.paste(place, text):
+                return
+            if self._has_lost_track:
                 return
 
     def _bring_back(self, machine, heading, items):
@@ -229,6 +245,9 @@ class Steps:
             consoles.restart_etcd(machines or [machine])
         elif text.startswith("copy the files"):
             self._copy_saved_files(machine)
+        elif (found := COPY_FILE.match(text)) and found[1] in self._written:
+            for target in self.named(found[2]):
+                _copy(found[1], self._written[found[1]], target)
         elif re.match(r"free (up|some) space", text):
             consoles.free_space(machine)
         elif re.match(r"remove .*force-new-cluster", text):
@@ -241,9 +260,8 @@ class Steps:
 
     def _copy_saved_files(self, here):
         for name, machine in self._saved.items():
-            if machine not in (None, here):
-                print(f"\n== {name} is copied from {machine.name} to {here.name}")
-                shutil.copy(machine.path("/root") / name, here.path("/root") / name)
+            if machine is not None:
+                _copy(name, machine, here)
 
     def _note_unclear(self, text):
         print(f"\n== not understood: {text}")
@@ -281,40 +299,71 @@ class Steps:
             missing = {name for name, source in self._saved.items() if source is None}
             command = " ".join(word for word in command.split() if word not in missing)
             self._saved = {}
-        return _unattended(command)
+        return _as_typed(command, self._consoles.meanwhile.has_prompts)
+
+    def _type(self, machine, command):
+        verb, consoles = verb_of(command), self._consoles
+        if verb in WRITING_VERBS and consoles.meanwhile.has_prompts:
+            return consoles.converse(machine, verb, command,
+                                     lambda question: self._reply(machine, question))
+        return Dialogue(*consoles.type(machine, command))
 
     def _run(self, machine, command):
-        verb, repairs = verb_of(command), self._record.repairs
-        status, output = self._consoles.type(machine, command)
-        answer = Answer(output)
+        verb, repairs, consoles = verb_of(command), self._record.repairs, self._consoles
+        dialogue = self._type(machine, command)
+        status, output = dialogue.status, dialogue.output
+        answer = Answer("" if dialogue.was_abandoned else output)
         asks_for_consent = verb == "apply" and status in REFUSED
         items = self.choose(machine, answer, asks_for_consent) if verb else []
-        self._record_effect(machine, command, status, output)
+        self._record_effect(machine, command, dialogue)
+        if verb == "compare" and answer["lost"] and any(map(is_placed, items)):
+            self._record.consents.append((verb, machine.name))
+            consoles.meanwhile.note_stated_plan()
         has_way_on = any(map(verb_of, items)) or (
             verb == "compare" and (answer["next"] or answer["override"]))
         is_foreseen = "peer not found" in output and self._foresees_missing_peer
         if status != 0 and not has_way_on and not is_foreseen:
-            self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
+            # A step may refuse if the world has changed since it was printed.
+            if dialogue.was_abandoned or consoles.is_diagnosis_outdated:
+                self._has_lost_track, self.sent_to = True, machine
+            else:
+                self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
+        if status == 0 and dialogue.word:
+            consoles.reach("after-" + verb, machine)
         if not _only_reads(command) and not (verb and status in REFUSED):
-            self._consoles.let_settle(f"{machine.name}# {command}")
+            consoles.let_settle(f"{machine.name}# {command}")
         if self._depth < MAX_DEPTH:
             self._depth += 1
             self.carry_out(machine, items, is_plan=verb == "compare")
             self._depth -= 1
         return status == 0 or self._record.repairs > repairs
 
-    def _record_effect(self, machine, command, status, output):
-        verb, record = verb_of(command), self._record
-        if verb not in ("apply", "rejoin"):
+    def _record_effect(self, machine, command, dialogue):
+        verb, record, status = verb_of(command), self._record, dialogue.status
+        if (written := WRITTEN_FILE.match(command)) and status == 0:
+            self._written[written[1]] = machine
+        if verb == "undo" and status == 0:
+            record.repairs += 1
+            record.applied = [name for name in record.applied if name != machine.name]
+        if verb not in ("apply", "rejoin") or status in REFUSED:
             return
-        if ACCEPTS_LOSS.search(command) and status not in REFUSED:
+        # Another member's database is also given with --from, as the base for this member's WAL.
+        restores = BACKUP in command
+        accepts_loss = bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
+        if accepts_loss:
             record.consents.append((verb, machine.name))
-        if status != 0 or "nothing to do" in " ".join(output.split()):
+        if dialogue.decision:
+            dialogue.decision.verb = "restore" if restores else verb
+            self._consoles.meanwhile.note_decision(dialogue.decision, accepts_loss)
+        if status != 0 or "nothing to do" in " ".join(dialogue.output.split()):
             return
         record.repairs += 1
         if verb == "apply":
             record.applied.append(machine.name)
-            if "--from" in command:
+            if restores:
                 record.restored.append(machine.name)
-        elif machine is self._consoles.newcomer:
+            return
+        if dialogue.decision:
+            self._consoles.meanwhile.note_rejoined(dialogue.decision)
+        if machine is self._consoles.newcomer:
             self._consoles.newcomer = None

@@ -268,6 +268,13 @@ class Machine:
         return subprocess.Popen(self._enter("bash", "-c", line), env=ENVIRONMENT,
                                 stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
 
+    def spawn_at_terminal(self, line, terminal):
+        """Starts one command in a session of its own. `terminal` is the descriptor of a device."""
+        return subprocess.Popen(
+            self._enter("setsid", "--ctty", "--wait", "bash", "-c", "exec " + line),
+            env={**ENVIRONMENT, "TERM": "dumb", "NO_COLOR": "1"},
+            stdin=terminal, stdout=terminal, stderr=terminal)
+
     def run(self, line):
         """Returns the exit status and the output of a line in a root shell; 124 is a timeout."""
         words = self._enter("timeout", "-k", "2", str(COMMAND_SECONDS), "bash", "-c", line)
