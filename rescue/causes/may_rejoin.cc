@@ -32,10 +32,6 @@ Step DiagnosisOf(const raftlog::Member& member) {
           .action = Action::kDiagnose};
 }
 
-bool HaveCommonUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::ranges::find_first_of(a, b) != a.end();
-}
-
 bool ListedMemberVotes(const RejoinFacts& facts) {
   return facts.listed && !facts.listed->is_learner && !facts.is_raft_learner.is_yes();
 }
@@ -170,6 +166,21 @@ Status CheckQuorumWithoutMember(const RejoinFacts& facts) {
                       std::move(steps));
 }
 
+// `rejoin` on the leader needs a quorum without it, and so may have to wait for this member.
+Steps GetPastCorruptLeader(const RejoinFacts& facts, const ClusterPeer& leader) {
+  const ClusterPeer* const successor = FindOther(facts, [](const ClusterPeer& other) {
+    return VotesInRaft(other) && other.follows_leader.is_yes() && !other.has_corrupt_alarm;
+  });
+  const bool can_hand_over = successor != nullptr && facts.has_etcdctl &&
+                             facts.is_etcdctl_portable && facts.etcdctl_on == NameOf(leader.member);
+  if (!can_hand_over) return {DiagnosisOf(leader.member)};
+  return ThenRejoin(facts,
+                    {{.sentence = fmt::format("make {} the leader", NameOf(successor->member)),
+                      .command = fmt::format("{} move-leader {}", facts.etcdctl,
+                                             raftlog::FormatMemberId(successor->member.id)),
+                      .place = StepPlace::On(facts.etcdctl_on)}});
+}
+
 Status CheckClusterState(const RejoinFacts& facts) {
   const ClusterPeer* const leader = FindOther(facts, &ClusterPeer::is_leader);
   if (facts.has_no_space_alarm.is_yes()) {
@@ -189,7 +200,8 @@ Status CheckClusterState(const RejoinFacts& facts) {
     return RefuseRejoin(
         "cluster-alarm",
         fmt::format("the leader {} has a CORRUPT alarm, and this member would copy its data", name),
-        fmt::format("run `etcd-rescue diagnose` on {}", name), {DiagnosisOf(leader->member)});
+        fmt::format("make an intact member the leader, or run `etcd-rescue diagnose` on {}", name),
+        GetPastCorruptLeader(facts, *leader));
   }
   if (facts.cluster_version == 0 || facts.cluster_version >= kFirstVersionWithLearners) return {};
   return RefuseRejoin("version-too-old",
@@ -336,6 +348,15 @@ Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
           .members = {NameOf(member)}};
 }
 
+RejoinPhase PhaseOf(const RejoinFacts& facts) {
+  if (!facts.listed || !facts.has_data_of_listed || facts.is_raft_learner.is_yes()) {
+    return RejoinPhase::kReplace;
+  }
+  if (facts.listed->is_learner || facts.listed->name.empty()) return RejoinPhase::kPromote;
+  return facts.is_healthy.is_yes() && facts.has_marker ? RejoinPhase::kCleanUp
+                                                       : RejoinPhase::kReplace;
+}
+
 Status MayRejoinOnNode(const RejoinFacts& facts) {
   if (const auto& other = facts.site.other_directory) {
     return RefuseRejoin("other-directory", other->reason, "", other->cure);
@@ -348,6 +369,7 @@ Status MayRejoinOnNode(const RejoinFacts& facts) {
 
 Status MayRejoin(const RejoinFacts& facts) {
   RETURN_IF_ERROR(MayRejoinOnNode(facts));
+  if (PhaseOf(facts) != RejoinPhase::kReplace) return {};
   RETURN_IF_ERROR(CheckDataOwner(facts));
   RETURN_IF_ERROR(CheckIdentity(facts));
   RETURN_IF_ERROR(CheckIsReplaceable(facts));

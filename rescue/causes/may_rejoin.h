@@ -17,7 +17,12 @@ struct ClusterPeer {
   Fact is_raft_learner = {};
   Fact peer_port_responds = {};  // to this machine, with this node's peer certificate
   std::string problem = {};      // why it does not respond, for people
+  bool responds = false;
 };
+
+inline bool HaveCommonUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
+  return std::ranges::find_first_of(a, b) != a.end();
+}
 
 inline bool VotesInRaft(const ClusterPeer& other) {
   return !other.member.is_learner && !other.is_raft_learner.is_yes();
@@ -53,7 +58,7 @@ struct RejoinSite {
   std::optional<RejoinObstacle> cannot_start = {};  // etcd would exit with any data
 };
 
-// A caller leaves unknown what it has not observed.
+// GatherRejoinFacts (rejoin_observations.h) fills these in. What was not observed stays unknown.
 struct RejoinFacts {
   std::string name;
   std::vector<std::string> peer_urls;
@@ -74,6 +79,9 @@ struct RejoinFacts {
   bool is_named_by_options = false;
   // The etcd of this directory has a leader in another cluster, which has further voters.
   Fact serves_other_cluster = {};
+  // The WAL has the IDs of `listed` and its cluster, and the data shows no damage.
+  bool has_data_of_listed = false;
+  bool has_marker = false;  // an earlier rejoin has left one
 
   // For the steps. Without `etcdctl` a plain "etcdctl" is printed, and without `rejoin` the steps
   // do not end with that command.
@@ -83,6 +91,15 @@ struct RejoinFacts {
   std::string etcdctl_on = {};      // the name of that member; empty: the command is typed here
   std::string rejoin = {};
 };
+
+// What remains to be done. It follows from the IDs in the WAL and from the member list. A marker
+// only means that there is something to clean up.
+enum class RejoinPhase {
+  kReplace,  // everything
+  kPromote,  // the data belongs to a listed learner, or to a voter that has never started
+  kCleanUp,  // a healthy voter is verified, and its marker is removed
+};
+RejoinPhase PhaseOf(const RejoinFacts& facts);
 
 // The refusal that another machine's `rejoin` ends when it finishes. It is checked last.
 inline constexpr std::string_view kMemberInTheWay = "member-in-the-way";
@@ -94,7 +111,8 @@ Status MayRejoinOnNode(const RejoinFacts& facts);
 // Errors (kRefused): those of MayRejoinOnNode, "live-member", "wrong-member", "only-member", "member-healthy", "no-quorum",
 // "cluster-alarm", "version-too-old", "cannot-move-data", "no-space", "quota-too-small",
 // "peer-url-unused", "peer-port-blocked", "etcd-cannot-write", "etcd-cannot-start", and
-// kMemberInTheWay. Error::steps has the way on, where one is known.
+// kMemberInTheWay. Error::steps has the way on, where one is known. After RejoinPhase::kReplace,
+// only those of MayRejoinOnNode remain.
 Status MayRejoin(const RejoinFacts& facts);
 
 // Returns the peer URLs of the new member. etcd ignores --initial-advertise-peer-urls after its

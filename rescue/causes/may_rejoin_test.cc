@@ -99,6 +99,17 @@ TEST_CASE("WhatWouldFailOnThisMachineIsRefusedWithItsCure") {
   }
 }
 
+TEST_CASE("ALeaderWithACorruptAlarmHandsOverToAnIntactVoter") {
+  RejoinFacts facts = BrokenFirstOfThree();
+  facts.etcdctl = "etcdctl --endpoints=m2";
+  facts.etcdctl_on = "m2";
+  facts.others[0].has_corrupt_alarm = true;
+  REQUIRE(RejoinRefusal(facts) == "cluster-alarm");
+  CHECK(MayRejoin(facts).error().steps.at(0).command == "etcdctl --endpoints=m2 move-leader 3");
+  facts.others[1].has_corrupt_alarm = true;
+  CHECK(MayRejoin(facts).error().steps.at(0).action == Action::kDiagnose);
+}
+
 TEST_CASE("AnOutdatedAdvertisedPeerUrlGivesWayToTheListedOne") {
   RejoinFacts facts = BrokenFirstOfThree();
   facts.listed->peer_urls = {"http://10.0.0.1:2390"};

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "rescue/base/base.h"
-#include "rescue/causes/may_rejoin.h"
+#include "rescue/causes/rejoin_observations.h"
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/raftlog/member.h"
 
@@ -40,7 +40,7 @@ struct MemberState {
   bool is_on_this_machine = false;    // with kDown: it has one of this machine's addresses
   bool is_peer_port_blocked = false;  // it responded on its client port only
   Fact reads = {};                    // a linearizable read succeeded in time
-  Fact has_no_space_alarm = {};       // asked only if this member does not serve
+  ClusterState cluster = {};          // asked only if this member is not healthy
   std::optional<std::uint64_t> revision = {};
   std::optional<KeyHash> hash = {};
 };
@@ -208,6 +208,7 @@ struct Commands {
   bool has_etcdctl = true;          // otherwise the next two are talosctl, which has other verbs
   std::string etcdctl;              // up to the verb
   std::string etcdctl_of_others;    // the same for a member that has a leader
+  std::string etcdctl_of_leader;    // the same for another member that is a leader; may be empty
   bool is_etcdctl_portable = true;  // that command works on the other member's node
   Steps get_etcdctl;                // if the node has none installed
   Steps renew;                      // the certificates

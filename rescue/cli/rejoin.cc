@@ -53,7 +53,7 @@ struct RejoinCommand {
   int Run(const Typed& typed) const;
 
  private:
-  Status Confirm(const rejoin::Plan& plan) const;
+  Status Confirm(const rejoin::Outcome& outcome) const;
   std::string Repeated(const Typed& typed) const;
   bool asks() const {
     return !yes && !json && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
@@ -84,7 +84,8 @@ void RejoinCommand::Declare(CLI::App& command) {
       "read the password from the first line of this file")
       ->needs(user);
   add("--timeout", timeout, "SECONDS",
-      "time out after this many seconds without progress; default: 600");
+      "time out after this many seconds without progress; default: 600")
+      ->take_last();
   Group(command, "Changes");
   command.add_flag("--dry-run", dry_run, "show the plan without changing anything");
   command.add_flag(
@@ -98,12 +99,10 @@ void RejoinCommand::Declare(CLI::App& command) {
   command.add_flag("--json", json, "print the result as JSON");
 }
 
-Status RejoinCommand::Confirm(const rejoin::Plan& plan) const {
-  if (plan.lost.any() && !accept_loss) {
-    return Fail(ErrorKind::kRefused, "would-lose-writes",
-                "cannot rejoin: " + rejoin::DescribeLoss(plan.lost),
-                "check that this is the member to replace, copy the keys you need with "
-                "`etcd-rescue keys`, then add --accept-loss (the old data is kept)");
+Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
+  const rejoin::Plan& plan = *outcome.plan;
+  if (plan.loss.needs_consent() && !accept_loss) {
+    return Fail(rejoin::RefuseLoss(plan.loss, outcome.diagnose));
   }
   if (yes) return {};
   if (!asks()) {
@@ -116,10 +115,14 @@ Status RejoinCommand::Confirm(const rejoin::Plan& plan) const {
   if (!plan.name.empty() && plan.name == Printable(plan.name, 64)) {
     words.insert(words.begin(), plan.name);
   }
+  const std::string loss = plan.loss.needs_consent()
+                               ? fmt::format("This gives up this member's writes: {}.\r\n",
+                                             rejoin::DescribeBothSides(plan.loss))
+                               : "";
   const std::string question = fmt::format(
-      "\r\n"
+      "\r\n{}"
       "Type {} to write to the cluster and the data directory, or anything else to cancel: ",
-      words.front());
+      loss, words.front());
   if (cli::Confirm(question, words, /*uses_secret=*/!request.user.empty())) return {};
   return Fail(ErrorKind::kRefused, "declined", "nothing was changed");
 }
@@ -147,8 +150,9 @@ int RejoinCommand::Run(const Typed& typed) const {
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
     out.Lines(report::ToText(rejoin::DescribePlan(outcome), out.emphasis()));
     if (dry_run) return {};
-    RETURN_IF_ERROR(Confirm(*outcome.plan));
-    return rejoin.Execute([&](const std::string& line) { talk.Line(line); });
+    RETURN_IF_ERROR(Confirm(outcome));
+    return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},
+                          [&](const std::string& line) { talk.Line(line); });
   }();
 
   std::vector<report::AnswerLine> last;
@@ -159,11 +163,13 @@ int RejoinCommand::Run(const Typed& typed) const {
   } else if (status || status.error().code == "not-confirmed" ||
              status.error().code == "would-lose-writes") {
     // Scripts run the command behind `next`, so one that accepts a loss has another label.
-    const bool loses = outcome.plan->lost.any();
+    const rejoin::Loss& loss = outcome.plan->loss;
+    const bool loses = loss.needs_consent();
+    if (loss.is_better_copy()) last.push_back({"next", outcome.diagnose, true});
     last.push_back(
         {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
   } else {
-    last = rejoin::DescribeSurvivor(outcome);
+    last = rejoin::DescribeKeptData(outcome);
     report::SaySteps("next", status.error().steps, last);
   }
   const int code = Finish(status, outcome.has_begun, [&](Console& console) {

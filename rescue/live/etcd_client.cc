@@ -86,7 +86,8 @@ bool IsAccessError(const Error& error) {
   return IsTlsError(error) || NeedsLogin(error) || EtcdSaid(error, "authentication failed");
 }
 
-EtcdClient::EtcdClient(Credentials credentials) : credentials_(std::move(credentials)) {
+EtcdClient::EtcdClient(Credentials credentials, std::chrono::milliseconds time_limit)
+    : credentials_(std::move(credentials)), time_limit_(time_limit) {
   OfferHttp2(credentials_.tls);
 }
 
@@ -97,7 +98,8 @@ void EtcdClient::SetLoginEndpoint(std::string endpoint) {
 
 Result<std::string> EtcdClient::Send(const std::string& endpoint, const GrpcRequest& request,
                                      Timeout timeout) const {
-  return CallGrpc(http::Server::Of(endpoint), credentials_.tls, request, timeout);
+  return CallGrpc(http::Server::Of(endpoint), credentials_.tls, request,
+                  std::min(timeout, time_limit_));
 }
 
 Result<std::string> EtcdClient::LogIn(const std::string& endpoint) const {
@@ -124,7 +126,11 @@ Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_vi
   const std::string voter = login_endpoint_;
   lock.unlock();
   auto response = Send(endpoint, {method, message, known, max_response}, timeout);
-  if (response || credentials_.user.empty() || !NeedsLogin(response.error())) return response;
+  if (response || !NeedsLogin(response.error())) return response;
+  if (credentials_.user.empty()) {
+    lacks_login_ = true;
+    return response;
+  }
   auto token = LogIn(endpoint);
   if (!token && EtcdSaid(token.error(), "learner") && !voter.empty()) token = LogIn(voter);
   if (!token) return token;
@@ -144,12 +150,10 @@ Result<MemberStatus> EtcdClient::GetStatus(const std::string& endpoint) {
   ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Maintenance/Status", {}, kToRespond));
   MemberStatus status;
   ByteView header;
-  std::vector<ByteView> errors;
   RETURN_IF_ERROR(ReadResponse(
       AsBytes(response), Field{1, header}, Field{2, status.version}, Field{3, status.db_size},
       Field{4, status.leader}, Field{5, status.commit_index}, Field{6, status.term},
-      Field{7, status.applied_index}, Field{8, errors}, Field{12, status.quota}));
-  status.has_errors = !errors.empty();
+      Field{7, status.applied_index}, Field{8, status.errors}, Field{12, status.quota}));
   RETURN_IF_ERROR(ReadResponse(header, Field{1, status.cluster_id}, Field{2, status.member_id},
                                Field{3, status.revision}));
   return status;

@@ -22,8 +22,8 @@ struct MemberStatus {
   std::uint64_t commit_index = 0;
   std::uint64_t term = 0;
   std::uint64_t applied_index = 0;
-  bool has_errors = false;  // an alarm of any member is one
-  std::uint64_t quota = 0;  // 0 before etcd 3.6
+  std::vector<std::string> errors = {};  // an alarm of any member is one
+  std::uint64_t quota = 0;               // 0 before etcd 3.6
 };
 
 struct KeyHash {
@@ -45,10 +45,18 @@ bool EtcdSaid(const Error& error, std::string_view text);
 // Returns whether other credentials are needed, so that a retry is useless.
 bool IsAccessError(const Error& error);
 
+// etcd enables authentication only if this user exists, and has the root role.
+inline constexpr std::string_view kRootUser = "root";
+
 // Thread-safe. It logs in when an endpoint asks for a user, and again when a token expires.
 class EtcdClient {
  public:
-  explicit EtcdClient(Credentials credentials);
+  // `time_limit` shortens the time that each call may take.
+  explicit EtcdClient(Credentials credentials,
+                      std::chrono::milliseconds time_limit = std::chrono::milliseconds::max());
+
+  // Whether a call has failed because it needs a user, and none was given.
+  bool lacks_login() const { return lacks_login_; }
 
   // A learner cannot issue tokens, so they are requested from this voter instead.
   void SetLoginEndpoint(std::string endpoint);
@@ -86,6 +94,8 @@ class EtcdClient {
   Result<std::string> LogIn(const std::string& endpoint) const;
 
   const Credentials credentials_;
+  const Timeout time_limit_;
+  std::atomic<bool> lacks_login_ = false;
   std::atomic<std::uint64_t> keys_in_page_ = 16;  // adapts to the size of the values
   std::mutex mutex_;
   std::string login_endpoint_;

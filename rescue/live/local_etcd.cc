@@ -48,9 +48,11 @@ std::unexpected<Error> NotThisMember(const host::Process& holder) {
 
 }  // namespace
 
-LocalEtcd::LocalEtcd(const datadir::Target& target, std::string_view database)
+LocalEtcd::LocalEtcd(const datadir::Target& target, std::string_view database,
+                     std::vector<std::string> peer_urls)
     : target_(target),
       database_(database),
+      peer_urls_(std::move(peer_urls)),
       first_database_(target.places.directory->IdentityOf(database)) {}
 
 // ---- finding the process ----
@@ -62,6 +64,11 @@ pid_t LocalEtcd::FindHolder() const {
 
 bool LocalEtcd::IsEtcdProgram(const host::Process& process) const {
   return process.IsNamed(target_.places.kind->program) || process.IsNamed("etcd");
+}
+
+bool LocalEtcd::ListensForPeers(const host::Process& process) const {
+  return process.id() != 0 && process.id() != ::getpid() &&
+         FindPeerSockets(process.id(), OwnPeerPorts(peer_urls_, process.id())).listens;
 }
 
 LocalEtcd::Use LocalEtcd::UseBy(const host::Process& process) const {
@@ -132,6 +139,14 @@ Status LocalEtcd::RefuseStarting() const {
   const std::vector<host::Process> started = FindStarted(Use::kPossible);
   if (started.empty()) return {};
   return EtcdInTheWay(target_, started.front().name() + " is starting or shutting down");
+}
+
+Status LocalEtcd::RefuseForeignHolder() const {
+  const host::Process holder(FindHolder());
+  if (holder.id() == 0 || IsEtcdProgram(holder) || ListensForPeers(holder)) return {};
+  // An etcd that is exiting no longer listens, and a reader holds the lock only briefly.
+  if (holder.WaitForExit(kToFindPeers) || FindHolder() != holder.id()) return {};
+  return NotThisMember(holder);
 }
 
 // ---- waiting ----
@@ -247,7 +262,9 @@ Status LocalEtcd::Stop(Scope scope) {
   for (const host::Process& process : FindStarted(Use::kProven)) {
     if (scope == Scope::kAll || process.id() != FindHolder()) RETURN_IF_ERROR(Kill(process));
   }
-  return {};
+  if (scope != Scope::kAll) return {};
+  const host::Process holder(FindHolder());
+  return ListensForPeers(holder) && FindHolder() == holder.id() ? Kill(holder) : Status();
 }
 
 std::function<Status()> CheckNoEtcdWaits(const datadir::Target& target, bool may_kill) {

@@ -27,8 +27,10 @@ class LocalEtcd {
 
   // Does not look yet. `target` must be open and outlive this object. `database` is a path in the
   // data directory. The object remembers that file, and so recognizes an etcd that still has it
-  // open after it was replaced.
-  explicit LocalEtcd(const datadir::Target& target, std::string_view database = etcd::kBackendPath);
+  // open after it was replaced. With Scope::kAll, the member's `peer_urls` identify an etcd whose
+  // program has another name, even if the data cannot be read.
+  explicit LocalEtcd(const datadir::Target& target, std::string_view database = etcd::kBackendPath,
+                     std::vector<std::string> peer_urls = {});
 
   // Finds the state and the process again.
   State Look();
@@ -57,6 +59,8 @@ class LocalEtcd {
   // gets a signal. Errors: those of a failed signal; kRefused "in-use" if the process does not
   // exit, and with kIsolated if it is connected or is not this member's etcd.
   Status Stop(Scope scope);
+  // Error kRefused "in-use" if a visible process keeps the lock, and Scope::kAll would not kill it.
+  Status RefuseForeignHolder() const;
 
   // Error kRefused "in-use" if an etcd was started on the directory, unless it is the next one of a
   // crash loop. For a caller that has the lock.
@@ -71,6 +75,7 @@ class LocalEtcd {
   Use UseBy(const host::Process& process) const;
   std::vector<host::Process> FindStarted(Use at_least) const;
   bool IsEtcdProgram(const host::Process& process) const;
+  bool ListensForPeers(const host::Process& process) const;
   bool WaitForExit(std::chrono::milliseconds time);
   Status ReadPorts();
   Status CheckIsolated();
@@ -78,6 +83,7 @@ class LocalEtcd {
 
   const datadir::Target& target_;
   std::string database_;
+  std::vector<std::string> peer_urls_;
   Result<RealFileSystem::Identity> first_database_;
   State state_ = State::kAbsent;
   host::Process process_;

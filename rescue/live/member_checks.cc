@@ -10,7 +10,6 @@ namespace rescue::live {
 namespace {
 
 constexpr std::chrono::seconds kToRead{5};
-constexpr std::chrono::seconds kToAskForAlarms{1};
 constexpr std::chrono::seconds kToStartHashing{10};
 constexpr std::uint64_t kSlowestHashing = 20 * kMiB;  // per second
 constexpr int kMaxHashRounds = 3;
@@ -112,19 +111,6 @@ Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
   if (range->status == 200 || range->body.contains("user name is empty")) return Fact::Yes();
   const auto health = AskClientPort(target, peer, {.path = "/health"}, kToRead);
   return health && health->status == 200 ? Fact::Yes() : FailedRead(health);
-}
-
-Fact HasNoSpaceAlarm(const datadir::Target& target, const Peer& peer) {
-  const auto health = AskClientPort(target, peer, {.path = "/health"}, kToAskForAlarms);
-  if (!health) return Fact::Unknown();
-  if (health->status == 200) return Fact::No();
-  if (health->body.contains("NOSPACE")) return Fact::Yes();
-  // etcd 3.4 gives no reason, and is unhealthy with a leader only because of an alarm.
-  const auto alarms =
-      AskClientPort(target, peer, {.method = "POST", .path = "/v3/maintenance/alarm", .body = "{}"},
-                    kToAskForAlarms);
-  if (!alarms || alarms->status != 200) return Fact::Unknown();
-  return Fact::Observed(alarms->body.contains("NOSPACE"));
 }
 
 std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::vector<Peer>& peers,

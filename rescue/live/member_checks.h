@@ -1,5 +1,5 @@
-// The questions that follow a probe: whether a member serves reads, has an alarm, and has the same
-// data as the others. They change nothing, and need no login.
+// The questions that follow a probe: whether a member serves reads, and has the same data as the
+// others. They change nothing, and need no login.
 #pragma once
 
 #include "rescue/causes/observations.h"
@@ -10,9 +10,6 @@ namespace rescue::live {
 
 // Returns whether a linearizable read succeeds within five seconds. Unknown if none could be sent.
 Fact ConfirmRead(const datadir::Target& target, const Peer& peer);
-
-// Asks the member's client port whether its cluster has a NOSPACE alarm.
-Fact HasNoSpaceAlarm(const datadir::Target& target, const Peer& peer);
 
 struct MemberHash {
   std::optional<std::uint64_t> revision = {};  // the member's newest

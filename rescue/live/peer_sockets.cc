@@ -12,25 +12,33 @@ unsigned PortInUrl(const std::string& url) {
   return static_cast<unsigned>(std::strtoul(url.c_str() + url.rfind(':') + 1, nullptr, 10));
 }
 
+void AddOwnUrl(const std::string& url, PeerPorts& ports) {
+  if (url.starts_with("unix")) {
+    ports.own_paths.insert(url.substr(std::min(url.find("://") + 3, url.size())));
+  } else {
+    ports.own.insert(PortInUrl(url));
+  }
+}
+
 }  // namespace
+
+PeerPorts OwnPeerPorts(const std::vector<std::string>& urls, pid_t process) {
+  PeerPorts ports;
+  const node::Manifest flags = node::ArgumentsOf(process);
+  for (const std::string& url : flags.listen_peer_urls) AddOwnUrl(url, ports);
+  for (const std::string& url : urls) AddOwnUrl(url, ports);
+  return ports;
+}
 
 Result<PeerPorts> PeerPortsOf(const etcd::Findings& findings, pid_t process) {
   ASSIGN_OR_RETURN(const auto state,
                    etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex()));
-  PeerPorts ports;
-  const auto add_own = [&](const std::string& url) {
-    if (url.starts_with("unix")) {
-      ports.own_paths.insert(url.substr(std::min(url.find("://") + 3, url.size())));
-    } else {
-      ports.own.insert(PortInUrl(url));
-    }
-  };
-  std::ranges::for_each(node::ArgumentsOf(process).listen_peer_urls, add_own);
+  PeerPorts ports = OwnPeerPorts({}, process);
   for (const auto& [id, member] : state.store.members) {
     const bool self = findings.log && id == findings.log->metadata.node_id;
     for (const std::string& url : member.peer_urls) {
       if (self) {
-        add_own(url);
+        AddOwnUrl(url, ports);
       } else {
         ports.others.insert(PortInUrl(url));
       }

@@ -14,6 +14,8 @@ struct PeerPorts {
   std::set<std::string> own_paths;  // of unix:// peer URLs
 };
 
+// Returns the ports of these peer URLs, and those in the flags of the process, as its own.
+PeerPorts OwnPeerPorts(const std::vector<std::string>& urls, pid_t process);
 // Takes them from the member list in the data, and from the flags of the process.
 Result<PeerPorts> PeerPortsOf(const etcd::Findings& findings, pid_t process);
 Result<PeerPorts> ReadPeerPorts(const FileView& data, pid_t process);

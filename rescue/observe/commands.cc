@@ -3,6 +3,8 @@
 #include "rescue/base/command.h"
 #include "rescue/causes/cures.h"
 #include "rescue/datadir/full_disk.h"
+#include "rescue/live/etcd_client.h"
+#include "rescue/live/member_client.h"
 #include "rescue/live/peer_probe.h"
 #include "rescue/node/machine.h"
 #include "rescue/procedures/etcdctl_steps.h"
@@ -12,28 +14,28 @@
 namespace rescue::observe {
 namespace {
 
-std::string OptionsOf(const datadir::ClusterAccess& access) {
-  std::vector<std::string> words;
-  const auto add = [&](std::string_view option, const std::string& value) {
-    if (!value.empty()) words.push_back(fmt::format("{}={}", option, ShellWord(value)));
-  };
-  add("--endpoints", fmt::format("{}", fmt::join(access.endpoints, ",")));
-  add("--cacert", access.tls.cacert);
-  add("--cert", access.tls.cert);
-  add("--key", access.tls.key);
-  if (access.tls.insecure_skip_tls_verify) words.emplace_back("--insecure-skip-tls-verify");
-  return fmt::format("{}", fmt::join(words, " "));
+// The cluster's answer counts first: it may accept this node's certificate in place of a login, or
+// have other users than this data.
+bool NeedsLogin(const causes::Observations& observed, const etcd::Users& users) {
+  bool needs_login = users.are_in_force;
+  for (const causes::MemberState& other : observed.others) {
+    if (other.cluster.needs_login.is_yes()) return true;
+    if (other.cluster.needs_login.is_no()) needs_login = false;
+  }
+  return needs_login;
 }
 
 // Returns the arguments of a rejoin that finds what this run has found.
-std::string RejoinArguments(const datadir::Target& target, const raftlog::Member& self) {
+std::string RejoinArguments(const datadir::Target& target, const raftlog::Member& self,
+                            bool needs_login) {
   std::string words = target.words_without_journal;
   const bool is_name_known =
       self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
   if (!is_name_known && !self.name.empty())
     words += " --name=" + ShellWord(Printable(self.name, 100));
-  const std::string access = OptionsOf(target.access);
-  return access.empty() ? words : fmt::format("{} {}", words, access);
+  const std::string access = live::FormatAccess(target.access);
+  if (!access.empty()) words += " " + access;
+  return needs_login ? fmt::format("{} --user {}", words, live::kRootUser) : words;
 }
 
 std::string WithAddress(std::string_view command, const raftlog::Member& self) {
@@ -96,7 +98,7 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   causes::Commands commands;
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
-  commands.access = OptionsOf(target.access);
+  commands.access = live::FormatAccess(target.access);
   if (!live::IsCopy(target)) commands.launcher = WithAddress(kind.launcher, self);
   commands.shut_down = ShutDownSteps(kind, self);
   commands.has_etcdctl = kind.compacts;
@@ -113,12 +115,13 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
         std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
     commands.etcdctl_of_others =
         procedures::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
+    if (other.is_leader) commands.etcdctl_of_leader = commands.etcdctl_of_others;
   }
   AddStartAndStop(target, kind, observed, commands);
   commands.restart = procedures::RestartStep(kind);
   commands.renew = node::RenewStep(kind, faults);
-  commands.rejoin =
-      procedures::ReplaceMemberStep(kind, self, RejoinArguments(target, self), healthy);
+  commands.rejoin = procedures::ReplaceMemberStep(
+      kind, self, RejoinArguments(target, self, NeedsLogin(observed, backend.users)), healthy);
   if (observed.access.free_bytes) {
     commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
   }

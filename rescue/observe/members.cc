@@ -1,5 +1,7 @@
 #include "rescue/observe/members.h"
 
+#include "rescue/base/side_by_side.h"
+#include "rescue/live/cluster_state.h"
 #include "rescue/live/member_checks.h"
 
 namespace rescue::observe {
@@ -99,16 +101,19 @@ void CheckService(const datadir::Target& target, const live::MemberSurvey& surve
     other.reads = live::ConfirmRead(target, survey.others[i]);
     if (other.reads.is_yes()) other.reach = Reach::kHasLeader;
   }
-  if (serves() && is_with_others) return;
-  std::map<std::uint64_t, Fact> by_cluster;
+}
+
+bool AskClusterStates(const datadir::Target& target, const live::MemberSurvey& survey,
+                      causes::Observations& seen) {
+  std::vector<std::size_t> asked;
   for (std::size_t i = 0; i < survey.others.size(); ++i) {
-    causes::MemberState& other = seen.others[i];
-    if (other.reach != Reach::kHasLeader) continue;
-    if (!by_cluster.contains(other.cluster_id)) {
-      by_cluster[other.cluster_id] = live::HasNoSpaceAlarm(target, survey.others[i]);
-    }
-    other.has_no_space_alarm = by_cluster[other.cluster_id];
+    if (seen.others[i].reach == Reach::kHasLeader) asked.push_back(i);
   }
+  if (asked.empty()) return false;
+  SideBySide(asked.size(), [&](std::size_t i) {
+    seen.others[asked[i]].cluster = live::AskClusterState(target, survey.others[asked[i]]);
+  });
+  return true;
 }
 
 void CompareHashes(const datadir::Target& target, const etcd::Findings& findings,

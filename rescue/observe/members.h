@@ -11,9 +11,13 @@ namespace rescue::observe {
 // etcd's network, so that a member which does not respond has not really been asked.
 void TakeSurvey(const live::MemberSurvey& survey, bool is_outside, causes::Observations& seen);
 
-// Finds out whether this member serves reads. If it does not, asks the others for their alarms.
+// Finds out whether this member serves reads.
 void CheckService(const datadir::Target& target, const live::MemberSurvey& survey,
                   causes::Observations& seen);
+
+// Asks each other member that has a leader what a rejoin depends on. Returns whether there is one.
+bool AskClusterStates(const datadir::Target& target, const live::MemberSurvey& survey,
+                      causes::Observations& seen);
 
 // Compares this member's keys with those of the members that have a leader.
 void CompareHashes(const datadir::Target& target, const etcd::Findings& findings,

@@ -109,7 +109,7 @@ class Observer {
     const node::CertificateFaults faults = live::FindCertificateFaults(target_);
     seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
     seen().commands = MakeCommands(target_, seen(), findings_, faults);
-    if (!options_.is_for_apply) return Diagnose();
+    if (!options_.is_for_apply) return Diagnose(faults);
     if (!MayHaveOtherCopies(target_)) return;
     if (has_data()) seen().data.summary = SummarizeData(target_, *findings_);
     seen().copies = ReadOtherCopies(target_, seen());
@@ -174,7 +174,7 @@ class Observer {
     }
   }
 
-  void Diagnose() {
+  void Diagnose(const node::CertificateFaults& faults) {
     CheckService(target_, survey(), seen());
     if (has_data() && options_.check_database) CompareHashes(target_, *findings_, survey(), seen());
     seen().copies = ReadOtherCopies(target_, seen());
@@ -187,6 +187,10 @@ class Observer {
     }
     NoteCoverage();
     result_.diagnosis = causes::Diagnose(seen());
+    if (!result_.diagnosis.is_healthy() && AskClusterStates(target_, survey(), seen())) {
+      seen().commands = MakeCommands(target_, seen(), findings_, faults);
+      result_.diagnosis = causes::Diagnose(seen());
+    }
     // Assessing a repair is as much work as a plan, so it is done only if the diagnosis states it.
     const bool has_choice = has_data() && seen().data.corruption.any() && !seen().copies.empty() &&
                             !result_.diagnosis.serves;

@@ -11,10 +11,7 @@ std::vector<report::AnswerLine> DescribePlan(const Outcome& outcome);
 std::vector<report::AnswerLine> DescribeResult(const Outcome& outcome);
 
 // For a run that has failed after the old data was moved; otherwise empty.
-std::vector<report::AnswerLine> DescribeSurvivor(const Outcome& outcome);
-
-// Returns a sentence for lost writes that exist.
-std::string DescribeLoss(const LostWrites& lost);
+std::vector<report::AnswerLine> DescribeKeptData(const Outcome& outcome);
 
 nlohmann::json ToJson(const Outcome& outcome, const Status& status);
 

@@ -55,7 +55,7 @@ bool HasLeader(const Contact& contact) { return contact.status && contact.status
 
 bool IsOwnCluster(const Contact& contact, const LocalMember& local) {
   const auto is_voter_elsewhere = [&](const raftlog::Member& member) {
-    return !member.is_learner && !SharesUrl(member.peer_urls, local.peer_urls);
+    return !member.is_learner && !HaveCommonUrl(member.peer_urls, local.peer_urls);
   };
   return HasLeader(contact) && std::ranges::none_of(contact.members, is_voter_elsewhere);
 }
@@ -241,11 +241,11 @@ Result<Cluster> ClusterWatcher::AskLeader() {
 
 void ClusterWatcher::AskMember(ClusterMember& each) const {
   raftlog::Member member = each.member;
-  if (SharesUrl(member.peer_urls, local_.peer_urls)) {
+  if (HaveCommonUrl(member.peer_urls, local_.peer_urls)) {
     AddEndpoints(member.client_urls, local_.listen_client_urls);
   }
   // A clone of this member that once ran here has published this machine's client URLs for it.
-  if (member.id == local_.id && !SharesUrl(member.peer_urls, local_.peer_urls)) {
+  if (member.id == local_.id && !HaveCommonUrl(member.peer_urls, local_.peer_urls)) {
     for (const std::string& url : each.member.client_urls) {
       http::Server server = http::Server::Of(url);
       server.host = "0.0.0.0";

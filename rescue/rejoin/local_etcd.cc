@@ -5,10 +5,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <filesystem>
+
+#include "rescue/base/whole_file.h"
 #include "rescue/live/local_etcd.h"
 
 namespace rescue::rejoin {
 namespace {
+
+constexpr std::uint64_t kMaxManifestBytes = 16 * kMiB;
 
 bool RunQuietly(std::vector<std::string> words) {
   std::vector<char*> arguments;
@@ -31,15 +36,17 @@ bool RunQuietly(std::vector<std::string> words) {
 }  // namespace
 
 // bbolt retries a lock every 50 ms, so an etcd that waits for it shows at the second look.
-Status StopEtcd(const datadir::Target& target, const std::string& database, Waiter waiter) {
-  live::LocalEtcd local(target, database);
+Status StopEtcd(const datadir::Target& target, const std::string& database,
+                const std::vector<std::string>& peer_urls, Waiter waiter) {
+  live::LocalEtcd local(target, database, peer_urls);
   for (int unlocked = 0;;) {
     RETURN_IF_ERROR(local.Stop(live::LocalEtcd::Scope::kAll));
     unlocked = datadir::IsLocked(target.places, database).is_no() ? unlocked + 1 : 0;
     if (unlocked == 2) return {};
-    RETURN_IF_ERROR(
-        waiter.Wait("the old database is still locked; if etcd runs in another container, restart "
-                    "that container"));
+    const Status can_stop = local.RefuseForeignHolder();
+    RETURN_IF_ERROR(waiter.Wait(can_stop ? "the old database is still locked; if etcd runs in "
+                                           "another container, restart that container"
+                                         : can_stop.error().message));
   }
 }
 
@@ -56,6 +63,40 @@ bool StartUnit(const std::string& unit) {
   (void)RunQuietly({"systemctl", "reset-failed", "--", unit});
   // With Type=notify, the job only ends when the member has caught up.
   return RunQuietly({"systemctl", "start", "--no-block", "--", unit});
+}
+
+// The order of writes. kubelet ignores files whose names begin with a dot.
+//  1. A hidden copy is written and synced.
+//  2. It gets the manifest's name, and its directory is synced.
+//  3. The original is removed, and its directory is synced.
+Status MoveManifestAcross(FileSystem& source, const std::string& from, FileSystem& destination,
+                          const std::string& to) {
+  ASSIGN_OR_RETURN(const Bytes content, ReadWhole(source, from, kMaxManifestBytes));
+  ASSIGN_OR_RETURN(const FileStatus status, source.Stat(from));
+  const std::string hidden = "." + to;
+  if (Status removed = destination.Remove(hidden); !removed && !IsNotFound(removed.error())) {
+    return removed;
+  }
+  RETURN_IF_ERROR(WriteWhole(destination, hidden, OwnAttributes(status.attributes.mode), content));
+  RETURN_IF_ERROR(destination.Rename(hidden, to));
+  RETURN_IF_ERROR(destination.SyncDirectory(""));
+  RETURN_IF_ERROR(source.Remove(from));
+  return source.SyncDirectory("");
+}
+
+Status MoveManifestBack(const std::string& from, const std::string& to) {
+  ASSIGN_OR_RETURN(const auto destination, RealFileSystem::OpenRoot(ParentPath(to) + "/"));
+  ASSIGN_OR_RETURN(const bool is_back, Exists(*destination, LastName(to)));
+  if (is_back) return {};
+  ASSIGN_OR_RETURN(const auto source, RealFileSystem::OpenRoot(ParentPath(from) + "/"));
+  std::error_code error;
+  std::filesystem::rename(from, to, error);
+  if (error == std::errc::cross_device_link) {
+    return MoveManifestAcross(*source, LastName(from), *destination, LastName(to));
+  }
+  if (error) return FailErrno("rename", from, error.value());
+  RETURN_IF_ERROR(destination->SyncDirectory(""));
+  return source->SyncDirectory("");
 }
 
 Step HowToStart(const datadir::Target& target) {

@@ -85,6 +85,7 @@ class KeyComparison {
   void LookUpInWal();
   void FindSharedHistory();
   Verdict Judge(const WriteSummary& write) const;
+  void FindWhereHistoriesPart(LostWrites& lost) const;
   std::vector<LocalWrite> NewestWrites(std::size_t limit,
                                        const std::function<bool(const WriteSummary&)>& is_wanted);
 
@@ -268,6 +269,19 @@ KeyComparison::Verdict KeyComparison::Judge(const WriteSummary& write) const {
                                                            : Verdict::kMaybeLost;
 }
 
+void KeyComparison::FindWhereHistoriesPart(LostWrites& lost) const {
+  lost.shared_revision = shared_through_;
+  for (const WriteSummary& write : keys_.table.writes()) {
+    const Verdict verdict = Judge(write);
+    const std::uint64_t revision = write.revision;
+    if (verdict >= Verdict::kMaybeLost && revision <= shared_through_) lost.shared_revision = 0;
+    if (verdict != Verdict::kLost || !write.is_exact || revision <= shared_through_) continue;
+    if (lost.different_revision == 0 || revision < lost.different_revision) {
+      lost.different_revision = revision;
+    }
+  }
+}
+
 Result<LostWrites> KeyComparison::Run() {
   LostWrites lost;
   lost.compared = keys_.table.writes().size();
@@ -284,6 +298,7 @@ Result<LostWrites> KeyComparison::Run() {
     if (verdict >= Verdict::kMaybeLost) ++lost.count;
     if (verdict == Verdict::kMaybeLost) lost.is_uncertain = true;
   }
+  FindWhereHistoriesPart(lost);
   const auto is_lost = [&](const WriteSummary& each) { return Judge(each) >= Verdict::kMaybeLost; };
   for (LocalWrite& write : NewestWrites(kMaxListedKeys, is_lost)) {
     lost.keys.push_back(std::move(write.key));
@@ -306,7 +321,8 @@ Result<LostWrites> FindLostWrites(
     keys = {};
     if (is_readable) {
       ASSIGN_OR_RETURN(const bool has_all, HasAllByHash(local, cluster));
-      if (has_all) return LostWrites();
+      if (has_all)
+        return LostWrites{.keys = {}, .gap = {}, .shared_revision = local.database_revision};
     }
     keys = ReadLocalKeys(local, kAll);
   }

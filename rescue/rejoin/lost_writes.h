@@ -25,6 +25,10 @@ struct LostWrites {
   std::string gap;             // why some local writes were not compared; may be empty
   bool gap_may_hide_loss = false;
 
+  // Where the histories part, in local revisions. Each is 0 if nothing shows it.
+  std::uint64_t shared_revision = 0;     // the cluster has had the writes up to this one
+  std::uint64_t different_revision = 0;  // a later one, whose write it has never had
+
   bool any() const { return count > 0 || gap_may_hide_loss; }
   // Returns whether the local data is of no further use.
   bool cluster_has_everything() const { return count == 0 && unproven == 0 && gap.empty(); }

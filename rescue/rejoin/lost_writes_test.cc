@@ -98,6 +98,15 @@ TEST_CASE("AStaleMemberLosesNothing") {
   CHECK(!compacted.cluster_has_everything());
 }
 
+TEST_CASE("TheKeysShowWhereTheHistoriesPart") {
+  const WriteLog local = CommonPast().PutMany("own", 3);
+  WriteLog cluster = CommonPast().PutMany("other", 5);
+  CHECK(LostOf(local, cluster).shared_revision == 21);
+  CHECK(LostOf(local, cluster).different_revision == 22);
+  CHECK(LostOf(local, cluster.Compact()).different_revision == 0);
+  CHECK(LostOf(local, WriteLog().PutMany("other", 30)).shared_revision == 0);
+}
+
 TEST_CASE("TheWritesThatARolledBackClusterLacksAreLost") {
   const WriteLog local = CommonPast().Delete("old0").Put("new");
   WriteLog cluster = CommonPast();

@@ -55,61 +55,41 @@ Result<datadir::Target> OpenTarget(const Request& request) {
               "specify etcd's --data-dir. To create the directory, add --peer-url");
 }
 
-void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
-  local.revision = findings.backend ? findings.backend->latest.main : 0;
-  // An etcd that fails to start leaves an empty database behind.
-  const bool has_bad_database =
-      findings.backend_error && findings.backend_error->code != "backend-missing";
-  const bool has_bad_wal = findings.log_error && findings.log_error->code != "log-missing";
-  local.has_data = findings.log || local.revision > 1 || has_bad_database || has_bad_wal;
-  local.is_damaged = !local.is_running && (has_bad_database || !findings.log ||
-                                           findings.log->end.kind == raftlog::LogEndKind::kDamaged);
-  if (findings.log) {
-    local.id = findings.log->metadata.node_id;
-    local.cluster_id = findings.log->metadata.cluster_id;
-    local.commit_index = findings.CommitIndex();
-    local.term = findings.log->last_term();
-  }
-  local.roles = FindRaftRoles(findings);
-  const auto identity = etcd::Identify(findings, local.name);
-  if (!identity) {
-    if (findings.backend) local.others = findings.backend->members;
-    return;
-  }
-  local.others = identity->others;
-  if (local.id == 0) local.id = identity->self.id;
-  if (!local.in_data) local.in_data = identity->self;
-  if (local.is_configured || (!local.name.empty() && local.name != identity->self.name)) return;
-  local.name = identity->self.name;
-  if (local.peer_urls.empty()) local.peer_urls = identity->self.peer_urls;
+// A marker may be left over from any earlier run, so it names the member and the cluster only where
+// the data cannot: while that is being moved, and until the new member is a voter.
+Status TakeMarker(bool is_voter, Machine& machine) {
+  LocalMember& local = machine.local;
+  ASSIGN_OR_RETURN(const auto marker, ReadMarker(machine.target));
+  ASSIGN_OR_RETURN(const auto moving, FindInterruptedMove(machine.target));
+  local.has_marker = marker.has_value();
+  if (!marker || (is_voter && !moving)) return {};
+  local.in_data = {0, marker->name, marker->peer_urls, {}};
+  if (local.name.empty()) local.name = marker->name;
+  if (!local.is_configured) local.peer_urls = marker->peer_urls;
+  local.is_configured = !local.peer_urls.empty();
+  machine.recorded_endpoints = marker->endpoints;
+  return {};
 }
 
 Status ReadData(Machine& machine) {
-  const FileView& data = *machine.target.data;
   LocalMember& local = machine.local;
   local.is_running = datadir::IsLocked(machine.target.places).is_yes();
-  ASSIGN_OR_RETURN(const auto unfinished, ReadUnfinished(machine.target));
-  if (unfinished) {
-    local.in_data = {0, unfinished->marker.name, unfinished->marker.peer_urls, {}};
-    if (local.name.empty()) local.name = unfinished->marker.name;
-    if (!local.is_configured) local.peer_urls = unfinished->marker.peer_urls;
-    local.is_configured = !local.peer_urls.empty();
-    machine.recorded_endpoints = unfinished->marker.endpoints;
-    local.is_new = unfinished->is_seeded;
-    // The old data has been compared with the cluster, and may be partly moved.
-    local.has_data = unfinished->is_guarded;
-    if (unfinished->is_guarded) return {};
-  } else {
-    RETURN_IF_ERROR(datadir::RefuseUnfinished(machine.target));
-  }
-  auto findings = etcd::Inspect(data, {.check_backend = false, .progress = {}, .partial = true});
-  if (!findings && findings.error().code == "no-data-directory") return {};
-  if (!findings) return Fail(findings.error());
-  if (const Error* const unknown = findings->Unknown(); unknown && unknown->code == "permission") {
-    return Fail(*unknown);
-  }
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(machine.target));
+  ASSIGN_OR_RETURN(machine.data, ReadOldData(machine.target));
+  const auto& findings = machine.data.findings;
+  const DataPosition position = machine.data.Position();
+  const bool is_voter = findings && FindRaftRoles(*findings).voters.contains(position.member_id);
+  RETURN_IF_ERROR(TakeMarker(is_voter, machine));
+  if (!findings) return {};
   TakeFindings(*findings, local);
-  machine.findings = *std::move(findings);
+  // No etcd starts beside a guard, so the run that has placed it must be completed.
+  ASSIGN_OR_RETURN(const bool is_guarded, Exists(*machine.target.data, datadir::kRejoinGuard));
+  local.is_damaged = local.is_damaged || is_guarded;
+  // A learner keeps its data, so a stopped one is checked in full.
+  if (!is_voter && position.last_index > 0 && !local.is_running && !local.is_damaged) {
+    const auto checked = etcd::Inspect(*machine.data.files);
+    local.is_damaged = checked && checked->backend && !etcd::FindCorruptStructure(*checked).empty();
+  }
   return {};
 }
 
@@ -121,7 +101,7 @@ std::vector<raftlog::Member> ConfiguredOthers(const Machine& machine) {
   std::erase_if(others, [&](const raftlog::Member& member) {
     return member.name == machine.local.name ||
            std::ranges::any_of(machine.local.others, [&](const raftlog::Member& other) {
-             return SharesUrl(other.peer_urls, member.peer_urls);
+             return HaveCommonUrl(other.peer_urls, member.peer_urls);
            });
   });
   return others;
@@ -156,9 +136,10 @@ Result<Machine> ReadMachine(const Request& request) {
   }
   local.is_named_by_options = !local.name.empty() || !local.peer_urls.empty();
   if (const node::Manifest* const etcd = machine.target.manifest()) {
-    local.is_named_by_options = (!local.name.empty() && local.name != etcd->name) ||
-                                (!local.peer_urls.empty() &&
-                                 !SharesUrl(local.peer_urls, etcd->initial_advertise_peer_urls));
+    local.is_named_by_options =
+        (!local.name.empty() && local.name != etcd->name) ||
+        (!local.peer_urls.empty() &&
+         !HaveCommonUrl(local.peer_urls, etcd->initial_advertise_peer_urls));
     if (local.name.empty()) local.name = etcd->name;
     if (local.peer_urls.empty()) local.peer_urls = etcd->initial_advertise_peer_urls;
     local.listen_client_urls = etcd->listen_client_urls;
@@ -194,7 +175,7 @@ void ProbePeerPorts(const Machine& machine, Cluster& cluster) {
   std::vector<raftlog::Member> serving;
   for (const ClusterMember& each : cluster.members) {
     const auto is_plain = [](const std::string& url) { return url.starts_with("http://"); };
-    if (cluster.FollowsLeader(each) && !SharesUrl(each.member.peer_urls, own_urls) &&
+    if (cluster.FollowsLeader(each) && !HaveCommonUrl(each.member.peer_urls, own_urls) &&
         (has_key || std::ranges::all_of(each.member.peer_urls, is_plain))) {
       serving.push_back(each.member);
     }
@@ -217,7 +198,7 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   std::vector<raftlog::Member> others = ConfiguredOthers(machine);
   std::ranges::copy(local.others, std::back_inserter(others));
   std::erase_if(others,
-                [&](const auto& each) { return SharesUrl(each.peer_urls, local.peer_urls); });
+                [&](const auto& each) { return HaveCommonUrl(each.peer_urls, local.peer_urls); });
   std::set<std::string> endpoints(machine.recorded_endpoints.begin(),
                                   machine.recorded_endpoints.end());
   if (others.empty() && endpoints.empty()) {
@@ -230,7 +211,7 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   std::vector<std::string> problems;
   for (const live::Peer& peer : live::ProbePeers(machine.target, {}, others)) {
     const auto listed = std::ranges::find_if(peer.members, [&](const raftlog::Member& member) {
-      return SharesUrl(member.peer_urls, peer.member.peer_urls);
+      return HaveCommonUrl(member.peer_urls, peer.member.peer_urls);
     });
     const auto found = EndpointsOf(listed != peer.members.end() ? *listed : peer.member);
     endpoints.insert(found.begin(), found.end());

@@ -3,7 +3,7 @@
 
 #include "rescue/datadir/data_dir.h"
 #include "rescue/host/network.h"
-#include "rescue/rejoin/observations.h"
+#include "rescue/rejoin/old_data.h"
 #include "rescue/rejoin/request.h"
 
 namespace rescue::rejoin {
@@ -11,7 +11,7 @@ namespace rescue::rejoin {
 struct Machine {
   // `target.data` is null if the data directory does not exist. `target.name` is its path.
   datadir::Target target;
-  std::optional<etcd::Findings> findings;
+  OldData data;
   LocalMember local;
   // The client URLs that an interrupted run has recorded.
   std::vector<std::string> recorded_endpoints;

@@ -4,7 +4,9 @@
 
 #include "rescue/base/json.h"
 #include "rescue/base/whole_file.h"
+#include "rescue/bolt/database.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/live/rejoin_site.h"
 #include "rescue/raftlog/continuation.h"
 
@@ -66,35 +68,88 @@ Status MakeAbsoluteDirectory(const std::filesystem::path& path, const Attributes
   return made || std::filesystem::exists(path, error) ? parent->SyncDirectory("") : made;
 }
 
+// `path` is absolute.
+Result<bool> IsPresent(const std::string& path) {
+  std::error_code error;
+  const bool exists = std::filesystem::exists(path, error);
+  if (error) return FailErrno("look for", path, error.value());
+  return exists;
+}
+
+Result<bool> HasMovedFiles(const datadir::KeptData& kept) {
+  ASSIGN_OR_RETURN(const bool has_snap, IsPresent(JoinPath(kept.path, etcd::kSnapDirectory)));
+  ASSIGN_OR_RETURN(const bool has_wal, IsPresent(kept.WalDirectory()));
+  if (has_snap || !has_wal) return has_snap;
+  ASSIGN_OR_RETURN(const auto wal, RealFileSystem::OpenRoot(kept.WalDirectory()));
+  ASSIGN_OR_RETURN(const auto entries, wal->List(""));
+  return !entries.empty();
+}
+
+// Beside the guard, etcd creates no more than an empty database.
+Result<bool> HasDataBesideGuard(const FileView& data) {
+  ASSIGN_OR_RETURN(const auto entries, data.List(etcd::kLogDirectory));
+  const auto is_segment = [](const DirectoryEntry& entry) {
+    return entry.name.ends_with(".wal") && entry.name != LastName(kRejoinGuard);
+  };
+  if (std::ranges::any_of(entries, is_segment)) return true;
+  const auto file = data.Open(etcd::kBackendPath);
+  if (!file) return IsNotFound(file.error()) ? Result<bool>(false) : Fail(file.error());
+  const auto database = bolt::Database::Open(**file);
+  if (!database) return false;
+  const auto bounds = etcd::ReadRevisionBounds(*database);
+  return bounds && bounds->latest > 1;
+}
+
+// Returns the place of the newest run that has a marker.
+Result<std::optional<datadir::KeptData>> FindMarkedRun(const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const auto runs, datadir::FindUnfinishedRejoins(*target.data));
+  if (runs.empty()) return std::nullopt;
+  ASSIGN_OR_RETURN(auto kept, datadir::PlaceOfKeptData(target, runs.back()));
+  return kept;
+}
+
+// Returns whether the run's directory remains, because it has files.
+Result<bool> RemoveMarker(FileSystem& data, const datadir::KeptData& kept) {
+  RETURN_IF_ERROR(data.Remove(JoinPath(kept.name, datadir::kRejoinMarker)));
+  RETURN_IF_ERROR(data.SyncDirectory(kept.name));
+  (void)RemoveIfEmpty(data, kept.name, 2);
+  return !RemoveIfEmpty(kept.path, 2);
+}
+
 }  // namespace
 
-Result<std::optional<Unfinished>> ReadUnfinished(const datadir::Target& target) {
-  if (!target.data) return std::nullopt;
-  const FileView& data = *target.data;
-  ASSIGN_OR_RETURN(const auto runs, datadir::FindUnfinishedRejoins(data));
-  if (runs.empty()) return std::nullopt;
-  Unfinished unfinished;
-  unfinished.name = runs.back();
-  ASSIGN_OR_RETURN(unfinished.is_guarded, Exists(data, kRejoinGuard));
-  ASSIGN_OR_RETURN(const auto kept, datadir::PlaceOfKeptData(target, unfinished.name));
-  std::error_code error;
-  const bool is_moved = std::filesystem::exists(JoinPath(kept.path, etcd::kSnapDirectory), error);
-  if (error) return FailErrno("look into", kept.path, error.value());
-  unfinished.is_seeded = is_moved && !unfinished.is_guarded;
+Result<std::optional<Marker>> ReadMarker(const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const auto run, FindMarkedRun(target));
+  if (!run) return std::nullopt;
   const auto text =
-      ReadWhole(data, JoinPath(unfinished.name, datadir::kRejoinMarker), kMaxMarkerBytes);
+      ReadWhole(*target.data, JoinPath(run->name, datadir::kRejoinMarker), kMaxMarkerBytes);
   if (!text && IsReadError(text.error())) return Fail(text.error());
-  if (const auto document = ParseJson(text ? AsText(*text) : "")) {
-    unfinished.marker = {TextAt(*document, "/name"), TextsAt(*document, "peer_urls"),
-                         TextsAt(*document, "endpoints")};
-  }
-  return unfinished;
+  const auto document = ParseJson(text ? AsText(*text) : "");
+  if (!document) return Marker();
+  return Marker{TextAt(*document, "/name"), TextsAt(*document, "peer_urls"),
+                TextsAt(*document, "endpoints")};
+}
+
+Result<std::optional<datadir::KeptData>> FindInterruptedMove(const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const bool is_guarded, Exists(*target.data, kRejoinGuard));
+  if (!is_guarded) return std::nullopt;
+  ASSIGN_OR_RETURN(auto run, FindMarkedRun(target));
+  if (!run) return std::nullopt;
+  ASSIGN_OR_RETURN(const bool is_complete, IsPresent(JoinPath(run->path, etcd::kSnapDirectory)));
+  if (!is_complete) return run;
+  // What has been put here since belongs to another copy than the files of that run.
+  ASSIGN_OR_RETURN(const bool has_other_data, HasDataBesideGuard(*target.data));
+  if (has_other_data) return std::nullopt;
+  return run;
 }
 
 Result<datadir::KeptData> NextKeptData(const datadir::Target& target) {
-  ASSIGN_OR_RETURN(const auto unfinished, ReadUnfinished(target));
-  if (unfinished && !unfinished->is_seeded) {
-    return datadir::PlaceOfKeptData(target, unfinished->name);
+  ASSIGN_OR_RETURN(const auto moving, FindInterruptedMove(target));
+  if (moving) return *moving;
+  ASSIGN_OR_RETURN(const auto run, FindMarkedRun(target));
+  if (run) {
+    ASSIGN_OR_RETURN(const bool is_used, HasMovedFiles(*run));
+    if (!is_used) return *run;
   }
   ASSIGN_OR_RETURN(const std::string name, datadir::NextRejoinName(target));
   return datadir::PlaceOfKeptData(target, name);
@@ -118,10 +173,8 @@ Result<std::vector<std::string>> FinishRejoins(const datadir::Target& target) {
   ASSIGN_OR_RETURN(const auto runs, datadir::FindUnfinishedRejoins(data));
   for (const std::string& name : runs) {
     ASSIGN_OR_RETURN(const auto kept, datadir::PlaceOfKeptData(target, name));
-    RETURN_IF_ERROR(data.Remove(JoinPath(name, datadir::kRejoinMarker)));
-    RETURN_IF_ERROR(data.SyncDirectory(name));
-    (void)RemoveIfEmpty(data, name, 2);
-    if (!RemoveIfEmpty(kept.path, 2)) directories.push_back(kept.path);
+    ASSIGN_OR_RETURN(const bool remains, RemoveMarker(data, kept));
+    if (remains) directories.push_back(kept.path);
   }
   return directories;
 }
@@ -157,7 +210,10 @@ Status MemberFiles::Begin(const Marker& marker) {
   RETURN_IF_ERROR(MakeDirectories(data_, kept_.name));
   const std::string path = JoinPath(kept_.name, datadir::kRejoinMarker);
   ASSIGN_OR_RETURN(const bool has_marker, Exists(data_, path));
-  if (!has_marker) {
+  ASSIGN_OR_RETURN(const bool is_guarded, Exists(data_, kRejoinGuard));
+  // The marker of a run that got no further may be outdated.
+  if (!has_marker || !is_guarded) {
+    if (has_marker) RETURN_IF_ERROR(data_.Remove(path));
     const nlohmann::json document = {{"version", 1},
                                      {"name", marker.name},
                                      {"peer_urls", marker.peer_urls},
@@ -221,14 +277,13 @@ Status MemberFiles::StopEtcdOnKeptDatabase(const StopEtcd& stop) const {
 // The order of writes. Each rename is made durable before the next step.
 //  1. The guard. From here on, every etcd that starts exits before it applies or acknowledges
 //     anything. It may create an empty database, which the new member can use.
-//  2. The running etcd is stopped.
+//  2. The running etcd is stopped. PlaceGuard ends here.
 //  3. The old WAL files are moved, one by one.
 //  4. member/snap is moved. Its presence in the kept directory marks this step as done.
 //  5. An etcd that opened the old database in the meantime is stopped. It would combine that
 //     database with the new WAL.
 //  6. Seed: the guard gets the new IDs, and then the name of a first segment.
 Status MemberFiles::MoveAside(const StopEtcd& stop) {
-  RETURN_IF_ERROR(PlaceGuard(stop));
   RETURN_IF_ERROR(MoveWalFiles());
   const std::string snap = JoinPath(data_path_, etcd::kSnapDirectory);
   const std::string kept_snap = JoinPath(kept_path_, etcd::kSnapDirectory);
@@ -238,6 +293,15 @@ Status MemberFiles::MoveAside(const StopEtcd& stop) {
     RETURN_IF_ERROR(MoveDurably(common(), snap, kept_snap));
   }
   return StopEtcdOnKeptDatabase(stop);
+}
+
+Result<bool> MemberFiles::TakeBack() {
+  ASSIGN_OR_RETURN(const bool has_moved_files, HasMovedFiles(kept_));
+  if (has_moved_files) return false;
+  RETURN_IF_ERROR(data_.Remove(kRejoinGuard));
+  RETURN_IF_ERROR(data_.SyncDirectory(etcd::kLogDirectory));
+  RETURN_IF_ERROR(RemoveMarker(data_, kept_));
+  return true;
 }
 
 Status MemberFiles::UpdateMemberIdFile(std::uint64_t id) {

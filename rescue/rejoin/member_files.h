@@ -19,17 +19,15 @@ struct Marker {
   bool operator==(const Marker&) const = default;
 };
 
-// How far an unfinished rejoin got.
-struct Unfinished {
-  std::string name;  // of the run
-  Marker marker;
-  bool is_guarded = false;  // the old data may be partly moved
-  bool is_seeded = false;   // member/ belongs to the new member
-};
+// Returns the newest marker, if there is one.
+Result<std::optional<Marker>> ReadMarker(const datadir::Target& target);
 
-Result<std::optional<Unfinished>> ReadUnfinished(const datadir::Target& target);
+// Returns where a run that has placed its guard, and has not seeded the new WAL, keeps the old data.
+// That data may be partly moved.
+Result<std::optional<datadir::KeptData>> FindInterruptedMove(const datadir::Target& target);
 
-// Returns where this run keeps the old data. It continues a run that has not seeded the new WAL.
+// Returns where this run keeps the old data: where an interrupted move does, or else in a directory
+// that has no files.
 Result<datadir::KeptData> NextKeptData(const datadir::Target& target);
 
 // Creates the data directory and member/ for etcd's user, unless they exist.
@@ -48,12 +46,16 @@ class MemberFiles {
 
   // Each step can be repeated after an interruption, starting with Begin.
   Status Begin(const Marker& marker);
+  // Afterwards no etcd runs on the old data, or can add a write to it.
+  Status PlaceGuard(const StopEtcd& stop);
   Status MoveAside(const StopEtcd& stop);
   Status Seed(const raftlog::Metadata& ids);
 
+  // Takes back Begin and PlaceGuard. Returns false, and changes nothing, if a file has been moved.
+  Result<bool> TakeBack();
+
  private:
   Status MakeDirectories(FileSystem& files, const std::string& path) const;
-  Status PlaceGuard(const StopEtcd& stop);
   Status MoveWalFiles();
   Status StopEtcdOnKeptDatabase(const StopEtcd& stop) const;
   Status UpdateMemberIdFile(std::uint64_t id);

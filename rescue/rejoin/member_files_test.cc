@@ -39,13 +39,16 @@ TEST_CASE("AFailedStatStopsTheMoveAndARepeatedRunFinishesIt") {
                        {"before-rejoin-1", datadir::RealPathOf(target) + "/before-rejoin-1"});
     REQUIRE(member.Begin({}));
 
-    const Status moved = member.MoveAside(stop);
+    const auto move = [&] {
+      return member.PlaceGuard(stop).and_then([&] { return member.MoveAside(stop); });
+    };
+    const Status moved = move();
     REQUIRE_FALSE(moved);
     CHECK(IsReadError(moved.error()));
     CHECK(files.Stat("member/snap/db"));
 
     failing = "nothing";
-    REQUIRE(member.MoveAside(stop));
+    REQUIRE(move());
     CHECK(files.Stat("before-rejoin-1/member/snap/db"));
     CHECK(files.Stat("before-rejoin-1/member/wal/old.wal"));
   }

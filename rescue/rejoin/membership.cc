@@ -66,7 +66,7 @@ Status Membership::WaitForTurn() {
       if (each.member.id == old_id()) {
         return !plan_.was_serving && !each.member.is_learner && cluster.FollowsLeader(each);
       }
-      return SharesUrl(each.member.peer_urls, plan_.peer_urls);
+      return HaveCommonUrl(each.member.peer_urls, plan_.peer_urls);
     };
     if (std::ranges::any_of(cluster.members, has_changed)) {
       return Fail(ErrorKind::kRefused, "plan-stale",
@@ -156,7 +156,8 @@ Result<std::uint64_t> Membership::AddMember() {
   RETURN_IF_ERROR(Repeat([&](const Cluster& cluster) -> Result<bool> {
     for (const ClusterMember& each : cluster.members) {
       // The old member has been removed, so this one has received nothing yet.
-      if (!each.member.name.empty() || !SharesUrl(each.member.peer_urls, plan_.peer_urls)) continue;
+      if (!each.member.name.empty() || !HaveCommonUrl(each.member.peer_urls, plan_.peer_urls))
+        continue;
       id = each.member.id;
       return true;
     }

@@ -114,7 +114,7 @@ Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberS
                              bool always_list_alarms) {
   const MemberStatus& leader = *cluster.leader().status;
   bool is_too_small = own && own->quota != 0 && own->quota <= leader.db_size;
-  if (!is_too_small && (leader.has_errors || always_list_alarms)) {
+  if (!is_too_small && (!leader.errors.empty() || always_list_alarms)) {
     ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(cluster.leader().endpoint));
     is_too_small = std::ranges::contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
   }

@@ -1,41 +1,26 @@
 // What `rejoin` knows about this machine and about the cluster, as plain values.
 #pragma once
 
-#include "rescue/causes/may_rejoin.h"
+#include "rescue/causes/rejoin_observations.h"
 #include "rescue/node/kinds.h"
 #include "rescue/rejoin/etcd_api.h"
 #include "rescue/rejoin/raft_roles.h"
 
 namespace rescue::rejoin {
 
-// The member that this machine is to run.
-struct LocalMember {
-  std::string name;
-  std::vector<std::string> peer_urls;
-  // The URLs come from an option or the node's configuration. They then take precedence over the
-  // data, which may have been copied from another member.
-  bool is_configured = false;
-  bool is_named_by_options = false;  // they say something that the node's configuration does not
+// What `rejoin` needs to know about its member besides the preconditions.
+struct LocalMember : causes::JoiningMember {
   std::vector<std::string> listen_client_urls;
   std::string version;  // of the etcd that the node starts; may be empty
 
-  // From the data directory. IDs are 0 if the WAL cannot be read.
+  // From the data directory.
   bool has_data = false;
-  bool is_damaged = false;
-  std::uint64_t id = 0;
-  std::uint64_t cluster_id = 0;
-  std::optional<raftlog::Member> in_data;  // as the data, or an unfinished rejoin, describes it
   std::vector<raftlog::Member> others;
-  RaftRoles roles;
   std::uint64_t commit_index = 0;
   std::uint64_t term = 0;
   std::uint64_t revision = 0;
 
   bool is_running = false;
-  bool is_new = false;  // an unfinished rejoin has created this data
-  Fact serves_other_cluster;
-
-  causes::RejoinSite site;
   const node::NodeKind* kind = &node::NodeKinds().back();
   std::string command;  // that runs this rejoin again
 };
@@ -71,8 +56,6 @@ struct Cluster {
   }
 };
 
-inline bool SharesUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::ranges::find_first_of(a, b) != a.end();
-}
+using causes::HaveCommonUrl;
 
 }  // namespace rescue::rejoin

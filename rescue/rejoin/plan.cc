@@ -10,7 +10,7 @@ namespace {
 
 bool IsFalseVoter(const LocalMember& local, const Cluster& cluster, const raftlog::Member& member) {
   const bool is_of_this_cluster = local.cluster_id == cluster.id;
-  return is_of_this_cluster && !member.is_learner && local.roles.false_voters.contains(member.id);
+  return is_of_this_cluster && !member.is_learner && local.false_voters.contains(member.id);
 }
 
 std::vector<raftlog::Member> LiveVoters(const causes::RejoinFacts& facts) {
@@ -30,8 +30,29 @@ unsigned VersionOf(const Cluster& cluster) {
   return oldest;
 }
 
+causes::ClusterToJoin AsClusterToJoin(const Cluster& cluster) {
+  causes::ClusterToJoin to_join = {
+      .id = cluster.id,
+      .state = {cluster.alarms, cluster.leader().status->db_size, VersionOf(cluster)}};
+  for (const ClusterMember& each : cluster.members) {
+    to_join.members.push_back({.member = each.member,
+                               .follows_leader = Fact::Observed(cluster.FollowsLeader(each)),
+                               .is_leader = each.member.id == cluster.leader_id,
+                               .peer_port_responds = each.peer_port_responds,
+                               .problem = each.error ? each.error->message : "",
+                               .responds = each.status.has_value()});
+  }
+  return to_join;
+}
+
 std::string DescribeReason(const LocalMember& local, const Cluster& cluster,
-                           const ClusterMember* own, Health health) {
+                           const ClusterMember* own, Health health, causes::RejoinPhase phase) {
+  if (phase == causes::RejoinPhase::kPromote) {
+    return "this member has already been added, but has not been verified yet";
+  }
+  if (phase == causes::RejoinPhase::kCleanUp) {
+    return "this member is a healthy voter, and an earlier rejoin has left its marker behind";
+  }
   if (own != nullptr && IsFalseVoter(local, cluster, own->member)) {
     return "this member is listed as a voter, but is a learner in Raft";
   }
@@ -99,23 +120,8 @@ std::vector<std::string> FindWarnings(const LocalMember& local, const Cluster& c
 }  // namespace
 
 const ClusterMember* FindOwnMember(const LocalMember& local, const Cluster& cluster) {
-  const auto only = [&](const auto& matches) -> const ClusterMember* {
-    if (std::ranges::count_if(cluster.members, matches) != 1) return nullptr;
-    return &*std::ranges::find_if(cluster.members, matches);
-  };
-  const ClusterMember* const by_id = cluster.Find(local.id);
-  const ClusterMember* const by_name = only([&](const ClusterMember& each) {
-    return !local.name.empty() && each.member.name == local.name;
-  });
-  if (!local.is_configured && by_id != nullptr && by_id == by_name) return by_id;
-  const ClusterMember* const by_url = only(
-      [&](const ClusterMember& each) { return SharesUrl(each.member.peer_urls, local.peer_urls); });
-  if (by_url != nullptr) return by_url;
-  // Names need not be unique, so a member that responds at another address is another member.
-  const bool is_elsewhere =
-      by_name != nullptr && by_name != by_id && by_name->status && !local.peer_urls.empty();
-  if (by_name != nullptr && !is_elsewhere) return by_name;
-  return local.is_configured || !local.name.empty() ? nullptr : by_id;
+  const auto own = causes::FindOwnEntry(local, AsClusterToJoin(cluster));
+  return own ? cluster.Find(own->id) : nullptr;
 }
 
 bool HasSameIds(const LocalMember& local, const Cluster& cluster) {
@@ -133,33 +139,8 @@ bool HasSameIds(const LocalMember& local, const Cluster& cluster) {
 
 causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster,
                                 const ClusterMember* own) {
-  causes::RejoinFacts facts = {.name = local.name, .peer_urls = local.peer_urls};
-  if (own != nullptr) {
-    facts.listed = own->member;
-    if (facts.name.empty()) facts.name = own->member.name;
-    if (!local.is_configured) facts.peer_urls = own->member.peer_urls;
-    if (IsFalseVoter(local, cluster, own->member)) facts.is_raft_learner = Fact::Yes();
-  }
-  for (const ClusterMember& each : cluster.members) {
-    if (&each == own) continue;
-    facts.others.push_back(
-        {.member = each.member,
-         .follows_leader = Fact::Observed(cluster.FollowsLeader(each)),
-         .is_leader = each.member.id == cluster.leader_id,
-         .has_corrupt_alarm = cluster.IsCorrupt(each.member.id),
-         .is_raft_learner = IsFalseVoter(local, cluster, each.member) ? Fact::Yes() : Fact(),
-         .peer_port_responds = each.peer_port_responds,
-         .problem = each.error ? each.error->message : ""});
-  }
-  facts.data_id = local.id;
-  facts.data_member = local.in_data;
-  facts.is_named_by_options = local.is_named_by_options;
-  facts.serves_other_cluster = local.serves_other_cluster;
-  facts.has_no_space_alarm = Fact::Observed(
-      std::ranges::contains(cluster.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
-  facts.leader_db_size = cluster.leader().status->db_size;
-  facts.cluster_version = VersionOf(cluster);
-  facts.site = local.site;
+  causes::RejoinFacts facts = causes::GatherRejoinFacts(
+      local, AsClusterToJoin(cluster), own != nullptr ? std::optional(own->member) : std::nullopt);
   facts.etcdctl = node::EtcdctlFor(*local.kind, cluster.leader().endpoint);
   facts.is_etcdctl_portable = local.kind->is_etcdctl_portable();
   if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);
@@ -188,12 +169,9 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.name = facts.name;
   plan.peer_urls = causes::PeerUrlsToRejoinWith(facts);
   plan.listed = facts.listed;
-  // A learner that was added by hand only needs its promotion, too.
-  plan.continues = own != nullptr && own_id == local.id && !local.is_damaged &&
-                   !facts.is_raft_learner.is_yes() &&
-                   (local.is_new || (own->member.is_learner && local.is_running));
+  plan.phase = causes::PhaseOf(facts);
   plan.warnings = FindWarnings(local, cluster, own_id);
-  if (const Status allowed = plan.continues ? Status() : causes::MayRejoin(facts); !allowed) {
+  if (const Status allowed = causes::MayRejoin(facts); !allowed) {
     if (allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
     plan.warnings.push_back(
         fmt::format("this member has to wait for another one to join; {}", allowed.error().hint));
@@ -213,9 +191,8 @@ Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health h
   plan.leader = cluster.leader().member;
   plan.db_size = cluster.leader().status->db_size;
   plan.has_data = local.has_data;
-  plan.kills_etcd = local.is_running && !plan.continues;
-  plan.reason = plan.continues ? "this member has already been added, but has not been verified yet"
-                               : DescribeReason(local, cluster, own, health);
+  plan.kills_etcd = local.is_running && !plan.continues();
+  plan.reason = DescribeReason(local, cluster, own, health, plan.phase);
   return plan;
 }
 

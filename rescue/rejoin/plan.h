@@ -2,7 +2,7 @@
 // is pure.
 #pragma once
 
-#include "rescue/rejoin/lost_writes.h"
+#include "rescue/rejoin/loss.h"
 #include "rescue/rejoin/observations.h"
 
 namespace rescue::rejoin {
@@ -25,7 +25,7 @@ struct Plan {
   std::uint64_t db_size = 0;  // of the leader
   // The cluster's entry for this machine. It is removed, unless the plan continues with it.
   std::optional<raftlog::Member> listed;
-  bool continues = false;    // the data directory already belongs to the new member
+  causes::RejoinPhase phase = causes::RejoinPhase::kReplace;
   bool was_serving = false;  // it follows the leader, but is corrupt or lags
   // The old member's learner flag was cleared by `member update`, which a start script may do to the
   // next learner too. The others have a quorum even with one more voter.
@@ -34,7 +34,12 @@ struct Plan {
   bool kills_etcd = false;
   std::string reason;  // "is not in the member list"
   std::vector<std::string> warnings;
-  LostWrites lost;
+  Loss loss;  // by the newest comparison
+  // etcd runs here apart from the cluster, so the loss is stated as a lower bound.
+  bool may_lose_more = false;
+
+  // The data directory already belongs to the new member, and stays.
+  bool continues() const { return phase != causes::RejoinPhase::kReplace; }
 };
 
 // Returns the cluster's entry for this machine, or null.
@@ -52,7 +57,7 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
 // Returns whether the other members would keep their quorum beside a voter that has not started.
 bool HasQuorumWithOneMoreVoter(const causes::RejoinFacts& facts);
 
-// Leaves Plan::lost empty. A member that is in the way only causes a warning, because the plan waits
+// Leaves Plan::loss empty. A member that is in the way only causes a warning, because the plan waits
 // for it. Errors: those of causes::MayRejoin; kUsage "no-peer-url".
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health);
 

@@ -82,32 +82,38 @@ TEST_CASE("ANameFindsTheMemberUnlessThatOneRespondsElsewhere") {
   CHECK(RefusalOf(ClusterOf({2, 3}, {}), Health::kDown, {}) == "no-peer-url");
 }
 
-TEST_CASE("ARunContinuesOnlyWithIntactDataOfTheListedMember") {
-  const auto continues = [](const LocalMember& local) {
-    return MakePlan(local, ClusterOf({1, 2, 3}, {1}), Health::kDown).value().continues;
-  };
+TEST_CASE("ARunContinuesOnlyWithIntactDataOfTheListedLearner") {
+  Cluster cluster = ClusterOf({1, 2, 3}, {1});
+  cluster.members[0].member.is_learner = true;
   LocalMember local = FirstMember();
-  CHECK(!continues(local));
-  local.is_new = true;
-  CHECK(continues(local));
-  local.is_damaged = true;
-  CHECK(!continues(local));
-  local.is_damaged = false;
-  local.id = 7;
-  CHECK(!continues(local));
+  CHECK(MakePlan(local, cluster, Health::kDown).value().phase == causes::RejoinPhase::kPromote);
+  local.has_marker = true;
+  SECTION("it is damaged") { local.is_damaged = true; }
+  SECTION("another member") { local.id = 7; }
+  SECTION("another cluster") { local.cluster_id = 7; }
+  SECTION("it was rescued since") { local.is_alone = true; }
+  CHECK(!MakePlan(local, cluster, Health::kDown).value().continues());
+}
+
+TEST_CASE("AMarkerNeitherKeepsABrokenVoterNorReplacesAHealthyOne") {
+  LocalMember local = FirstMember();
+  local.has_marker = true;
+  for (const Health health : {Health::kDown, Health::kLagging, Health::kCorrupt}) {
+    CHECK(!MakePlan(local, ClusterOf({1, 2, 3}, {}), health).value().continues());
+  }
+  CHECK(MakePlan(local, ClusterOf({1, 2}, {}), Health::kHealthy).value().phase ==
+        causes::RejoinPhase::kCleanUp);
 }
 
 TEST_CASE("AFalseVoterIsReplacedByAVoterOnlyWhereThatKeepsTheQuorum") {
   LocalMember local = FirstMember();
-  local.is_new = true;
-  local.roles.false_voters = {1};
+  local.false_voters = {1};
   const Plan of_three = MakePlan(local, ClusterOf({1, 2, 3}, {}), Health::kHealthy).value();
-  CHECK(!of_three.continues);
+  CHECK(!of_three.continues());
   CHECK(of_three.adds_voter);
   CHECK(!MakePlan(local, ClusterOf({1, 2}, {}), Health::kHealthy).value().adds_voter);
   CHECK(!MakePlan(local, ClusterOf({1, 2, 3, 4}, {4}), Health::kHealthy).value().adds_voter);
-  local.roles.false_voters = {3};
-  local.is_new = false;
+  local.false_voters = {3};
   CHECK(RefusalOf(ClusterOf({1, 2, 3}, {}), Health::kCorrupt, local) == "no-quorum");
 }
 

@@ -1,8 +1,6 @@
 #include "rescue/rejoin/rejoin.h"
 
-#include <filesystem>
-
-#include "rescue/edit/overlay.h"
+#include "rescue/live/local_etcd.h"
 #include "rescue/live/member_client.h"
 #include "rescue/procedures/replace_member.h"
 #include "rescue/rejoin/local_etcd.h"
@@ -18,72 +16,76 @@ std::string MovedManifestOf(const datadir::Target& target) {
   return target.node->layout.moved_manifest.empty() ? "" : "/" + target.node->layout.manifest;
 }
 
-// kubelet ignores files whose names begin with a dot, so it never reads a partial copy.
-bool MoveManifestBack(const std::filesystem::path& from, const std::filesystem::path& to) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  if (fs::exists(to, error)) return true;
-  if (!error) fs::rename(from, to, error);
-  if (error != std::errc::cross_device_link) return !error;
-  const fs::path hidden = to.parent_path() / ("." + to.filename().string());
-  fs::copy_file(from, hidden, fs::copy_options::overwrite_existing, error);
-  if (!error) fs::rename(hidden, to, error);
-  if (!error) fs::remove(from, error);
-  return !error;
-}
-
 void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Progress& progress) {
   if (!outcome.unit.empty() && !StartUnit(outcome.unit)) {
     progress(fmt::format("systemctl could not start {}", Printable(outcome.unit)));
   }
-  if (!outcome.moved_manifest.empty() &&
-      !MoveManifestBack(outcome.moved_manifest, target.places.kind->manifest)) {
-    progress(fmt::format("could not move {} back", Printable(outcome.moved_manifest)));
+  if (outcome.moved_manifest.empty()) return;
+  const Status moved =
+      MoveManifestBack(outcome.moved_manifest, std::string(target.places.kind->manifest));
+  if (!moved) {
+    progress(fmt::format("could not move {} back: {}", Printable(outcome.moved_manifest),
+                         moved.error().message));
   }
+}
+
+std::string DiagnoseCommand(const datadir::Target& target) {
+  const std::string access = live::FormatAccess(target.access);
+  return fmt::format("etcd-rescue diagnose {}{}{}", target.words, access.empty() ? "" : " ",
+                     access);
+}
+
+// For a refusal after the old member has been removed.
+Error WithFilesTakenBack(Error refusal, MemberFiles& files, const Plan& plan) {
+  const Result<bool> is_back = files.TakeBack();
+  if (plan.listed) refusal.message += "; the old member has already been removed from the cluster";
+  if (!is_back) {
+    refusal.message += "; etcd cannot start on its data: " + is_back.error().message;
+  } else if (*is_back) {
+    refusal.message += "; its data is in place, and its etcd has been stopped";
+  }
+  return refusal;
 }
 
 }  // namespace
 
-Result<LostWrites> Rejoin::CompareWithCluster(const Cluster& cluster) {
+Status Rejoin::StateLoss(const Cluster& cluster, const ClusterMember* own, Plan& plan) {
   const LocalMember& local = machine_.local;
-  // A learner has only what the leader has sent it, and has acknowledged nothing.
-  const bool was_learner = local.is_new && !local.roles.voters.contains(local.id);
-  if (!local.has_data) return LostWrites();
-  if (!machine_.findings || was_learner) {
-    return LostWrites{.keys = {}, .gap = "an earlier run has replaced the old data"};
+  ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(machine_.data, local, cluster, *client_));
+  compared_ = machine_.data.Position();
+  const bool serves_alone = own != nullptr && own->status && own->status->leader == own->member.id;
+  const bool is_apart = serves_alone || local.cluster_id != cluster.id || plan.loss.needs_consent();
+  plan.may_lose_more = plan.has_data && local.is_running && is_apart && !plan.was_serving;
+  if (plan.may_lose_more && plan.loss.keys.gap.empty()) {
+    plan.loss.keys.gap = "etcd is running here, and may accept further writes";
   }
-  const std::string& leader = cluster.leader().endpoint;
-  const ClusterKeys keys = {
-      .revision = cluster.leader().status->revision,
-      .read = [&](std::string_view key,
-                  std::uint64_t revision) -> Result<std::optional<etcd::KeyState>> {
-        const auto state = client_->GetKey(leader, key, revision);
-        if (state) return *state;
-        if (EtcdSaid(state.error(), "compacted")) return std::nullopt;
-        if (EtcdSaid(state.error(), "future revision")) return etcd::KeyState();
-        return Fail(state.error());
-      },
-      .for_each =
-          [&](const std::string& from, const std::string& to, const KeyVisitor& visit) {
-            return client_->ForEachKey(leader, from, to, visit);
-          },
-      .hash = [&](std::uint64_t revision) { return client_->HashKeys(leader, revision); }};
-  const FileView& data = *machine_.target.data;
-  const bool has_same_ids = HasSameIds(local, cluster);
-  const auto compare = [&](const FileView& view, const etcd::Findings& findings) {
-    return FindLostWrites(ReadHistory(view, findings), keys, has_same_ids,
-                          [&] { return rejoin::ReplayWholeWal(view, findings); });
-  };
-  auto lost = compare(data, *machine_.findings);
-  // Stale pages look like writes that the cluster lacks. Only the slow, full inspection finds them.
-  if (lost && lost->count > 0 && has_same_ids) {
-    if (const auto checked = etcd::Inspect(data); checked && !checked->recovery.cause.empty()) {
-      ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, checked->amends));
-      lost = compare(*recovered, *checked);
+  stated_ = plan.loss;
+  return {};
+}
+
+Status Rejoin::CompareAgain(Plan& plan, Membership& membership, bool even_if_unchanged) {
+  ASSIGN_OR_RETURN(const OldData data, ReadOldData(machine_.target));
+  if (!even_if_unchanged && data.Position() == compared_) return {};
+  RETURN_IF_ERROR(membership.Repeat([&](Cluster cluster) -> Result<bool> {
+    // This run's own removal of the member is no sign of another history.
+    if (plan.listed && cluster.Find(plan.listed->id) == nullptr) {
+      cluster.members.push_back({*plan.listed});
     }
+    ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(data, machine_.local, cluster, *client_));
+    return true;
+  }));
+  compared_ = data.Position();
+  plan.has_data = plan.has_data || compared_.last_index > 0 || compared_.revision > 1;
+  outcome_.has_loss_grown = outcome_.has_loss_grown || ExceedsConsent(plan.loss, stated_, false);
+  // A script could otherwise never replace a member that keeps accepting writes.
+  const bool accepts_more = consent_.accepts_loss && !consent_.was_prompted && plan.may_lose_more;
+  if (!ExceedsConsent(plan.loss, stated_, accepts_more)) return {};
+  Error refusal = RefuseLoss(plan.loss, outcome_.diagnose);
+  refusal.message += "; that is more than the plan has stated";
+  if (datadir::IsLocked(machine_.target.places).is_yes()) {
+    refusal.hint = "stop etcd here, so that it accepts no further writes; " + refusal.hint;
   }
-  if (!lost) lost.error().Within("cannot compare this member's keys with the cluster");
-  return lost;
+  return Fail(std::move(refusal));
 }
 
 Status Rejoin::Observe(SecretBytes password) {
@@ -91,6 +93,7 @@ Status Rejoin::Observe(SecretBytes password) {
   const datadir::Target& target = machine_.target;
   LocalMember& local = machine_.local;
   outcome_.directory = target.name;
+  outcome_.diagnose = DiagnoseCommand(target);
   if (!procedures::Rejoins(*target.places.kind)) {
     outcome_.own_way = procedures::ReplaceMemberStep(
         *target.places.kind, {local.id, local.name, local.peer_urls, {}}, {});
@@ -110,24 +113,19 @@ Status Rejoin::Observe(SecretBytes password) {
   const ClusterMember* const own = FindOwnMember(local, cluster);
   if (own != nullptr) ObserveSite(machine_, own->member.peer_urls);
   Health health = Health::kDown;
-  if (own != nullptr && !(local.is_new && own->member.id == local.id)) {
+  if (own != nullptr &&
+      causes::PhaseOf(GatherFacts(local, cluster, own)) != causes::RejoinPhase::kPromote) {
     ASSIGN_OR_RETURN(health, watcher_->CheckHealth(cluster, *own));
   }
   ASSIGN_OR_RETURN(Plan plan, MakePlan(local, cluster, health));
-  if (!plan.continues) {
-    ASSIGN_OR_RETURN(plan.lost, CompareWithCluster(cluster));
+  if (!plan.continues()) {
+    RETURN_IF_ERROR(StateLoss(cluster, own, plan));
     if (target.data) {
       ASSIGN_OR_RETURN(const datadir::KeptData kept, NextKeptData(target));
       outcome_.kept_directory = kept.path;
     }
   }
-  // An etcd that serves on its own may accept more writes until it is killed.
-  const bool serves_alone = own != nullptr && own->status && own->status->leader == own->member.id;
-  if (plan.lost.gap.empty() && plan.has_data && local.is_running &&
-      (serves_alone || local.cluster_id != cluster.id) && !plan.was_serving) {
-    plan.lost.gap = "etcd is running here, and may accept further writes";
-  }
-  machine_.findings.reset();
+  machine_.data = {};
   local.peer_urls = plan.peer_urls;
   outcome_.unit = SystemdUnitOf(target);
   outcome_.moved_manifest = MovedManifestOf(target);
@@ -139,9 +137,14 @@ Status Rejoin::WithAdvice(Status status) {
   if (status) return status;
   Error& error = status.error();
   const datadir::Target& target = machine_.target;
-  if (target.data && (outcome_.has_begun || datadir::HasUnfinishedRejoin(*target.data))) {
+  if (target.data && error.code != "would-lose-writes" &&
+      (outcome_.has_begun || machine_.local.has_marker)) {
     const std::vector<datadir::KeptData> kept = datadir::FindKeptData(target);
-    if (!kept.empty()) outcome_.survivor = kept.front();
+    if (!kept.empty()) outcome_.kept_after_failure = kept.front().path;
+  }
+  if (error.code == "access-denied" && client_ && client_->lacks_login()) {
+    error.steps = {{.command = fmt::format("{} --user {}", request_.command, live::kRootUser),
+                    .action = Action::kRejoin}};
   }
   // The same command continues once the cause is removed.
   const bool can_continue = error.code == "rejoin-timeout" ||
@@ -159,17 +162,44 @@ Status Rejoin::Prepare(SecretBytes password) {
   return WithAdvice(std::move(status));
 }
 
-Result<std::uint64_t> Rejoin::ReplaceMember(const Plan& plan, Membership& membership,
+std::vector<std::string> Rejoin::KnownPeerUrls(const Plan& plan) const {
+  std::vector<std::string> urls = plan.peer_urls;
+  for (const auto& member : {plan.listed, machine_.local.in_data}) {
+    if (member) std::ranges::copy(member->peer_urls, std::back_inserter(urls));
+  }
+  return urls;
+}
+
+Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
+  Membership membership(*client_, *watcher_, machine_.local, plan,
+                        Waiter(progress, request_.timeout));
+  RETURN_IF_ERROR(membership.WaitForTurn());
+  if (!machine_.target.data) return {};
+  RETURN_IF_ERROR(live::LocalEtcd(machine_.target, etcd::kBackendPath, KnownPeerUrls(plan))
+                      .RefuseForeignHolder());
+  // The files of a member that follows the leader change all the time, by the cluster's writes.
+  if (plan.was_serving && !consent_.was_prompted) return {};
+  return CompareAgain(plan, membership, /*even_if_unchanged=*/consent_.was_prompted);
+}
+
+Result<std::uint64_t> Rejoin::ReplaceMember(Plan& plan, Membership& membership,
                                             const Progress& progress) {
   const datadir::Target& target = machine_.target;
   ASSIGN_OR_RETURN(const datadir::KeptData kept, NextKeptData(target));
   MemberFiles files(target, kept);
   RETURN_IF_ERROR(files.Begin({plan.name, plan.peer_urls, watcher_->endpoints()}));
   RETURN_IF_ERROR(membership.RemoveOldMember());
+  const auto stop = [&](const datadir::Target& holder, const std::string& database) {
+    return StopEtcd(holder, database, KnownPeerUrls(plan), Waiter(progress, request_.timeout));
+  };
+  RETURN_IF_ERROR(files.PlaceGuard(stop));
+  if (const Status compared = CompareAgain(plan, membership, /*even_if_unchanged=*/false);
+      !compared) {
+    const Error& error = compared.error();
+    return Fail(error.code == "would-lose-writes" ? WithFilesTakenBack(error, files, plan) : error);
+  }
   if (plan.has_data) progress("moving the old data to " + kept.path);
-  RETURN_IF_ERROR(files.MoveAside([&](const datadir::Target& holder, const std::string& database) {
-    return StopEtcd(holder, database, Waiter(progress, request_.timeout));
-  }));
+  RETURN_IF_ERROR(files.MoveAside(stop));
   ASSIGN_OR_RETURN(const std::uint64_t id, membership.AddMember());
   RETURN_IF_ERROR(files.Seed({id, plan.cluster_id}));
   return id;
@@ -179,30 +209,35 @@ Result<std::uint64_t> Rejoin::ReplaceMember(const Plan& plan, Membership& member
 Result<Plan> Rejoin::PlanForFalseVoter() {
   LocalMember& local = machine_.local;
   ASSIGN_OR_RETURN(const Cluster cluster, watcher_->Survey());
-  if (local.cluster_id != cluster.id) local.roles = {};
+  if (local.cluster_id != cluster.id) local.false_voters.clear();
   local.id = outcome_.member_id;
   local.cluster_id = cluster.id;
-  local.roles.false_voters.insert(local.id);
+  local.false_voters.insert(local.id);
   local.in_data.reset();
   local.is_configured = local.has_data = true;
+  stated_ = {};
   ObserveSite(machine_, {});
   return MakePlan(local, cluster, Health::kDown);
 }
 
-Status Rejoin::Join(const Plan& plan, const Progress& progress) {
+Status Rejoin::Join(Plan& plan, const Progress& progress) {
   const datadir::Target& target = machine_.target;
   Membership membership(*client_, *watcher_, machine_.local, plan,
                         Waiter(progress, request_.timeout));
-  if (plan.continues) {
+  if (plan.continues()) {
     outcome_.member_id = plan.listed->id;
   } else {
     ASSIGN_OR_RETURN(outcome_.member_id, ReplaceMember(plan, membership, progress));
   }
-  StartEtcd(outcome_, target, progress);
   NewMember member(outcome_.member_id, target, *client_, *watcher_, membership);
+  if (plan.phase == causes::RejoinPhase::kCleanUp) {
+    ASSIGN_OR_RETURN(outcome_.voters, member.Verify());
+    return {};
+  }
+  StartEtcd(outcome_, target, progress);
   Status status = member.MakeVoter();
   if (!status && status.error().code == kFalseVoter && !plan.adds_voter) {
-    const Result<Plan> again = PlanForFalseVoter();
+    Result<Plan> again = PlanForFalseVoter();
     if (again && again->adds_voter) {
       progress("`etcdctl member update` has cleared the learner flag, so etcd cannot promote it");
       return Join(*again, progress);
@@ -228,23 +263,20 @@ Status Rejoin::Join(const Plan& plan, const Progress& progress) {
 // The cluster keeps its quorum after each step, because a learner does not vote:
 //  1. The marker is written, so that a later run knows the member and the cluster.
 //  2. The old member is removed. The others have been checked to be a majority.
-//  3. etcd is stopped, and its data is moved aside (member_files.cc).
+//  3. etcd is stopped. Its data is compared again if it has changed, and is moved aside
+//     (member_files.cc).
 //  4. A learner is added, and the data directory gets its IDs.
 //  5. The learner catches up, and is promoted. If it cannot be, it is removed again.
 //  6. Its hash is compared with the leader's, and the marker is removed.
-// A later run starts again at 1, or at 5 if the data directory belongs to a listed new member.
+// A later run starts again at 1, 5 or 6, as causes::PhaseOf decides.
 Status Rejoin::Replace(const Progress& progress) {
-  const Plan& plan = *outcome_.plan;
+  Plan& plan = *outcome_.plan;
   datadir::Target& target = machine_.target;
   UniqueFd lock;
   if (target.data) {
     ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
   }
-  if (!plan.continues) {
-    RETURN_IF_ERROR(
-        Membership(*client_, *watcher_, machine_.local, plan, Waiter(progress, request_.timeout))
-            .WaitForTurn());
-  }
+  if (!plan.continues()) RETURN_IF_ERROR(CheckBeforeFirstChange(plan, progress));
   outcome_.has_begun = true;
   RETURN_IF_ERROR(CreateMemberDirectory(target));
   if (!target.data) {
@@ -252,14 +284,17 @@ Status Rejoin::Replace(const Progress& progress) {
     ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
   }
   const Status joined = Join(plan, progress);
-  // Without the marker, the next run replaces a member whose hash differs.
+  // A member whose hash differs has joined, and is now a corrupt member like any other.
   if (!joined && joined.error().code != "hash-mismatch") return joined;
-  ASSIGN_OR_RETURN(outcome_.kept, FinishRejoins(target));
+  auto kept = FinishRejoins(target);
+  if (!kept) return joined ? Fail(std::move(kept).error()) : joined;
+  outcome_.kept = *std::move(kept);
   outcome_.is_verified = joined.has_value();
   return joined;
 }
 
-Status Rejoin::Execute(const Progress& progress) {
+Status Rejoin::Execute(const Consent& consent, const Progress& progress) {
+  consent_ = consent;
   Status status;
   host::RunIn(network_, [&] { status = Replace(progress); });
   return WithAdvice(std::move(status));

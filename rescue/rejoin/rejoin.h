@@ -12,6 +12,7 @@ namespace rescue::rejoin {
 // What a run has found and done. It is filled in as far as the run got.
 struct Outcome {
   std::string directory;
+  std::string diagnose;  // the command that diagnoses this directory
   // Set with the error "managed-membership": the distribution's way, as a step with commands.
   Steps own_way;
   std::optional<Plan> plan;
@@ -22,10 +23,16 @@ struct Outcome {
   bool has_begun = false;  // the cluster or the data directory may have been changed
   std::uint64_t member_id = 0;
   std::size_t voters = 0;
-  std::vector<std::string> kept;  // the directories with old data
-  // After a failure: the newest old data, which is the survivor if the other members are lost.
-  std::optional<datadir::KeptData> survivor;
+  std::vector<std::string> kept;   // the directories with old data
+  std::string kept_after_failure;  // the newest old data, if a run is unfinished
+  bool has_loss_grown = false;     // since the plan was shown
   bool is_verified = false;
+};
+
+// How the operator has agreed to the plan.
+struct Consent {
+  bool accepts_loss = false;
+  bool was_prompted = false;  // the plan may then be old, and the consent is to its numbers
 };
 
 class Rejoin {
@@ -35,17 +42,20 @@ class Rejoin {
 
   // Changes nothing. `password` is that of Request::user.
   Status Prepare(SecretBytes password);
-  // Carries out the plan. The caller has dealt with Plan::lost. After any failure or interruption
-  // the cluster has its quorum, and the same request continues.
-  Status Execute(const Progress& progress);
+  // Carries out the plan. The caller has dealt with Plan::loss. The data is compared again before it
+  // is moved, and a larger loss is refused with "would-lose-writes". After any failure or
+  // interruption the cluster has its quorum, and the same request continues.
+  Status Execute(const Consent& consent, const Progress& progress);
 
  private:
   Status Observe(SecretBytes password);
-  Result<LostWrites> CompareWithCluster(const Cluster& cluster);
-  Result<std::uint64_t> ReplaceMember(const Plan& plan, Membership& membership,
-                                      const Progress& progress);
+  Status StateLoss(const Cluster& cluster, const ClusterMember* own, Plan& plan);
+  Status CompareAgain(Plan& plan, Membership& membership, bool even_if_unchanged);
+  Status CheckBeforeFirstChange(Plan& plan, const Progress& progress);
+  std::vector<std::string> KnownPeerUrls(const Plan& plan) const;
+  Result<std::uint64_t> ReplaceMember(Plan& plan, Membership& membership, const Progress& progress);
   Status Replace(const Progress& progress);
-  Status Join(const Plan& plan, const Progress& progress);
+  Status Join(Plan& plan, const Progress& progress);
   Result<Plan> PlanForFalseVoter();
   Status WithAdvice(Status status);
 
@@ -53,6 +63,9 @@ class Rejoin {
   Outcome& outcome_;
   std::optional<host::Network> network_;  // from which the cluster is reached
   Machine machine_;
+  Consent consent_;
+  Loss stated_;            // in the plan that the operator has seen
+  DataPosition compared_;  // of the data at the newest comparison
   std::optional<EtcdClient> client_;
   std::optional<ClusterWatcher> watcher_;
 };

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 
 import rejoin_checks
+import rejoin_meanwhile
 from alarms import set_alarm
 from bench import check, folder, versions
 from etcdlab import LabError
@@ -162,8 +163,8 @@ def corrupt_leader(bench, version):
         member = cluster.members[1]
         cluster.make_leader(member)
         set_alarm(member.client, member.id(), "CORRUPT")
-        hint = member.check_refused("access-denied")["error"]["hint"]
-        check("--user" in hint and "--cert and --key" in hint, hint)
+        error = member.check_refused("access-denied")["error"]
+        check("--cert and --key" in error["hint"] and error["steps"][0]["command"].endswith(" --user root"), str(error))
         member.check_refused("access-denied", "--user=root", stdin="wrong\n")
         with open(bench.path("password"), "w") as file:
             file.write(PASSWORD)
@@ -365,4 +366,7 @@ def groups():
          **of_each_version("closed-client-port", rejoin_checks.closed_client_port),
          **of_each_version("learners", rejoin_checks.learners),
          **of_each_version("unknown-quota", rejoin_checks.unknown_quota),
-         **of_each_version("late-alarm", rejoin_checks.late_alarm)}]
+         **of_each_version("late-alarm", rejoin_checks.late_alarm)},
+        of_each_version("as-diagnosed", rejoin_meanwhile.as_diagnosed),
+        of_each_version("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
+        of_each_version("leftover-marker", rejoin_meanwhile.leftover_marker)]

@@ -1,0 +1,106 @@
+"""`etcd-rescue rejoin` where what it was told may be outdated: the command that `diagnose` printed,
+the plan at its prompt, and the marker of an earlier run."""
+
+import json
+import os
+import pty
+import shlex
+import shutil
+import signal
+import subprocess
+
+from alarms import set_alarm
+from bench import check
+from etcdlab.waiting import wait_until
+from rejoin_lab import PASSWORD, RejoinCluster, corrupt, empty
+
+
+def diagnosed_command(member):
+    """Returns the first command that diagnose names, or an empty string."""
+    done = member.run("diagnose", member.data, "--json", status=tuple(range(11)))
+    steps = json.loads(done.stdout)["diagnosis"]["causes"][0]["steps"]
+    return next((step["command"] for step in steps if step.get("command")), "")
+
+
+def as_diagnosed(bench, version):
+    """diagnose names no rejoin that would refuse, although it has no login and this member no data."""
+    with RejoinCluster(bench, version, auth=True) as cluster:
+        first, second, member = cluster.members
+        cluster.make_leader(first)
+        empty(cluster, member)
+        member.write_unit("--quota-backend-bytes=8192")
+        check("rejoin" not in diagnosed_command(member).split(), "the quota is overlooked")
+        member.write_unit()
+        set_alarm(first.client, first.id(), "CORRUPT")
+        command = diagnosed_command(member)
+        check(command.endswith("move-leader %x" % int(second.id())), "the alarm is overlooked: " + command)
+        set_alarm(first.client, first.id(), "CORRUPT", "DEACTIVATE")
+        member.run(*shlex.split(diagnosed_command(member))[1:], "--dry-run", stdin=PASSWORD + "\n")
+    return "the quota, the alarm and the login are known beforehand"
+
+
+def read_until(terminal, ending):
+    text = ""
+    while ending not in text:
+        text += os.read(terminal, 4096).decode(errors="replace")
+    return " ".join(text.split())
+
+
+def writes_at_prompt(bench, version):
+    """The member runs as a cluster of its own, and accepts writes while rejoin waits at its prompt."""
+    with RejoinCluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        cluster.make_leader(first)
+        empty(cluster, member)
+        member.start("--initial-cluster=%s=%s" % (member.name, member.peer_url))
+        wait_until("a write", lambda: member.client.put(b"/before", b""))
+        member.client.snapshot()   # commits the database
+        members = first.client.members()
+
+        terminal, other_end = pty.openpty()
+        words = member.command("setsid", "-cw", bench.program, "rejoin", member.data, "--accept-loss")
+        with subprocess.Popen(words, stdin=other_end, stdout=other_end, stderr=subprocess.PIPE, text=True) as run:
+            os.close(other_end)
+            shown = read_until(terminal, "to cancel")
+            for number in range(40):
+                member.client.put(b"/meanwhile/%d" % number, b"")
+            member.client.snapshot()
+            os.write(terminal, member.name.encode() + b"\n")
+            said = " ".join(run.communicate()[1].split())
+        os.close(terminal)
+        check(shown.count("this member has 1 write and the cluster has 33 writes") == 2, shown)
+        check(run.returncode == 7 and "this member has 41 writes and the cluster has 33 writes" in said, said)
+        check("next etcd-rescue diagnose" in said and "override etcd-rescue rejoin" in said, said)
+        check(first.client.members() == members and os.listdir(member.data) == ["member"], "the refusal left a change")
+    return "a consent to 1 write does not cover 41"
+
+
+def leftover_marker(bench, version):
+    """A marker outlives its run. Later the member hangs, and its program has another name."""
+    with RejoinCluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        cluster.make_leader(first)
+        corrupt(cluster, member)
+        member.start()
+        member.rejoin("--yes")
+
+        def leave_marker():
+            with open(member.data + "/before-rejoin-1/unfinished", "w") as marker:
+                json.dump({"version": 1, "name": member.name, "peer_urls": [member.peer_url]}, marker)
+
+        leave_marker()
+        member_id = member.id()
+        member.rejoin("--yes")
+        check(member.id() == member_id, "a healthy voter was replaced")
+        member.check_refused("member-healthy")
+
+        leave_marker()
+        member.power_off()
+        cluster.binary = shutil.copy(cluster.binary, bench.path("etcd-renamed"))
+        member.start()
+        member.wait_ready()
+        member.etcd.process.send_signal(signal.SIGSTOP)
+        result = json.loads(member.rejoin("--yes", "--json").stdout)["rejoin"]
+        check(result["plan"]["cluster_has_all_writes"], "the data was not compared: %s" % result)
+        check(result["old_data"] == [member.data + "/before-rejoin-%d" % run for run in (1, 2)], str(result))
+        return cluster.check_whole(member)
