@@ -369,4 +369,5 @@ def groups():
          **of_each_version("late-alarm", rejoin_checks.late_alarm)},
         of_each_version("as-diagnosed", rejoin_meanwhile.as_diagnosed),
         of_each_version("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
+        of_each_version("writes-before-stop", rejoin_meanwhile.writes_before_stop),
         of_each_version("leftover-marker", rejoin_meanwhile.leftover_marker)]

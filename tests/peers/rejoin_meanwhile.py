@@ -1,6 +1,8 @@
 """`etcd-rescue rejoin` where what it was told may be outdated: the command that `diagnose` printed,
 the plan at its prompt, and the marker of an earlier run."""
 
+import concurrent.futures
+import glob
 import json
 import os
 import pty
@@ -12,7 +14,7 @@ import subprocess
 from alarms import set_alarm
 from bench import check
 from etcdlab.waiting import wait_until
-from rejoin_lab import PASSWORD, RejoinCluster, corrupt, empty
+from rejoin_lab import IN_A_POD, PASSWORD, RejoinCluster, corrupt, empty
 
 
 def diagnosed_command(member):
@@ -73,6 +75,28 @@ def writes_at_prompt(bench, version):
         check("next etcd-rescue diagnose" in said and "override etcd-rescue rejoin" in said, said)
         check(first.client.members() == members and os.listdir(member.data) == ["member"], "the refusal left a change")
     return "a consent to 1 write does not cover 41"
+
+
+def writes_before_stop(bench, version):
+    """rejoin cannot kill an etcd in another container, which accepts a write after the guard is placed."""
+    with RejoinCluster(bench, version) as cluster:
+        first, _, member = cluster.members
+        cluster.make_leader(first)
+        empty(cluster, member)
+        member.start("--initial-cluster=%s=%s" % (member.name, member.peer_url))
+        member.wait_ready()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            run = pool.submit(member.rejoin, "--yes", "--json", status=7, **IN_A_POD)
+            wait_until("the guard", lambda: run.done() or glob.glob(member.data + "/member/wal/ffff*.wal"))
+            member.client.put(b"/late", b"")
+            member.power_off()
+            document = json.loads(run.result().stdout)
+        check(document["rejoin"]["plan"]["lost_keys"] == ["/late"], str(document))
+        check(os.listdir(member.data) == ["member"], "the run has left a directory behind")
+        member.start()
+        member.wait_ready()
+        check(b"/late" in member.client.range_all()[1], "the data does not start with its last write")
+    return "the late write is refused, and its data starts again"
 
 
 def leftover_marker(bench, version):
