@@ -22,7 +22,8 @@ COMMANDS = [
     ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
 ]
 # They take a disk, an etcd that runs, or a node with two etcds (tests/symptoms).
-NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others", "directory", "other_etcds"}
+NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others", "directory", "other_etcds",
+            "cluster_plan"}
 
 
 def strict(schema):
