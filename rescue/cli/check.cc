@@ -1,9 +1,11 @@
 #include <ctime>
+#include <future>
 
 #include "rescue/base/json.h"
 #include "rescue/check/readiness.h"
 #include "rescue/cli/check_textfile.h"
 #include "rescue/cli/check_unit.h"
+#include "rescue/cli/local_diagnosis.h"
 #include "rescue/cli/output.h"
 #include "rescue/cli/places.h"
 #include "rescue/observe/observe.h"
@@ -11,6 +13,41 @@
 
 namespace rescue::cli {
 namespace {
+
+struct CheckedEtcd {
+  std::string directory;  // empty unless the machine has several, and none was named
+  Result<check::Readiness> ready;
+
+  Status status() const {
+    return !ready ? Fail(ready.error()) : ready->error ? Fail(*ready->error) : Status();
+  }
+  std::size_t concerns() const { return ready ? ready->concerns.size() : 0; }
+};
+
+// The metrics are those of the member that was compared with the backup, which is the last one, and
+// count the concerns of all members.
+std::string MetricsOf(const std::vector<CheckedEtcd>& all) {
+  const std::int64_t now = std::time(nullptr);
+  if (!std::ranges::all_of(all, [](const CheckedEtcd& one) { return one.status().has_value(); })) {
+    return check::FailureMetrics(now);
+  }
+  check::Readiness total = *all.back().ready;
+  for (const CheckedEtcd& one : std::span(all).first(all.size() - 1)) {
+    std::ranges::copy(one.ready->concerns, std::back_inserter(total.concerns));
+  }
+  return check::ToMetrics(total, now);
+}
+
+nlohmann::json JsonOfCheck(const CheckedEtcd& one, const Status& status) {
+  nlohmann::json document = report::FrameJson("check", status);
+  if (!one.directory.empty()) document["directory"] = one.directory;
+  if (one.ready) document["check"] = check::ToJson(*one.ready);
+  if (one.ready && !one.ready->is_secret_only) {
+    document["diagnosis"] = causes::ToJson(one.ready->diagnosis);
+  }
+  if (status) document["exit"] = document["exit_code"] = one.concerns() > 0 ? 1 : 0;
+  return document;
+}
 
 struct CheckCommand {
   PlaceWords places;
@@ -39,32 +76,62 @@ struct CheckCommand {
     std::optional<CheckTextfile> file;
     if (!textfile.empty()) file.emplace(textfile, check::FailureMetrics(std::time(nullptr)));
     GuardSecrets();
-    const Result<check::Readiness> ready = Look();
-    Status status = !ready ? Fail(ready.error()) : ready->error ? Fail(*ready->error) : Status();
-    if (file) {
-      const std::int64_t now = std::time(nullptr);
-      Status written =
-          file->Write(ready ? check::ToMetrics(*ready, now) : check::FailureMetrics(now));
-      if (status) status = std::move(written);
-    }
-    const int worried = ready && !ready->concerns.empty() ? 1 : 0;
-    const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
-      if (places.json) {
-        nlohmann::json document = report::FrameJson("check", status);
-        if (ready) document["check"] = check::ToJson(*ready);
-        if (ready && !ready->is_secret_only)
-          document["diagnosis"] = causes::ToJson(ready->diagnosis);
-        if (status) document["exit"] = document["exit_code"] = worried;
-        return out.Line(JsonText(document));
-      }
-      if (ready) out.Lines(report::ToText(check::Answer(*ready), out.emphasis()));
+    std::vector<CheckedEtcd> all = LookAtAll();
+    Status written = file ? file->Write(MetricsOf(all)) : Status();
+    // The worst one comes first, and gives the exit code.
+    std::ranges::stable_sort(all, std::greater(), [](const CheckedEtcd& one) {
+      return std::pair(!one.status(), one.concerns());
     });
-    return code == 0 ? worried : code;
+    const Status status = all.front().status() ? std::move(written) : all.front().status();
+    const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
+      std::vector<nlohmann::json> documents;
+      for (const CheckedEtcd& one : all) {
+        const bool is_first = &one == &all.front();
+        if (places.json) {
+          documents.push_back(JsonOfCheck(one, is_first ? status : one.status()));
+          continue;
+        }
+        if (!is_first) out.Line("");
+        if (all.size() > 1) out.Line(Printable(one.directory, 400) + ":");
+        if (one.ready) out.Lines(report::ToText(check::Answer(*one.ready), out.emphasis()));
+        if (!one.ready && !is_first) out.Lines(report::ToText(one.ready.error()));
+      }
+      if (places.json) out.Line(JsonText(WithOtherEtcds(std::move(documents))));
+    });
+    return code == 0 && all.front().concerns() > 0 ? 1 : code;
   }
 
  private:
-  Result<check::Readiness> Look() const {
-    PlaceWords here = places;
+  // Returns at least one. Any member of this machine may be the one that survives, so each is checked.
+  std::vector<CheckedEtcd> LookAtAll() const {
+    const auto directories = places.directories.empty()
+                                 ? datadir::LocalDataDirectories().value_or(places.directories)
+                                 : std::vector<std::string>();
+    if (directories.size() < 2) return {{"", Look(places)}};
+    const std::vector<node::LocalCluster> clusters = FindClusters(directories);
+    if (clusters.size() > 1 && !places.request.change.backup.from.empty()) {
+      return {{"", Fail(ErrorKind::kUsage, "no-target",
+                        "this machine has several etcd clusters, and --from is the backup of one",
+                        fmt::format("add one of the data directories: {}",
+                                    fmt::join(directories, ", ")))}};
+    }
+    std::vector<CheckedEtcd> all;
+    for (const std::string& directory : std::set(directories.begin(), directories.end())) {
+      PlaceWords one = places;
+      one.directories = {directory};
+      // The backup and the disk's secret are checked once.
+      if (all.size() + 1 < directories.size()) {
+        one.request.change.backup = {};
+        one.disks.clear();
+        one.secrets.clear();
+      }
+      // A check lowers the priority of its thread, at which the next member's probe could time out.
+      all.push_back({directory, std::async(std::launch::async, [&] { return Look(one); }).get()});
+    }
+    return all;
+  }
+
+  Result<check::Readiness> Look(PlaceWords here) const {
     const auto backup = std::exchange(here.request.change.backup, {});
     PlaceWords disk = here;
     session::Request locked;

@@ -1,10 +1,9 @@
 #include <unistd.h>
 
-#include <ranges>
-
 #include "rescue/base/json.h"
 #include "rescue/cli/access_options.h"
 #include "rescue/cli/conversation.h"
+#include "rescue/cli/local_diagnosis.h"
 #include "rescue/cli/output.h"
 #include "rescue/live/member_client.h"
 #include "rescue/observe/observe.h"
@@ -14,29 +13,32 @@
 namespace rescue::cli {
 namespace {
 
-struct DiagnosedEtcd {
-  std::string directory;  // empty if the machine has only one etcd, or one was named
-  session::Outcome outcome;
-  Status status;
-
-  // From the worst to the best.
-  causes::Severity severity() const {
-    return outcome.diagnosis ? outcome.diagnosis->first().severity : causes::Severity::kWarning;
+// The commands for a StatefulSet start and stop all of its pods, so each pod has its own diagnosis.
+std::vector<node::LocalCluster> WithPodsApart(const std::vector<node::LocalCluster>& clusters) {
+  std::vector<node::LocalCluster> apart;
+  for (const node::LocalCluster& cluster : clusters) {
+    if (cluster.front().stateful_set.empty()) {
+      apart.push_back(cluster);
+      continue;
+    }
+    for (const node::LocalMember& pod : cluster) apart.push_back({pod});
   }
-};
+  return apart;
+}
 
-// Advice to run diagnose on a member is needless if that member's diagnosis stands above it.
-void DropReferrals(std::vector<DiagnosedEtcd>& all) {
+// Advice to run diagnose on a pod is needless if that pod's diagnosis stands above it.
+void DropReferrals(std::vector<DiagnosedCluster>& all) {
   std::vector<std::string> above;
-  for (DiagnosedEtcd& one : all) {
-    if (!one.outcome.diagnosis) continue;
-    causes::Cause& cause = one.outcome.diagnosis->causes.front();
+  for (DiagnosedCluster& cluster : all) {
+    std::optional<causes::Diagnosis>& diagnosis = cluster.members.front().outcome.diagnosis;
+    if (!diagnosis) continue;
+    causes::Cause& cause = diagnosis->causes.front();
     const auto is_answered = [&](const Step& step) {
       return step.action == Action::kDiagnose &&
              std::ranges::contains(above, step.place, &StepPlace::On);
     };
     if (std::erase_if(cause.steps, is_answered) > 0 && cause.steps.empty()) cause.note.clear();
-    above.push_back(one.outcome.diagnosis->member);
+    above.push_back(diagnosis->member);
   }
 }
 
@@ -55,33 +57,59 @@ struct DiagnoseCommand {
   }
 
   int Run(const Typed& typed) const {
-    const std::vector<DiagnosedEtcd> all = DiagnoseAll(typed);
-    const DiagnosedEtcd& worst = all.front();
+    const std::vector<DiagnosedCluster> all =
+        is_named() ? std::vector{DiagnoseNamed(typed)} : DiagnoseAll(typed);
+    const DiagnosedEtcd& worst = all.front().members.front();
     const int code = Finish(worst.status, /*has_written=*/false, [&](Console& out) {
       if (places.json) return out.Line(JsonText(JsonOf(all)));
-      for (const DiagnosedEtcd& one : all) {
-        if (&one != &worst) out.Line("");
-        out.Lines(LinesOf(typed, one));
+      for (const DiagnosedCluster& cluster : all) {
+        if (&cluster != &all.front()) out.Line("");
+        if (all.size() > 1) out.Line(DirectoriesLine(cluster.local));
+        out.Lines(LinesOf(typed, cluster, /*has_others=*/all.size() > 1));
       }
     });
     return code == 0 && !worst.outcome.diagnosis->is_healthy() ? 1 : code;
   }
 
  private:
-  // Returns at least one, the worst first.
-  std::vector<DiagnosedEtcd> DiagnoseAll(const Typed& typed) const {
-    const bool is_named = !places.directories.empty() || !places.disks.empty();
-    const auto found = is_named ? std::vector<std::string>() : observe::FindAllDirectories();
-    std::vector<DiagnosedEtcd> all(std::max<std::size_t>(found.size(), 1));
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      PlaceWords words = places;
-      if (!found.empty()) words.directories = {found[i]};
-      if (found.size() > 1) all[i].directory = found[i];
-      all[i].status = Diagnose(typed, std::move(words), all[i].outcome);
+  bool is_named() const { return !places.directories.empty() || !places.disks.empty(); }
+
+  DiagnosedCluster DiagnoseNamed(const Typed& typed) const {
+    DiagnosedEtcd named{.directory = places.directories.empty() ? "" : places.directories.front()};
+    named.status = Diagnose(typed, places, named.outcome);
+    const std::optional<causes::Diagnosis>& diagnosis = named.outcome.diagnosis;
+    if (!places.disks.empty() || !diagnosis || diagnosis->is_healthy()) {
+      return {.members = {std::move(named)}};
     }
-    std::ranges::stable_sort(all, {}, &DiagnosedEtcd::severity);
+    // The other options describe the member that was named.
+    DiagnoseCommand other;
+    other.places.request.quick = places.request.quick;
+    other.access = access;
+    return DiagnoseAround(std::move(named), other.DiagnoserFor(typed));
+  }
+
+  // Returns at least one, the worst first.
+  std::vector<DiagnosedCluster> DiagnoseAll(const Typed& typed) const {
+    std::vector<DiagnosedCluster> all;
+    for (node::LocalCluster& local : WithPodsApart(FindClusters(observe::FindAllDirectories()))) {
+      all.push_back(DiagnoseCluster(std::move(local), DiagnoserFor(typed)));
+    }
+    if (all.empty()) return {DiagnoseNamed(typed)};
+    std::ranges::stable_sort(all, IsWorse, [](const DiagnosedCluster& cluster) -> const auto& {
+      return cluster.members.front();
+    });
     DropReferrals(all);
     return all;
+  }
+
+  Diagnoser DiagnoserFor(const Typed& typed) const {
+    return [this, &typed](const std::string& directory) {
+      PlaceWords words = places;
+      words.directories = {directory};
+      DiagnosedEtcd one{.directory = directory};
+      one.status = Diagnose(typed, std::move(words), one.outcome);
+      return one;
+    };
   }
 
   Status Diagnose(const Typed& typed, PlaceWords words, session::Outcome& outcome) const {
@@ -103,34 +131,37 @@ struct DiagnoseCommand {
     return session::Run(request, lines, outcome);
   }
 
-  std::vector<std::string> LinesOf(const Typed& typed, const DiagnosedEtcd& one) const {
-    std::vector<std::string> lines;
+  std::vector<std::string> LinesOf(const Typed& typed, const DiagnosedCluster& cluster,
+                                   bool has_others) const {
+    const report::MemberOutcomes outcomes = cluster.outcomes();
+    if (cluster.plan) return report::ToText(report::Answer(outcomes, *cluster.plan));
+    const bool is_one_of_several = has_others || cluster.members.size() > 1;
     std::string next = CommandsForSameData(typed, typed.words).way;
-    if (!one.directory.empty()) {
-      lines.push_back(Printable(one.directory, 400) + ":");
-      next += " " + ShellWord(one.directory);
+    if (is_one_of_several) next += " " + ShellWord(cluster.members.front().directory);
+    std::vector<std::string> lines;
+    if (!outcomes.empty()) {
+      lines = report::ToText(report::MergeDiagnoses(outcomes), next, places.verbose);
     }
-    if (one.outcome.diagnosis) {
-      std::ranges::move(report::ToText(*one.outcome.diagnosis, next, places.verbose),
-                        std::back_inserter(lines));
-    } else if (!one.directory.empty()) {
-      lines.push_back("It cannot be diagnosed: " + one.status.error().message);
+    for (const DiagnosedEtcd& one : cluster.members) {
+      if (one.outcome.diagnosis || !is_one_of_several) continue;
+      lines.push_back(fmt::format("{} cannot be diagnosed: {}", Printable(one.directory, 400),
+                                  one.status.error().message));
     }
     return lines;
   }
 
-  static nlohmann::json JsonOf(const std::vector<DiagnosedEtcd>& all) {
-    const auto document_of = [](const DiagnosedEtcd& one) {
-      nlohmann::json document =
-          report::ToJson(session::Command::kDiagnose, one.outcome, one.status);
-      if (!one.directory.empty()) document["directory"] = one.directory;
-      return document;
-    };
-    nlohmann::json document = document_of(all.front());
-    for (const DiagnosedEtcd& one : all | std::views::drop(1)) {
-      document["other_etcds"].push_back(document_of(one));
+  static nlohmann::json JsonOf(const std::vector<DiagnosedCluster>& all) {
+    const bool are_several = all.size() > 1 || all.front().members.size() > 1;
+    std::vector<nlohmann::json> documents;
+    for (const DiagnosedCluster& cluster : all) {
+      for (const DiagnosedEtcd& one : cluster.members) {
+        nlohmann::json& document = documents.emplace_back(
+            report::ToJson(session::Command::kDiagnose, one.outcome, one.status));
+        if (are_several) document["directory"] = one.directory;
+        if (cluster.plan) document["cluster_plan"] = causes::ToJson(cluster.plan->plan);
+      }
     }
-    return document;
+    return WithOtherEtcds(std::move(documents));
   }
 };
 

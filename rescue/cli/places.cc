@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "rescue/cli/local_diagnosis.h"
 #include "rescue/cli/output.h"
 #include "rescue/secret/prompt.h"
 #include "rescue/session/open_backups.h"
@@ -57,6 +58,13 @@ Result<std::string> OfferPlaces(const std::string& backup) {
   if (found->empty()) return session::OfferBackup();
   if (found->size() == 1) {
     return fmt::format("specify the data directory; this machine has one at {}", found->front());
+  }
+  // Recovering one member after the other would make a cluster of each.
+  if (FindClusters(*found).size() < found->size()) {
+    return fmt::format(
+        "this machine has several members of one cluster; `etcd-rescue diagnose` tells which of "
+        "these data directories to use: {}",
+        fmt::join(*found, ", "));
   }
   std::vector<std::string> plans;
   for (const std::string& path : *found) plans.push_back("etcd-rescue plan " + ShellWord(path));

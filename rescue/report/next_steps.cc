@@ -2,6 +2,7 @@
 
 #include "rescue/base/step_list.h"
 #include "rescue/procedures/etcdctl_steps.h"
+#include "rescue/procedures/local_steps.h"
 #include "rescue/procedures/replace_member.h"
 #include "rescue/procedures/steps.h"
 #include "rescue/report/compaction_text.h"
@@ -88,6 +89,27 @@ Steps FirstStart(const Outcome& outcome) {
       std::move(steps));
 }
 
+// Several directories may be the members of one cluster, of which only one must be recovered.
+Steps RescueOtherEtcd(const Outcome& outcome) {
+  const std::vector<std::string>& others = outcome.other_directories;
+  if (others.empty() || !outcome.others.empty()) return {};
+  if (others.size() == 1) {
+    return {
+        {.sentence = "if the other etcd on this node has also lost quorum, rescue it in the same "
+                     "way: " +
+                     others.front()}};
+  }
+  if (outcome.disk) {
+    return {{.sentence = fmt::format("if another cluster on this disk has also lost quorum, rescue "
+                                     "one of its members in the same way: {}",
+                                     fmt::join(others, ", "))}};
+  }
+  return {{.sentence = "this node also has etcds of other clusters; check them",
+           .command = "etcd-rescue diagnose",
+           .action = Action::kDiagnose,
+           .is_one_line = true}};
+}
+
 }  // namespace
 
 bool IsFull(const Outcome& outcome) {
@@ -126,11 +148,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const auto say = [&](std::string sentence) {
     if (!sentence.empty()) add({{.sentence = std::move(sentence)}});
   };
-  if (!outcome.other_directories.empty() && outcome.others.empty()) {
-    say(fmt::format(
-        "if the other etcd on this node has also lost quorum, rescue it in the same way: {}",
-        fmt::join(outcome.other_directories, ", ")));
-  }
+  add(RescueOtherEtcd(outcome));
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
   const Member survivor = procedures::AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
@@ -198,6 +216,8 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
         lost.empty() ? StepPlace::There() : StepPlace::On(causes::NameOf(lost.front()));
     for (Steps& item : steps)
       item = WithPlaces(item, StepPlace::On(causes::NameOf(survivor)), there);
+  } else {
+    for (Steps& item : steps) item = procedures::ForThisMachine(item, outcome.local_cluster);
   }
   return steps;
 }

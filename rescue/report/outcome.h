@@ -10,6 +10,7 @@
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/node/facts.h"
+#include "rescue/node/local_members.h"
 #include "rescue/report/boot_safety.h"
 #include "rescue/report/markdown.h"
 
@@ -87,7 +88,7 @@ struct Outcome {
   std::int64_t started_at = 0;
   std::string journal_path;
   std::string log_path;                        // empty: in the data directory
-  std::vector<std::string> other_directories;  // beside this one, each of an etcd of its own
+  std::vector<std::string> other_directories;  // beside this one, of other clusters
   std::vector<edit::JournalInfo> journals;     // that are there at the end
   std::optional<etcd::Findings> findings;      // as found
   std::optional<causes::Diagnosis> diagnosis;  // of kDiagnose, and where it was asked for
@@ -113,6 +114,8 @@ struct Outcome {
   const node::NodeKind* origin = nullptr;  // the kind of node that it comes from; null: not known
   std::optional<backup::Built> built;
   std::optional<disk::CloseReport> closed;  // the disk
+  // This member and the others of its cluster on the same node. It may be empty if there are none.
+  node::LocalCluster local_cluster;
   // Of the disk's other etcds that were worked on in the same run; `disk` and `closed` are the
   // same.
   std::vector<Outcome> others;

@@ -2,6 +2,7 @@
 
 #include "rescue/base/step_list.h"
 #include "rescue/etcd/plan/json.h"
+#include "rescue/procedures/local_steps.h"
 #include "rescue/procedures/replace_member.h"
 #include "rescue/procedures/steps.h"
 #include "rescue/report/diagnosis_text.h"
@@ -69,13 +70,16 @@ const MemberNow* FindJoining(const WayBack& way) {
   return joining == way.members.end() ? nullptr : &*joining;
 }
 
-bool FollowsDiagnosis(const WayBack& way) {
-  return IsInTrouble(way) && FindJoining(way) == nullptr;
+// A member whose container exists can come back at once, so it goes first.
+const Member& FirstToBringBack(const WayBack& way) {
+  const auto ready = std::ranges::find_if(way.missing, [&](const Member& member) {
+    const auto* const local = procedures::FindLocalMember(way.local, causes::NameOf(member));
+    return local == nullptr || !local->lacks_container();
+  });
+  return ready != way.missing.end() ? *ready : way.missing.front();
 }
 
-}  // namespace
-
-Steps NextStep(const WayBack& way) {
+Steps FindNextStep(const WayBack& way) {
   const auto here = Where(way, [](const auto& each) { return each.here; });
   const Member survivor = here.empty() ? Member() : here.front();
   if (FollowsDiagnosis(way)) return way.diagnosis.first().steps;
@@ -97,12 +101,22 @@ Steps NextStep(const WayBack& way) {
              .place = StepPlace::Here()}};
   }
   if (way.missing.empty()) return {};
-  const Member& first = way.missing.front();
+  const Member& first = FirstToBringBack(way);
   // Whose a backup was, nobody may know.
   const bool perhaps = first.peer_urls.empty() && way.members.size() == 1;
   return JoinOne(fmt::format("bring {} back{}", causes::NameOf(first),
                              perhaps ? ", if the cluster had other members" : ""),
                  way, survivor, first);
+}
+
+}  // namespace
+
+bool FollowsDiagnosis(const WayBack& way) {
+  return IsInTrouble(way) && FindJoining(way) == nullptr;
+}
+
+Steps NextStep(const WayBack& way) {
+  return procedures::ForThisMachine(FindNextStep(way), way.local);
 }
 
 std::vector<AnswerLine> Answer(const WayBack& way) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/causes/diagnosis.h"
+#include "rescue/node/local_members.h"
 #include "rescue/procedures/steps.h"
 #include "rescue/report/answer.h"
 
@@ -34,8 +35,11 @@ struct WayBack {
   Steps api_server;                  // the step that ends its back-off, if it is in one
   std::string etcdctl;               // for the local etcd, up to the verb
   std::string plan;                  // "etcd-rescue plan /var/lib/etcd"
+  node::LocalCluster local;          // the members that are on this machine
 };
 
+// Returns whether the cure of the diagnosis comes before the way back.
+bool FollowsDiagnosis(const WayBack& way);
 // Returns the next item of work; it is empty when nothing is left to do.
 Steps NextStep(const WayBack& way);
 std::vector<AnswerLine> Answer(const WayBack& way);

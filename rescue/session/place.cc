@@ -5,15 +5,45 @@
 #include "rescue/datadir/full_disk.h"
 #include "rescue/live/api_server.h"
 #include "rescue/node/machine.h"
+#include "rescue/raftlog/log.h"
 #include "rescue/session/rejoin_status.h"
 
 namespace rescue::session {
+namespace {
+
+// Returns 0 if the WAL cannot be read.
+std::uint64_t ReadClusterId(const FileView& files, const std::string& data_directory) {
+  const auto log = raftlog::ReadLog(files, JoinPath(data_directory, etcd::kLogDirectory));
+  return log ? log->metadata.cluster_id : 0;
+}
+
+// Sorts the node's other data directories into those of this cluster and those of others.
+void DescribeNeighbors(const datadir::Target& target, Outcome& outcome) {
+  std::vector<std::string>& others = outcome.other_directories = target.other_directories;
+  if (others.empty() && target.places.kind->supervisor != node::Supervisor::kContainer) return;
+  const bool is_on_disk = target.volume != nullptr;
+  const auto files = is_on_disk ? node::VolumeFiles(*target.volume) : node::MachineFiles();
+  outcome.local_cluster = is_on_disk ? node::FindClusterOnVolume(*files, target.node->layout)
+                                     : node::FindLocalCluster(target.name);
+  std::erase_if(others, [&](const std::string& other) {
+    return std::ranges::contains(outcome.local_cluster, other, &node::LocalMember::directory);
+  });
+  // Without a configuration that lists the members, only the data shows the cluster.
+  if (others.empty() || !outcome.local_cluster.front().listed_urls.empty()) return;
+  const std::uint64_t own =
+      outcome.plan ? outcome.plan->former_cluster_id : ReadClusterId(*target.data, "");
+  std::erase_if(others, [&](const std::string& other) {
+    return own != 0 && ReadClusterId(*files, other.substr(is_on_disk ? 0 : 1)) == own;
+  });
+}
+
+}  // namespace
 
 void Place::Describe(const Context& context) const {
   Outcome& outcome = context.outcome;
   outcome.journal_path = target_.journal.display_path;
   outcome.log_path = target_.places.log_path;
-  outcome.other_directories = target_.other_directories;
+  DescribeNeighbors(target_, outcome);
   outcome.kind = target_.places.kind;
   outcome.node = target_.node;
   if (!outcome.plan)

@@ -25,6 +25,8 @@ EXEMPT = {
     # WithFields decides nothing: it renders each option name in a hint as the job's field.
     ("rescue/unattended/job_run.cc", "hint.find("),
     ("rescue/unattended/job_run.cc", "hint.find_first_not_of("),
+    # A step has no list of arguments, so a data directory is inserted after the verb of its action.
+    ("rescue/procedures/local_steps.cc", ".command.starts_with("),
 }
 
 # The pattern is checked first, because a pattern that matches nothing would pass every file.
