@@ -14,6 +14,7 @@
 #include "rescue/cli/output.h"
 #include "rescue/cli/whole_command.h"
 #include "rescue/observe/observe.h"
+#include "rescue/procedures/local_steps.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/report.h"
 
@@ -193,6 +194,17 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
   return lines;
 }
 
+// Whether there is one plan, which needs the consent to a loss but overrides no safety check.
+bool LacksOnlyConsent(const std::vector<WholeCommand>& commands) {
+  if (commands.size() != 1) return false;
+  const WholeCommand& command = commands.front();
+  const auto gives_consent = [](const RetryOption& option) {
+    return option.name == "--accept-loss" || option.name == "--accept-cut-tail";
+  };
+  return command.planned && !command.overrides && !command.planned->nothing_to_do() &&
+         std::ranges::any_of(command.options, gives_consent);
+}
+
 // One of the five, from what was typed to its exit code.
 class Conversation {
  public:
@@ -201,6 +213,7 @@ class Conversation {
 
   int Run() {
     const Status status = Work();
+    RewriteCure();
     if (!status && status.error().code == kDeclined) {
       // With what went wrong when the disk was closed, if anything did.
       (void)Finish({}, /*has_written=*/false,
@@ -211,6 +224,11 @@ class Conversation {
         outcome_.diagnosis->serves) {
       return SayNoRescueIsNeeded(status.error());
     }
+    // Only planning again shows what a refusal of damaged data needs.
+    const bool is_damaged = !status && !json_ && status.error().kind == ErrorKind::kDataDamaged;
+    if (is_damaged && LacksOnlyConsent(WholeCommands(status.error()))) {
+      return SayPlanThatNeedsConsent(status.error());
+    }
     const int code = Finish(status, may_write_, [&](Console& out) { Say(status, out); });
     if (!status && !json_) talk_.Lines(report::ToText(WhatNextOrCure(status.error())));
     return code;
@@ -219,12 +237,15 @@ class Conversation {
  private:
   Status Work();
   Status RunPipeline();
+  void RewriteCure();
   bool LeaveConsentToPrompt(const Error& refusal);
   report::NextCommands CommandsForThisPlan() const;
   void Say(const Status& status, Console& out) const;
   int SayNoRescueIsNeeded(const Error& refusal) const;
-  std::vector<report::AnswerLine> WhatNext(const Error& error) const;
-  std::vector<report::AnswerLine> WhatNextOrCure(const Error& error) const;
+  int SayPlanThatNeedsConsent(const Error& refusal);
+  const std::vector<WholeCommand>& WholeCommands(const Error& error);
+  std::vector<report::AnswerLine> WhatNext(const Error& error);
+  std::vector<report::AnswerLine> WhatNextOrCure(const Error& error);
 
   const session::Command command_;
   const RescueWords& words_;
@@ -241,6 +262,7 @@ class Conversation {
   std::optional<session::Request> request_;
   session::Outcome outcome_;
   std::optional<OwnNames> own_;  // of a new machine, where nothing else says who it is
+  std::optional<std::vector<WholeCommand>> whole_commands_;
 };
 
 Status Conversation::Work() {
@@ -286,6 +308,14 @@ Status Conversation::Work() {
               "add --yes to write without confirmation");
 }
 
+// The cure may refer to other members that are on this machine.
+void Conversation::RewriteCure() {
+  if (!outcome_.diagnosis || outcome_.diagnosis->is_healthy() || !request_ || request_->disk)
+    return;
+  procedures::RewriteForThisMachine(*outcome_.diagnosis,
+                                    node::FindLocalCluster(request_->data_directory));
+}
+
 // If the best strategy was chosen and lacks only the consent to a loss, the prompt asks for it.
 bool Conversation::LeaveConsentToPrompt(const Error& refusal) {
   const auto& advice = outcome_.advice;
@@ -323,8 +353,53 @@ Status Conversation::RunPipeline() {
   return status;
 }
 
+// Returns the commands that get past the error. They are searched for only once.
+const std::vector<WholeCommand>& Conversation::WholeCommands(const Error& error) {
+  if (whole_commands_) return *whole_commands_;
+  std::vector<WholeCommand>& commands = whole_commands_.emplace();
+  // Other options lead to another plan than the one that was approved.
+  if (!request_ || !NeedsPlan(command_) || !request_->change.confirmed_plan.empty() ||
+      outcome_.applied) {
+    return commands;
+  }
+  session::Request request = *request_;
+  request.diagnose = false;
+  commands = FindWholeCommands(std::move(request), outcome_, error);
+  for (WholeCommand& command : commands) {
+    if (!own_) continue;
+    command.options.insert(command.options.begin(),
+                           {{"--name", own_->name}, {"--peer-url", own_->peer_url}});
+  }
+  return commands;
+}
+
+// A repair that loses something is a plan for people. Scripts get the exit code of the refusal, and
+// find the command where it is after any refusal.
+int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
+  WholeCommand command = WholeCommands(refusal).front();
+  session::Outcome planned = *command.planned;
+  planned.diagnosis = outcome_.diagnosis;
+  (void)Finish({}, /*has_written=*/false, [&](Console& out) {
+    out.Lines(report::ToText(report::Answer(command_, planned), out.emphasis()));
+    if (words_.places.verbose) out.Lines(report::ToText(planned));
+  });
+  const bool plans = command_ == session::Command::kPlan;
+  std::vector<report::AnswerLine> lines = {
+      {"note",
+       "nothing was written. If neither another member nor a backup has better data, "
+       "this command gives your consent:"}};
+  command.also.clear();
+  command.lost.clear();
+  // A plan is saved only once it has the consent.
+  std::ranges::move(Show({command}, words_.out.empty() ? "apply" : "plan",
+                         plans || asks_ ? "" : " --yes", words_, /*asks_for_consent=*/!plans),
+                    std::back_inserter(lines));
+  talk_.Lines(report::ToText(lines));
+  return static_cast<int>(refusal.kind);
+}
+
 // Returns a command to paste after a refusal, or one for each name.
-std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const {
+std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
   const bool plans = command_ == session::Command::kPlan;
   if (error.code == "unfinished-journal" || outcome_.applied)
     return {{"next", words_.next.undo, true}};
@@ -343,22 +418,13 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) const
     return {{report::NextLabel(words_.places.request.change.options),
              same + report::AddedFlags(outcome_) + " --yes", true}};
   }
-  // Other options lead to another plan than the one that was approved.
-  if (!request_ || !NeedsPlan(command_) || !request_->change.confirmed_plan.empty()) return {};
-  session::Request request = *request_;
-  request.diagnose = false;
-  auto commands = FindWholeCommands(std::move(request), outcome_, error);
-  for (WholeCommand& command : commands) {
-    if (!own_) continue;
-    command.options.insert(command.options.begin(),
-                           {{"--name", own_->name}, {"--peer-url", own_->peer_url}});
-  }
-  return Show(commands, plans ? "plan" : "apply", plans || asks_ ? "" : " --yes", words_,
+  return Show(WholeCommands(error), plans ? "plan" : "apply", plans || asks_ ? "" : " --yes",
+              words_,
               /*asks_for_consent=*/!plans);
 }
 
 // Returns WhatNext, with the cause before it, and with the cure if no command goes on with this one.
-std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error) const {
+std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error) {
   std::vector<report::AnswerLine> next = WhatNext(error);
   if (!outcome_.diagnosis || outcome_.plan) return next;
   const causes::Cause& cause = outcome_.diagnosis->first();

@@ -184,6 +184,7 @@ class Search {
       if (planned && !outcome.plan->loss.none()) {
         attempt.command.lost = outcome.plan->lost;
       }
+      if (planned) attempt.command.planned = std::make_shared<const Outcome>(std::move(outcome));
       found.push_back(std::move(attempt.command));
       return;
     }

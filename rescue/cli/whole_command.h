@@ -14,6 +14,7 @@ struct WholeCommand {
   std::vector<std::string> also;  // the messages of the later refusals that the options resolve
   std::vector<std::string> lost;  // what the resulting plan loses
   std::optional<Error> first;     // an obstacle that no option removes, such as a running etcd
+  std::shared_ptr<const session::Outcome> planned;  // of `plan` with the options, if that succeeds
 };
 
 // Returns one command, or one for each member if the data does not show which member this is. The

@@ -26,6 +26,13 @@ std::vector<std::string> LastCommandOf(const testing::Ran& refused) {
   return WordsOf(refused.errors.substr(at + program.size()));
 }
 
+void CorruptLastRecord(const Unpacked& unpacked) {
+  const std::string path = unpacked.data() + "/member/wal/0000000000000000-0000000000000000.wal";
+  Bytes wal = rescue::testing::ReadFileBytes(path);
+  wal[AsText(wal).find_last_not_of('\0') - 2] ^= std::byte{0xff};
+  rescue::testing::WriteFileBytes(path, wal);
+}
+
 TEST_CASE("OneCommandHasTheOptionsForAllRefusals") {
   // A former data directory on a mounted K3s node, whose WAL is lost.
   const Unpacked unpacked("3614-snap");
@@ -66,12 +73,7 @@ TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   const Unpacked unpacked("3614-snap");
   const std::string verb = GENERATE("plan", "apply");
   std::vector<std::string> typed = {verb, unpacked.data()};
-  SECTION("the option is added") {
-    const std::string path = unpacked.data() + "/member/wal/0000000000000000-0000000000000000.wal";
-    Bytes wal = rescue::testing::ReadFileBytes(path);
-    wal[AsText(wal).find_last_not_of('\0') - 2] ^= std::byte{0xff};  // in the last record
-    rescue::testing::WriteFileBytes(path, wal);
-  }
+  SECTION("the option is added") { CorruptLastRecord(unpacked); }
   SECTION("the option was typed") {
     typed.insert(typed.end(), {"--accept-cut-tail", "--strategy=force-new-cluster", "--keep-ids"});
   }
@@ -80,6 +82,35 @@ TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-cut-tail"));
   CHECK(refused.errors.contains("\noverride ") == (verb == "plan"));
   CHECK(refused.errors.contains("\nnext ") == (verb == "apply"));
+}
+
+TEST_CASE("APlanThatNeedsConsentReadsAsAPlan") {
+  const Unpacked unpacked("3614-snap");
+  CorruptLastRecord(unpacked);
+  const auto planned = GENERATE(true, false) ? RunProgram({"plan", unpacked.data()})
+                                             : RunProgram({"apply", unpacked.data(), "--yes"});
+  const std::string said = planned.output + planned.errors;
+  INFO(said);
+  CHECK(planned.status == 6);
+  CHECK(planned.output.contains("can be recovered as a single-member cluster"));
+  CHECK(planned.output.contains("\nchanges "));
+  CHECK_FALSE(said.contains("error:"));
+  CHECK(said.contains("acknowledged writes are lost"));
+  CHECK(said.find("acknowledged writes") == said.rfind("acknowledged writes"));
+  std::vector<std::string> command = LastCommandOf(planned);
+  CHECK(command.front() == "apply");
+  if (!std::ranges::contains(command, "--yes")) command.emplace_back("--yes");
+  CHECK(RunProgram(command).status == 0);
+}
+
+TEST_CASE("APlanIsSavedOnlyWithTheConsentToItsLoss") {
+  const Unpacked unpacked("3614-snap");
+  CorruptLastRecord(unpacked);
+  const std::string file = unpacked.directory.path() / "plan.json";
+  const auto planned = RunProgram({"plan", unpacked.data(), "--out", file});
+  CHECK_FALSE(fs::exists(file));
+  CHECK(RunProgram(LastCommandOf(planned)).status == 0);
+  CHECK(fs::exists(file));
 }
 
 TEST_CASE("TheCommandNamesAWalThatIsNearby") {

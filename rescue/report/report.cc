@@ -75,9 +75,16 @@ std::string BackendText(const etcd::Findings& findings) {
   if (backend.compacted > 0) text += fmt::format(" (compacted up to {})", backend.compacted);
   text += fmt::format(", applied up to Raft index {}", backend.consistent_index);
   if (const auto& check = findings.CheckAsFound()) {
-    text += check->clean() ? fmt::format("; all {} pages checked, no corruption", check->pages)
-                           : fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count,
-                                         check->pages);
+    // Well-formed pages can still be stale, or hold corrupt records.
+    const bool has_damage = std::ranges::contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
+                                                  &etcd::Diagnosis::severity);
+    if (!check->clean()) {
+      text += fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count, check->pages);
+    } else if (has_damage) {
+      text += fmt::format("; all {} pages are well-formed", check->pages);
+    } else {
+      text += fmt::format("; all {} pages checked, no corruption", check->pages);
+    }
   }
   return text;
 }

@@ -22,8 +22,8 @@ def rescue_as_planned(cluster, survivor, is_refused=False):
     survivor.kill()
     survivor.data = None
     plan = survivor.type("etcd-rescue plan", status=6 if is_refused else 0)
-    if is_refused:
-        plan = survivor.type(re.search(r"^(?:next|override) +(etcd-rescue plan.*)$", plan, re.MULTILINE)[1])
+    if again := re.search(r"^(?:next|override) +(etcd-rescue plan.*)$", plan, re.MULTILINE):
+        plan = survivor.type(again[1])
     survivor.type(re.search(r"^(?:next|override) +(etcd-rescue apply.*)$", plan, re.MULTILINE)[1] + " --yes")
     survivor.data = cluster.data
     return " ".join(plan.split())
