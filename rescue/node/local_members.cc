@@ -1,6 +1,7 @@
 #include "rescue/node/local_members.h"
 
 #include <filesystem>
+#include <ranges>
 
 #include "rescue/base/json.h"
 #include "rescue/node/etcd_start.h"
@@ -30,11 +31,14 @@ bool Intersect(const std::vector<std::string>& a, const std::vector<std::string>
   return std::ranges::find_first_of(a, b) != a.end();
 }
 
+bool ShareNoNetwork(const LocalMember& a, const LocalMember& b) {
+  return !a.networks.empty() && !b.networks.empty() && !Intersect(a.networks, b.networks);
+}
+
 // The name of a container resolves only in its own networks. Containers with published ports have
 // the machine's name or address in common instead.
 bool AreInSeparateNetworks(const LocalMember& a, const LocalMember& b) {
-  return !a.networks.empty() && !b.networks.empty() && !Intersect(a.networks, b.networks) &&
-         IsHostName(PeerHostOf(a)) && PeerHostOf(a) != PeerHostOf(b);
+  return ShareNoNetwork(a, b) && IsHostName(PeerHostOf(a)) && PeerHostOf(a) != PeerHostOf(b);
 }
 
 bool IsListedWith(const LocalMember& a, const LocalMember& b) {
@@ -278,6 +282,25 @@ LocalCluster FindLocalCluster(const std::string& directory) {
       known != directories.end() ? *known : NormalPath(fs::absolute(directory, error).string());
   directories.insert(directories.begin(), own);
   return std::move(FindLocalClusters(*files, directories, running).front());
+}
+
+std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::string& directory,
+                                             std::vector<std::string> others) {
+  std::vector<std::string> all = others;
+  all.insert(all.begin(), directory);
+  const std::vector<LocalCluster> clusters = FindLocalClusters(root, all);
+  const LocalMember& own = clusters.front().front();
+  for (const LocalCluster& cluster : clusters | std::views::drop(1)) {
+    for (const LocalMember& other : cluster) {
+      const bool is_namesake =
+          ShareNoNetwork(own, other) && Intersect(own.peer_urls, other.peer_urls);
+      if (is_namesake || AreInSeparateNetworks(own, other)) std::erase(others, other.directory);
+    }
+  }
+  for (const LocalMember& member : clusters.front()) {
+    if (member.lacks_container() && member.has_data) others.push_back(member.directory);
+  }
+  return others;
 }
 
 LocalCluster FindClusterOnVolume(const FileView& volume, const Layout& own) {

@@ -38,7 +38,11 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
                                             std::span<const Running> running = {});
 // Returns the cluster of a data directory of this machine, with that directory's member first.
 LocalCluster FindLocalCluster(const std::string& directory);
-// The same on a node's volume, with paths as in Layout.
+// Returns the directories of this machine that may have data of the same cluster: `others` without
+// the containers of other networks, and with the volumes of this cluster's removed containers.
+std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::string& directory,
+                                             std::vector<std::string> others);
+// Returns the cluster of a data directory on a node's volume, with paths as in Layout.
 LocalCluster FindClusterOnVolume(const FileView& volume, const Layout& own);
 
 }  // namespace rescue::node

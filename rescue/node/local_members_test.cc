@@ -92,6 +92,20 @@ TEST_CASE("TheVolumeOfARemovedContainerIsFound") {
   CHECK(second.compose_up == "docker compose -p app -f '/my app/compose.yaml' up --no-deps");
 }
 
+TEST_CASE("OnlyTheVolumesOfTheSameProjectAreNeighbors") {
+  const ComposeHost host;
+  host.AddService("app", "etcd1");
+  host.AddData("app", "etcd2");
+  host.AddService("app", "etcd3");
+  host.AddService("shop", "etcd1");
+  host.AddService("shop", "etcd2");
+  const auto volume = ComposeHost::VolumeOf;
+  CHECK(FindNeighborVolumes(
+            *host.View(), volume("app", "etcd1"),
+            {volume("shop", "etcd1"), volume("shop", "etcd2"), volume("app", "etcd3")}) ==
+        std::vector{volume("app", "etcd3"), volume("app", "etcd2")});
+}
+
 TEST_CASE("PodmanProjectsAreToldApartByTheNamesOfTheirContainers") {
   const ComposeHost host;
   const std::string folder = "var/lib/containers/storage/overlay-containers";
