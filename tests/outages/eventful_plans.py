@@ -75,7 +75,7 @@ def _damaged_member(chance):
 
 def _mistaken_apply(chance):
     if chance.random() < 0.2:
-        return ["cut:A", "applied:A", *chance.choice([[], ["started:A"]]), "healed:A"]
+        return ["cut:A", "applied:A", *chance.choice([[], ["started:A"]]), "reconnected:A"]
     if chance.random() < 0.25:
         return ["off:A", "off:B+gone:C+back:A", "applied:A", "back:B"]
     later = chance.choice([

@@ -14,7 +14,7 @@ from etcdlab.supervisors import DATA
 from plans import PARTITIONS
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
-WITHOUT_DAMAGE = {"applied", "started", "promoted", "healed", "busy"}
+WITHOUT_DAMAGE = {"applied", "started", "promoted", "reconnected", "busy"}
 STAYS_OFF = {"gone", "off", "asleep"}
 POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
               "restored", "forced", "flag-left", "moved", "disk-full", "expired"}
@@ -54,7 +54,7 @@ def _change_members(leader, method, body):
 
 
 def _apply_by_mistake(machine):
-    """Leaves etcd stopped, as somebody would who has not finished the recovery."""
+    """Leaves etcd stopped, as an operator would who has not finished the recovery."""
     machine.run(machine.supervisor.stop_command())
     command = f"etcd-rescue apply {DATA} --yes"
     status, output = machine.run(command)

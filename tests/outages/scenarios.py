@@ -163,8 +163,8 @@ EVENTFUL_IF_LONG = {
         "kubeadm 3.5 3 full off:m1+off:m2 after-apply/off:m3 after-apply/back:others "
         "after-apply/busy:m1 after-apply/back:m3 visit:m3 then"),
     # apply ran on a member that was only cut off.
-    "partition-heals-after-apply": Scenario(
-        "existing 3.5 3 full cut:m1 applied:m1 healed:m1 visit:m1 then"),
+    "partition-ends-after-apply": Scenario(
+        "existing 3.5 3 full cut:m1 applied:m1 reconnected:m1 visit:m1 then"),
     # The power fails while rejoin waits for etcd. Later, that member is the only survivor.
     "reboot-in-rejoin": Scenario(
         "new 3.7 3 full page:m2 rejoin-wait/reboot:here visit:m2 then gone:m1+gone:m3 visit:m2"),

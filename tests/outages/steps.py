@@ -33,7 +33,7 @@ WRITING_VERBS = ("apply", "rejoin", "undo")
 
 
 def _as_typed(command, has_prompts):
-    """Returns the command as it is typed by somebody who does not wait for minutes."""
+    """Returns the command as it is typed by an operator who does not wait for minutes."""
     verb = verb_of(command)
     if verb in WRITING_VERBS:
         command = command.replace(" --yes", "") + ("" if has_prompts else " --yes")
