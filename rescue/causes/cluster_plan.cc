@@ -118,13 +118,8 @@ class Planner {
     const Nodes ready =
         Select(needed, [](const NodeReport& node) { return node.member.obstacle.empty(); });
     const Members unreported = FindUnreported();
-    // A member that has a leader reports such a copy only if it is better than the cluster's data.
-    const Nodes with_better_copy = Select(nodes_, [&](const NodeReport& node) {
-      return node.member.has_better_copy &&
-             (intact.empty() || std::ranges::any_of(intact, [](const NodeReport* member) {
-                return member->member.serves;
-              }));
-    });
+    const Nodes with_better_copy =
+        Select(nodes_, [&](const NodeReport& node) { return HasBetterCopyAside(node); });
     if (intact.empty() && !unreported.empty()) {
       AskForReports(unreported);
     } else if (!with_better_copy.empty()) {
@@ -152,6 +147,13 @@ class Planner {
   bool CanBeKept(std::size_t copy) const {
     const etcd::Copy& data = plan_.comparison.survivors[copy];
     return data.usable() && (!data.is_beyond_repair || plan_.comparison.standings[copy].base);
+  }
+
+  bool HasBetterCopyAside(const NodeReport& node) const {
+    const std::uint64_t writes = node.member.set_aside_writes;
+    if (writes == 0 || history_.empty() || &node == best_) return writes > 0;
+    return etcd::Compare({CopyOf(*best_), etcd::CopyAtRevision("", writes + 1)})
+        .HasMoreWrites(1, 0);
   }
 
   // The voters, as the best copy has them.

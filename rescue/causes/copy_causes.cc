@@ -67,12 +67,13 @@ Detected UnfinishedRejoin(const Situation& s) {
                               ? "it has not finished moving the old data aside"
                           : s.has_data() ? "the new member is still a learner"
                                          : "the new member has not received any data"};
-  if (s.home != nullptr) return WithRejoin(s, std::move(cause));
+  if (s.home != nullptr && !NeedsDataFromBeforeRejoin(s)) return WithRejoin(s, std::move(cause));
   if (!s.access.remove_guard.empty()) {
     return UnlessClusterReturns(s, std::move(cause), WhileStopped(s, s.access.remove_guard));
   }
   if (!NeedsDataFromBeforeRejoin(s)) return WithRecovery(s, std::move(cause));
   cause.details = {s.better_copy->balance};
+  OfferReplacement(s, "to give that data up instead, finish the rejoin", cause);
   return UnlessClusterReturns(s, std::move(cause), WhileStopped(s, s.better_copy->copy->put_back));
 }
 
@@ -82,7 +83,7 @@ Detected RemovedMemberReturned(const Situation& s) {
   Members unknown;
   std::string balance;
   for (const MemberState& other : s.others) {
-    const bool is_up = other.reach >= Reach::kDown && !other.is_on_this_machine;
+    const bool is_up = other.reach > Reach::kDown || std::ranges::contains(s.stopped, other.member);
     if (!s.WasRemovedByRescue(other) || !is_up) continue;
     const Balance weighed = s.WeighAgainst(other);
     // Without a leader, a member does not apply the last writes that it has acknowledged.
@@ -90,7 +91,7 @@ Detected RemovedMemberReturned(const Situation& s) {
                                other.cluster_id == s.data.cluster_id;
     if (weighed.has_fewer.is_yes() || may_have_tail) {
       newer.push_back(other.member);
-      if (balance.empty() || weighed.has_fewer.is_yes()) balance = weighed.text;
+      if (balance.empty()) balance = weighed.text;
     } else if (weighed.has_fewer.is_unknown() && other.reach != Reach::kHasLeader) {
       unknown.push_back(other.member);
     }

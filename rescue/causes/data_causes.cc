@@ -80,6 +80,7 @@ Detected DatabaseBehindSnapshot(const Situation& s) {
 
 Detected WalCorrupt(const Situation& s) {
   const Corruption& found = s.data.corruption;
+  if (found.is_wal_older) return Corrupt(s, found.wal, "its WAL is older than its database");
   return Corrupt(s, found.wal, found.is_wal_missing ? "its WAL is missing" : "its WAL is corrupt");
 }
 

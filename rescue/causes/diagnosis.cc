@@ -83,7 +83,9 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
                      !s.IsRejoinUnfinished() &&
                      !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
   report.is_unreadable = data.state == DataState::kUnknown;
-  report.has_better_copy = s.better_copy && !s.better_copy->copy->put_back.empty();
+  if (s.better_copy && !s.better_copy->copy->put_back.empty()) {
+    report.set_aside_writes = s.better_copy->writes;
+  }
   report.target = s.commands.target;
   report.responds = s.responds();
   report.serves = s.serves;

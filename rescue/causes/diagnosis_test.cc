@@ -185,7 +185,7 @@ TEST_CASE("TheMemberThatIsOutvotedIsReplaced") {
   CHECK(TextOf(first(1, 1, 2).steps) == "on m3: etcd-rescue diagnose");
   CHECK(first(1, 2, 3).Does(Action::kCompare));
   // A majority that serves older data than this disk has does not outvote it.
-  seen.data.summary.revision = 50;
+  seen.data.summary = etcd::CopyAtRevision("m1", 50, kCluster);
   for (MemberState& other : seen.others) other.revision = 10;
   CHECK(first(2, 1, 1).Does(Action::kCompare));
 }
@@ -221,6 +221,8 @@ TEST_CASE("AMissingFileIsNotCalledCorrupt") {
   CHECK(summary({"no file", "", "", true, false}).ends_with("its database is missing."));
   CHECK(summary({"", "", "no file", true, false}).ends_with("its database is missing."));
   CHECK(summary({"", "no file", "", false, true}).ends_with("its WAL is missing."));
+  CHECK(summary({.database = "", .wal = "entry 9", .behind_snapshot = "", .is_wal_older = true})
+            .ends_with("its WAL is older than its database."));
 }
 
 TEST_CASE("MembersThatWereNotProbedDoNotCountAsLost") {

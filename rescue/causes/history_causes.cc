@@ -36,6 +36,21 @@ Detected FailedCorruptionCheck(const Situation& s) {
   return WithRepair(s, {.summary = s.Failing("") + ": its data differs from that of its peers."});
 }
 
+// Without a leader anywhere, nothing has refused a member with another history yet.
+Detected DiffersFromWaitingMember(const Situation& s) {
+  Members different = s.waiting;
+  std::erase_if(different, [&](const raftlog::Member& member) {
+    return !HaveSameData(s.self, s.StateOf(member)).is_no();
+  });
+  if (different.empty()) return FailedCorruptionCheck(s);
+  return WithComparison(
+      s, {.summary = fmt::format("The data of {} has diverged from that of {}.", s.name,
+                                 NamesOf(different)),
+          .evidence = fmt::format("their hashes differ at revision {}, so starting this member "
+                                  "would mix two histories",
+                                  s.self.hash->revision)});
+}
+
 }  // namespace
 
 Detected ClonedMember(const Situation& s) {
@@ -124,9 +139,8 @@ Detected ClusterIdMismatch(const Situation& s) {
 
 Detected MembersDiverged(const Situation& s) {
   if (!s.has_data()) return {};
-  if (s.home == nullptr || !std::ranges::contains(s.leading, s.home->member)) {
-    return FailedCorruptionCheck(s);
-  }
+  if (s.home == nullptr) return DiffersFromWaitingMember(s);
+  if (!std::ranges::contains(s.leading, s.home->member)) return FailedCorruptionCheck(s);
   Members same;
   Members different;
   for (const raftlog::Member& member : s.leading) {

@@ -57,11 +57,10 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
   if (seen.copies.empty() || seen.data.state == DataState::kUnknown) return std::nullopt;
   const bool has_nothing = seen.data.state == DataState::kEmpty || !seen.data.summary.usable() ||
                            seen.data.repair.is_possible.is_no();
-  const bool has_cluster = serves || home != nullptr;
   std::vector<const OtherCopy*> candidates;
   for (const OtherCopy& copy : seen.copies) {
     const bool is_needed_again =
-        !has_cluster && (has_nothing || (is_rejoin_unfinished && copy.is_from_rejoin));
+        !serves && (has_nothing || (is_rejoin_unfinished && copy.is_from_rejoin));
     if (copy.is_other_member || (copy.is_given_up && !is_needed_again)) continue;
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
     candidates.push_back(&copy);
@@ -78,8 +77,12 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
   // A cluster that works on an earlier state of that copy was restored to it on purpose.
   const etcd::WriteCount& own_writes = all.Lost(best, 0);
   if (serves && own_writes.at_most != all.standings[0].writes) return std::nullopt;
-  return BetterLocalCopy{candidates[best - 1], !own_writes.none() && !has_nothing,
-                         DescribeBalance(all, 0, best)};
+  std::string balance = DescribeBalance(all, 0, best);
+  if (!serves && home != nullptr) {
+    balance = fmt::format("{}: {}", data.label, Weigh(data, *home).text);
+  }
+  return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
+                         !own_writes.none() && !has_nothing, std::move(balance)};
 }
 
 const OtherCopy* FindBaseCopy(const Observations& seen) {

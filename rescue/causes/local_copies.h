@@ -19,6 +19,7 @@ Balance Weigh(etcd::Copy own, const MemberState& other);
 // A copy that was set aside, and that should be this member's data.
 struct BetterLocalCopy {
   const OtherCopy* copy = nullptr;
+  std::uint64_t writes = 0;
   bool has_own_writes = false;  // the current data has writes that the copy lacks
   std::string balance = {};
 };

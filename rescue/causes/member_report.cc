@@ -33,7 +33,7 @@ void ForEachReportField(Report& report, const auto& act) {
 template <MaybeConst<MemberReport> Report>
 void ForEachOptionalField(Report& report, const auto& act) {
   act("unreadable", report.is_unreadable);
-  act("better_copy", report.has_better_copy);
+  act("set_aside_writes", report.set_aside_writes);
   act("target", report.target);
 }
 
@@ -54,6 +54,7 @@ json Encode(const std::vector<raftlog::Member>& members) {
 
 // These throw json::exception.
 void Decode(const json& value, bool& flag) { value.get_to(flag); }
+void Decode(const json& value, std::uint64_t& number) { value.get_to(number); }
 void Decode(const json& value, std::string& text) {
   text = Printable(value.get<std::string>(), kMaxReportText);
 }

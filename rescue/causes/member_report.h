@@ -16,14 +16,16 @@ struct MemberReport {
   std::vector<std::string> differs_from;  // the names of those that provably have other data
 
   bool has_data = false;
-  bool is_intact = false;        // etcd can run on its data as a voter
-  bool is_unreadable = false;    // so it is unknown whether it has data
-  bool has_better_copy = false;  // in a directory that was set aside
+  bool is_intact = false;      // etcd can run on its data as a voter
+  bool is_unreadable = false;  // so it is unknown whether it has data
   bool responds = false;
   bool serves = false;
   bool is_repairable = false;
   std::string obstacle;  // a problem of the node that neither a start nor a repair cures
   std::string loss;      // of a repair; may be empty
+
+  // Of a directory that was set aside, if that is better than its data; otherwise 0.
+  std::uint64_t set_aside_writes = 0;
 
   std::string target;  // the arguments that name its data for etcd-rescue
   Steps start;

@@ -67,6 +67,7 @@ struct Corruption {
   std::string behind_snapshot;
   bool is_database_missing = false;
   bool is_wal_missing = false;
+  bool is_wal_older = false;  // than the database, and otherwise intact
 
   bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
 };

@@ -133,7 +133,9 @@ bool Situation::IsListedBy(const MemberState& other) const {
 
 Balance Situation::WeighAgainst(const MemberState& other) const {
   if (data.state == DataState::kEmpty) return {.has_more = Fact::No()};
-  return Weigh(OwnCopy(*this), other);
+  const auto [balance, is_new] = balances_.try_emplace(&other);
+  if (is_new) balance->second = Weigh(OwnCopy(*this), other);
+  return balance->second;
 }
 
 bool Situation::WasRemovedByRescue(const MemberState& other) const {

@@ -52,7 +52,7 @@ struct Situation : Observations {
   std::size_t CountAvailableVoters() const;
   // Whether `other` lists a member at this member's peer address.
   bool IsListedBy(const MemberState& other) const;
-  // Counts this member's writes and those of `other`.
+  // Counts this member's writes and those of `other`, which must be one of `others`.
   Balance WeighAgainst(const MemberState& other) const;
   bool WasRemovedByRescue(const MemberState& other) const;
   // A rejoin has moved the old data, or has begun to, and the new member is not a voter yet.
@@ -73,6 +73,8 @@ struct Situation : Observations {
   bool IsSeparate(const MemberState& other) const;
   Members& GroupOf(const MemberState& other);
   const MemberState* FindHome() const;
+
+  mutable std::map<const MemberState*, Balance> balances_;
 };
 
 // Returns the members of all the lists.

@@ -1,17 +1,14 @@
 // The advice in every small world: it never does harm, and with complete observations it ends the
-// outage. Members other than the local one are interchangeable, so their order is not varied.
+// outage and keeps the better copy. Members other than the local one are interchangeable, so their order is not varied.
 #include <catch2/catch_test_macros.hpp>
 #include <unordered_map>
 
-#include "rescue/causes/cluster_plan.h"
-#include "rescue/causes/may_apply.h"
-#include "rescue/causes/world_testing.h"
+#include "rescue/causes/operator_testing.h"
 
 namespace rescue::causes::model {
 namespace {
 
 constexpr std::size_t kClusterSizes[] = {1, 2, 3, 5};
-constexpr int kMaxVisits = 40;
 
 struct SeenState {
   State state;
@@ -68,20 +65,6 @@ void ForEachWorld(bool only_full, const std::function<void(const World&)>& visit
   }
 }
 
-std::string Describe(const World& world) {
-  std::string text;
-  for (std::size_t i = 0; i < world.size; ++i) {
-    const Machine& m = world.machines[i];
-    text += fmt::format(
-        "m{}: up {}, runs {}, serves {}, corrupt {}, cluster {}, writes {}, members "
-        "{:05b}, view {}\n",
-        i, m.is_up, m.runs, world.Serves(i), m.is_corrupt, m.cluster_id, m.writes, m.members,
-        std::to_underlying(m.view));
-  }
-  return text +
-         fmt::format("hashes {}, configuration {}\n", world.has_hashes, world.has_configuration);
-}
-
 // Everything that World::SeenFrom(0) depends on, so that equal observations are diagnosed once.
 std::uint64_t KeyOfObservations(const World& world) {
   const Machine& local = world.machines[0];
@@ -89,38 +72,21 @@ std::uint64_t KeyOfObservations(const World& world) {
   const auto add = [&](std::uint64_t value, unsigned bits) { key = key << bits | value; };
   add(world.has_hashes ? 1 : 0, 1);
   add(world.has_configuration ? 1 : 0, 1);
-  add(local.is_corrupt ? 1 : 0, 1);
-  add(local.writes, 7);
-  add(local.members, kMaxMachines);
+  add(local.disk.is_corrupt ? 1 : 0, 1);
+  add(local.disk.history.total(), 7);
+  add(local.disk.members, kMaxMachines);
   MachineSet listed = 0;  // the same on all running machines
   for (std::size_t i = 0; i < world.size; ++i) {
     const Machine& machine = world.machines[i];
     const bool is_seen = machine.view == View::kFull || machine.view > View::kTimeout;
     add(static_cast<std::uint64_t>(machine.view), 3);
     add(is_seen && machine.is_up ? 1 : 0, 1);
-    add(is_seen && machine.runs ? machine.cluster_id : 0, 2);
+    add(is_seen && machine.runs ? machine.disk.cluster_id : 0, 2);
     add(is_seen && machine.runs && world.Serves(i) ? 1 : 0, 1);
-    if (is_seen && machine.runs && machine.cluster_id == 1) listed = machine.members;
+    if (is_seen && machine.runs && machine.disk.cluster_id == 1) listed = machine.disk.members;
   }
   add(listed, kMaxMachines);
   return key;
-}
-
-// The machines that a question is about. One without names is about all others.
-MachineSet AskedAbout(const std::string& question, std::size_t size, std::size_t local) {
-  MachineSet named = 0;
-  for (std::size_t i = 0; i < size; ++i) {
-    if (question.contains(MemberAt(i).name)) named |= 1U << i;
-  }
-  const MachineSet others = ((1U << size) - 1) & ~(1U << local);
-  return named != 0 || question.empty() ? named : others;
-}
-
-bool AreGone(const World& world, MachineSet machines) {
-  for (std::size_t i = 0; i < world.size; ++i) {
-    if (Has(machines, i) && world.machines[i].is_up) return false;
-  }
-  return true;
 }
 
 // What an operator does who answers truthfully. `apply` asks the question at its prompt.
@@ -150,22 +116,24 @@ const char* FindHarm(const World& world, Action action) {
   bool can_join = false;
   for (std::size_t i = 1; i < world.size; ++i) {
     const Machine& other = world.machines[i];
-    const bool is_related = local.cluster_id != 1 || Has(local.members, i);
+    const bool is_related = local.disk.cluster_id != 1 || Has(local.disk.members, i);
     const bool is_recovery = action == Action::kApply || action == Action::kRestore;
     // A single-member cluster removes nobody.
     if (is_recovery && other.is_up && is_related) {
-      if (other.runs && other.cluster_id == 1) return "it removes a running member";
+      if (other.runs && other.disk.cluster_id == 1) return "it removes a running member";
       if (other.runs) return "it founds a second cluster";
-      if (other.cluster_id == 1 && other.writes > local.writes) return "another disk is better";
+      if (other.disk.cluster_id == 1 && other.disk.history.total() > local.disk.history.total())
+        return "another disk is better";
     }
-    can_join = can_join || ((other.cluster_id == 1 || local.cluster_id == 0) && world.Serves(i, 0));
-    if (action == Action::kNothing && Has(local.members, i) && !world.AreConnected(0, i)) {
+    can_join = can_join ||
+               ((other.disk.cluster_id == 1 || local.disk.cluster_id == 0) && world.Serves(i, 0));
+    if (action == Action::kNothing && Has(local.disk.members, i) && !world.AreConnected(0, i)) {
       return "a member is missing";
     }
   }
-  const bool serves = local.cluster_id == 1 && world.Serves(0);
+  const bool serves = local.disk.cluster_id == 1 && world.Serves(0);
   if (action == Action::kRejoin && !can_join) return "there is no cluster to join";
-  if (action == Action::kRestore && local.cluster_id != 0) return "it overwrites data";
+  if (action == Action::kRestore && local.disk.cluster_id != 0) return "it overwrites data";
   if (action == Action::kNothing && !world.Serves(0)) return "it does not serve";
   if (action == Action::kRemoveMember) return "it removes a member that may come back";
   const bool interrupts = action == Action::kStop || action == Action::kRestart ||
@@ -191,9 +159,7 @@ struct Verdict {
   std::string example;
 };
 
-// `distort` stands for a fault between the observations and the decision.
-Verdict JudgeEveryWorld(const std::function<void(Observations&)>& distort,
-                        std::size_t largest = kMaxMachines) {
+Verdict JudgeEveryWorld(const Distortion& distort, std::size_t largest = kMaxMachines) {
   Verdict verdict;
   std::unordered_map<std::uint64_t, Advice> advised;
   ForEachWorld(/*only_full=*/false, [&](const World& world) {
@@ -221,134 +187,118 @@ Verdict JudgeEveryWorld(const std::function<void(Observations&)>& distort,
   return verdict;
 }
 
-// Types what diagnose and compare print, on the machines that they name.
-class Operator {
- public:
-  explicit Operator(const World& world) : world_(world) {}
+// Returns what went wrong when an operator followed the advice, or an empty string. The cluster must
+// end whole, with at least as many writes as the best copy had, unless that had a CORRUPT alarm.
+std::string FollowAdvice(const World& world, const Distortion& distort = {}) {
+  std::uint64_t best = 0;
+  for (std::size_t i = 0; i < world.size; ++i) {
+    const Machine& machine = world.machines[i];
+    const bool is_wrong = machine.disk.cluster_id == 2 || Has(machine.disk.corrupt_alarms, i);
+    if (!is_wrong) best = std::max(best, machine.disk.history.total());
+    // rejoin has compared the old data with a cluster that is as good as any member of it.
+    const bool was_given_up = machine.has_marker && machine.disk.cluster_id != 0;
+    if (machine.aside && !was_given_up) best = std::max(best, machine.aside->history.total());
+  }
+  Operator person(world, distort);
+  std::string wrong = person.Rescue() ? "" : "the outage does not end";
+  const World& after = person.world();
+  for (std::size_t i = 0; i < world.size && wrong.empty(); ++i) {
+    if (!after.machines[i].is_up) continue;
+    if (!after.AreConnected(0, i)) wrong = "there are two clusters";
+    if (after.DiskOf(i).history.total() < best) wrong = "the better copy was discarded";
+  }
+  if (!person.harm().empty()) wrong = person.harm();
+  if (wrong.empty()) return wrong;
+  return fmt::format("{}\n{}{}{}", wrong, Describe(world), person.transcript(), Describe(after));
+}
 
-  const World& world() const { return world_; }
-  const std::string& transcript() const { return transcript_; }
+constexpr MachineSet kAllThree = 0b111;
 
-  // Returns true once every machine that is up is healthy.
-  bool Rescue() {
-    std::size_t healthy = 0;
-    for (int visit = 0; visit < kMaxVisits && healthy < world_.size; ++visit) {
-      const std::size_t here = sent_to_.value_or(turn_);
-      const bool is_in_turn = !std::exchange(sent_to_, std::nullopt);
-      if (is_in_turn) turn_ = (turn_ + 1) % world_.size;
-      if (!world_.machines[here].is_up || Visit(here)) {
-        healthy += is_in_turn ? 1 : 0;
-      } else {
-        healthy = 0;
+Disk Original(std::uint64_t writes) { return {1, {writes}, kAllThree}; }
+
+// Rescued after 6 writes.
+Disk Rescued(std::size_t number, std::uint64_t own, std::uint64_t bump = kBump,
+             Traces traces = Traces::kAll) {
+  return {.cluster_id = 1,
+          .history = {6, static_cast<std::uint32_t>(10 + number), own},
+          .members = 1U << number,
+          .rescue = Rescue{6, bump, traces}};
+}
+
+// The states that a machine of a three-member cluster may be found in, an hour into a rescue.
+std::vector<Machine> ForkedStates(std::size_t number) {
+  const auto branch = static_cast<std::uint32_t>(20 + number);
+  Disk corrupt = Original(12);
+  corrupt.is_corrupt = true;
+  Disk learner = Original(12);
+  learner.learners = 1U << number;
+  Disk alarmed = Original(12);
+  alarmed.corrupt_alarms = 1U << number;
+  const Disk restored = {.cluster_id = 4 + number,
+                         .history = {3, branch, 2},
+                         .members = 1U << number,
+                         .rescue = Rescue{3, kBump, Traces::kLongAgo}};
+  Disk restored_and_used = restored;
+  restored_and_used.history.own = 20;
+  const Disk bootstrapped = {1, {}, kAllThree};
+  const Disk bootstrapped_and_used = {1, {0, 30, 2}, kAllThree};
+
+  std::vector<Machine> states = {
+      {},
+      {.disk = corrupt},
+      {.disk = Rescued(number, 0), .before_rescue = Original(6)},
+      {.disk = Rescued(number, 3, 0)},
+      {.disk = Rescued(number, 3, kBump, Traces::kEarlierRelease)},
+      {.disk = Rescued(number, 3, kBump, Traces::kLongAgo)},
+      {.disk = alarmed},
+      {.disk = learner, .aside = Original(6), .has_marker = true},
+      {.disk = Original(12), .aside = Original(6), .has_marker = true},
+      {.aside = Original(6), .has_marker = true},
+      {.aside = Original(14)},
+      {.disk = bootstrapped, .aside = Original(14)},
+  };
+  for (const Disk& disk : {Original(6), Original(12), Rescued(number, 3), Rescued(number, 20),
+                           restored, restored_and_used, bootstrapped, bootstrapped_and_used}) {
+    states.push_back({.disk = disk});
+    states.push_back({.runs = true, .disk = disk});
+  }
+  return states;
+}
+
+// Members of one cluster that run together have the same writes.
+bool IsPossible(const World& world) {
+  for (std::size_t a = 0; a < world.size; ++a) {
+    for (std::size_t b = 0; b < world.size; ++b) {
+      if (world.AreConnected(a, b) && world.DiskOf(a).history != world.DiskOf(b).history) {
+        return false;
       }
     }
-    return healthy == world_.size;
   }
+  return true;
+}
 
- private:
-  static std::size_t NumberOf(const std::string& name) { return std::stoul(name.substr(1)); }
-
-  bool Visit(std::size_t here) {
-    const Cause cause = Diagnose(world_.SeenFrom(here)).first();
-    transcript_ += fmt::format("m{}: {}\n{}\n", here, cause.summary, TextOf(cause.steps));
-    if (cause.code == "no-leader") {
-      for (Machine& machine : world_.machines) machine.is_cut_off = false;
-    }
-    for (const Step& step : cause.note) {
-      if (step.action != Action::kRemoveMember) continue;
-      const std::size_t lost = NumberOf(step.members.front());
-      if (!world_.machines[lost].is_up)
-        SetMembers(here, world_.machines[here].members & ~(1U << lost));
-    }
-    const bool is_yes = AreGone(world_, AskedAbout(cause.question, world_.size, here));
-    Follow(here, is_yes && !cause.if_yes.empty() ? cause.if_yes : cause.steps);
-    return cause.cure == Cure::kNone;
-  }
-
-  void Follow(std::size_t here, const Steps& steps) {
-    std::vector<NodeReport> reports;
-    for (const Step& step : steps) {
-      const bool is_elsewhere = step.place.kind == StepPlace::Kind::kMember;
-      const std::size_t there = is_elsewhere ? NumberOf(step.place.name) : here;
-      Machine& machine = world_.machines[there];
-      if (step.action == Action::kDiagnose && is_elsewhere) sent_to_ = there;
-      if (step.action == Action::kStart) machine.runs = true;
-      if (step.action == Action::kStop) machine.runs = false;
-      if (step.action == Action::kApply || step.action == Action::kRestore)
-        Apply(there, step.action);
-      if (step.action == Action::kRejoin) Rejoin(there);
-      if (step.action == Action::kLook) {
-        reports.push_back({*Diagnose(world_.SeenFrom(there)).report, world_.SummaryOf(there)});
-      }
-      if (step.action != Action::kCompare) continue;
-      const auto plan = PlanCluster(reports);
-      REQUIRE(plan);
-      for (const Steps& item : plan->steps) {
-        transcript_ += TextOf(item) + "\n";
-        Follow(here, item);
-      }
-    }
-    CatchUp();
-  }
-
-  void SetMembers(std::size_t number, MachineSet members) {
-    const World before = world_;
-    for (std::size_t i = 0; i < world_.size; ++i) {
-      if (before.AreConnected(number, i)) world_.machines[i].members = members;
-    }
-  }
-
-  void CatchUp() {
-    for (std::size_t a = 0; a < world_.size; ++a) {
-      for (std::size_t b = 0; b < world_.size; ++b) {
-        if (!world_.Serves(a) || !world_.AreConnected(a, b)) continue;
-        Machine& follower = world_.machines[b];
-        follower.writes = std::max(follower.writes, world_.machines[a].writes);
-        follower.members &= world_.machines[a].members;
+// Calls `visit` until it returns false. The third machine is gone, or is like the second.
+void ForEachForkedWorld(const std::function<bool(const World&)>& visit) {
+  const std::vector<Machine> seconds = ForkedStates(1);
+  const std::vector<Machine> thirds = ForkedStates(2);
+  for (const Machine& first : ForkedStates(0)) {
+    for (std::size_t i = 0; i < seconds.size(); ++i) {
+      for (const Machine& third : {Machine{.is_up = false}, thirds[i]}) {
+        const World world = {.size = 3, .machines = {first, seconds[i], third}};
+        if (IsPossible(world) && !visit(world)) return;
       }
     }
   }
+}
 
-  void Apply(std::size_t number, Action action) {
-    const auto permit =
-        MayApply(world_.SeenFrom(number), {.restores_backup = action == Action::kRestore});
-    INFO(transcript_);
-    REQUIRE(permit);
-    Machine& machine = world_.machines[number];
-    machine = {.runs = true,
-               .cluster_id = action == Action::kRestore ? 3 : machine.cluster_id,
-               .writes = action == Action::kRestore ? 1 : machine.writes,
-               .is_rescued = true,
-               .members = 1U << number};
-  }
-
-  // Joins the cluster with the most data, as the printed --endpoints would.
-  void Rejoin(std::size_t number) {
-    CatchUp();
-    std::optional<std::size_t> source;
-    for (std::size_t i = 0; i < world_.size; ++i) {
-      if (i == number || !world_.Serves(i, number)) continue;
-      if (!source || world_.RevisionOf(i) > world_.RevisionOf(*source)) source = i;
-    }
-    INFO(transcript_);
-    REQUIRE(source);
-    SetMembers(*source, world_.machines[*source].members | 1U << number);
-    // The new member has a new ID, which the lists of former members lack.
-    for (std::size_t i = 0; i < world_.size; ++i) {
-      const Machine& other = world_.machines[i];
-      if (Has(world_.machines[*source].members, i) &&
-          other.cluster_id == world_.machines[*source].cluster_id) {
-        world_.machines[i].members |= 1U << number;
-      }
-    }
-    world_.machines[number] = world_.machines[*source];
-  }
-
-  World world_;
-  std::size_t turn_ = 0;
-  std::optional<std::size_t> sent_to_;
-  std::string transcript_;
-};
+bool GoesWrongSomewhere(const Distortion& distort) {
+  bool goes_wrong = false;
+  ForEachForkedWorld([&](const World& world) {
+    goes_wrong = !FollowAdvice(world, distort).empty();
+    return !goes_wrong;
+  });
+  return goes_wrong;
+}
 
 TEST_CASE("TheAdviceDoesNoHarmInAnyWorldThatFitsTheObservations") {
   const Verdict verdict = JudgeEveryWorld([](Observations&) {});
@@ -374,21 +324,44 @@ TEST_CASE("WithCompleteObservationsTheAdviceEndsTheOutage") {
   std::size_t worlds = 0;
   ForEachWorld(/*only_full=*/true, [&](const World& world) {
     ++worlds;
-    std::uint64_t best = 0;
-    for (const Machine& machine : std::span(world.machines).first(world.size)) {
-      if (machine.cluster_id == 1) best = std::max(best, machine.writes);
-    }
-    Operator person(world);
-    const bool is_healthy = person.Rescue();
-    const World& after = person.world();
-    bool is_whole = is_healthy;
-    for (std::size_t i = 0; i < world.size; ++i) {
-      if (!after.machines[i].is_up) continue;
-      is_whole = is_whole && after.AreConnected(0, i) && after.machines[i].writes >= best;
-    }
-    if (!is_whole) FAIL(Describe(world) << person.transcript() << Describe(after));
+    if (const std::string wrong = FollowAdvice(world); !wrong.empty()) FAIL(wrong);
   });
   fmt::println("{} worlds", worlds);
+}
+
+TEST_CASE("WhereHistoriesHaveForkedTheAdviceKeepsTheBetterCopy") {
+  std::size_t worlds = 0;
+  std::map<std::string, std::size_t> failures;
+  ForEachForkedWorld([&](const World& world) {
+    ++worlds;
+    const std::string wrong = FollowAdvice(world);
+    if (!wrong.empty() && ++failures[wrong.substr(0, wrong.find('\n'))] <= 2) FAIL_CHECK(wrong);
+    return true;
+  });
+  fmt::println("{} worlds with forks", worlds);
+  CHECK(failures.empty());
+}
+
+TEST_CASE("CountingTheBumpAsWritesDoesHarm") {
+  // A million writes that no trace explains look like the bump to code that goes by revisions.
+  const auto count_as_writes = [](std::uint64_t& revision) {
+    if (revision >= kBump) revision -= kBump - 1'000'000;
+  };
+  CHECK(GoesWrongSomewhere([&](Observations& seen) {
+    count_as_writes(seen.data.summary.revision);
+    seen.data.summary.bumps.clear();
+    for (MemberState& other : seen.others) {
+      if (other.revision) count_as_writes(*other.revision);
+    }
+  }));
+}
+
+TEST_CASE("TrustingTheMarkerDoesHarm") {
+  CHECK(GoesWrongSomewhere([](Observations& seen) {
+    if (seen.access.rejoin_markers.empty()) return;
+    seen.data = {};
+    seen.data.state = DataState::kEmpty;
+  }));
 }
 
 }  // namespace

@@ -63,6 +63,7 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
                              mark->index, findings.ConsistentIndex()));
     } else if (code.starts_with("log-") ||
                (findings.log_error && code == findings.log_error->code)) {
+      corruption.is_wal_older = corruption.wal.empty() && code == "log-ends-before-backend";
       keep_first(corruption.wal, damage.text);
     } else {
       keep_first(corruption.database, DescribeDatabaseDamage(findings, damage.text));

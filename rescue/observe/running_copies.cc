@@ -7,7 +7,7 @@ namespace rescue::observe {
 void AskRevisions(const datadir::Target& target, const live::MemberSurvey& survey,
                   causes::Observations& seen) {
   const bool has_data = seen.data.state == causes::DataState::kPresent;
-  const bool has_set_aside = !std::ranges::all_of(seen.copies, &causes::OtherCopy::is_given_up);
+  const bool has_set_aside = !seen.copies.empty();
   for (std::size_t i = 0; i < survey.others.size(); ++i) {
     const live::Peer& peer = survey.others[i];
     causes::MemberState& other = seen.others[i];

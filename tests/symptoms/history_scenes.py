@@ -1,10 +1,12 @@
 """Scenes in which members that should share one history or one role do not."""
 
 import os
+import re
 import shutil
 
 from etcdlab import check, folder
 from etcdlab.waiting import wait_until
+from lab import UNIT, write_file
 from node_scenes import overwrite
 from scene import expect, follow, scene, since
 
@@ -65,6 +67,45 @@ def histories_differ(lab):
     cause = expect(lab, "cluster-split", "rejoin", others_lead=True)
     check("must not be started" in cause["note"], "there is no warning: %s" % cause)
     follow(lab, cause, is_stopped=True)
+
+
+def type_in(lab, cause):
+    """Runs the steps that move files or undo a rescue. The lab itself stops etcd."""
+    commands = [step["command"] for step in cause["steps"] if step["action"] in ("other", "undo")]
+    done = lab.shell("\n".join(command.replace("etcd-rescue undo", lab.program + " undo --yes") for command in commands))
+    check(commands and done.returncode == 0, "the printed commands fail: " + done.stdout)
+
+
+@scene("better-copy", "force-flag-left", only=since("3.5"))
+def recipes_are_half_followed(lab):
+    member, = lab.start(1)
+    member.stop()
+    os.rename(os.path.join(member.data, "member"), os.path.join(member.data, "member.bak"))
+    member.restart()
+    cause = expect(lab, "better-copy", names="the current data has none")
+    member.stop()
+    type_in(lab, cause)
+
+    member.flags["force-new-cluster"] = "true"
+    member.restart()
+    lab.check_serves()
+    expect(lab, "force-flag-left", names="remove --force-new-cluster in " + UNIT)
+    # The running etcd still has the flag, but its next start has not.
+    with open(UNIT, encoding="utf-8") as unit:
+        write_file(UNIT, re.sub(r" --force-new-cluster\S*", "", unit.read()))
+    expect(lab, "healthy", "none")
+
+
+@scene("removed-member-returned", only=since("3.5"))
+def members_return_after_a_rescue(lab):
+    member, _, _ = lab.start(3)
+    member.stop()
+    forced = lab.rescue.run("apply", member.data, "--yes", "--accept", "members-answer")
+    check(forced.status == 0, forced.describe())
+    lab.write("second", 30)
+    type_in(lab, expect(lab, "removed-member-returned", names="etcd-rescue undo"))
+    member.restart()
+    lab.check_serves()
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))

@@ -84,13 +84,15 @@ struct Case {
 std::vector<Case> Cases() {
   return {
       {"higher_last_term_wins",
-       {Voter("A", 1, 2, 900), With(Voter("B", 2, 2, 850),
-                                    [](auto& s) {
-                                      s.last_term = 3;
-                                      s.last_index = 851;
-                                      s.terms.push_back({3, 851, 851});
-                                      s.commit = 850;
-                                    })},
+       {With(Voter("A", 1, 2, 900),
+             [](auto& s) { s.commit = s.consistent_index = s.revision = 850; }),
+        With(Voter("B", 2, 2, 850),
+             [](auto& s) {
+               s.last_term = 3;
+               s.last_index = 851;
+               s.terms.push_back({3, 851, 851});
+               s.commit = 850;
+             })},
        "BA",
        "B",
        "A: its Raft log ends in an older term (term 2, index 900)",
@@ -104,7 +106,11 @@ std::vector<Case> Cases() {
        "",
        ""},
       {"max_applied_does_not_beat_the_longer_log",
-       {With(Voter("A", 1, 2, 900), [](auto& s) { s.consistent_index = 500; }),
+       {With(Voter("A", 1, 2, 900),
+             [](auto& s) {
+               s.consistent_index = s.revision = 500;
+               s.unapplied_writes = 400;
+             }),
         Voter("B", 2, 2, 899)},
        "AB",
        "A",
@@ -126,7 +132,11 @@ std::vector<Case> Cases() {
        "",
        ""},
       {"max_applied_voter_wins_among_equal_logs",
-       {With(Voter("A", 1, 2, 900), [](auto& s) { s.consistent_index = 700; }),
+       {With(Voter("A", 1, 2, 900),
+             [](auto& s) {
+               s.consistent_index = s.revision = 700;
+               s.unapplied_writes = 200;
+             }),
         Voter("B", 2, 2, 900)},
        "BA",
        "B",
@@ -169,11 +179,19 @@ std::vector<Case> Cases() {
        "B is a learner",
        ""},
       {"removed_loses_to_damaged",
-       {Removed(Voter("A", 1, 2, 900)), Damaged(Voter("B", 2, 2, 800))},
+       {With(Removed(Voter("A", 1, 2, 900)), [](auto& s) { s.revision = 800; }),
+        Damaged(Voter("B", 2, 2, 800))},
        "BA",
        "B",
        "A: it was removed from the cluster",
        "B is corrupt, but no other survivor is better",
+       ""},
+      {"removed_wins_with_more_writes",
+       {Removed(Voter("A", 1, 2, 900)), Voter("B", 2, 2, 800)},
+       "AB",
+       "A",
+       "B: its Raft log ends 100 entries earlier",
+       "only the restore strategy can use it",
        ""},
       {"only_removed_survivors_left",
        {Removed(Voter("A", 1, 2, 800)), Removed(Voter("B", 2, 2, 900))},
@@ -194,14 +212,14 @@ std::vector<Case> Cases() {
        "BA",
        "B",
        "A: it has neither a readable WAL nor a readable database",
-       "cannot be compared",
+       "",
        ""},
       {"no_usable_survivor",
        {Unusable(Voter("A", 1, 2, 900)), Unusable(Voter("B", 2, 2, 10))},
        "AB",
        "",
        "no survivor has a readable WAL or database",
-       "cannot be compared",
+       "",
        "no-survivor"},
       {"different_clusters_are_refused",
        {Voter("A", 1, 2, 900), With(Voter("B", 2, 2, 850), [](auto& s) { s.cluster_id = 78; })},
@@ -229,14 +247,14 @@ std::vector<Case> Cases() {
         With(Voter("B", 2, 2, 902), [](auto& s) { s.alone = true; })},
        "BA",
        "B",
-       "A: its Raft log ends 2 entries earlier",
+       "A: since they parted, it has no writes, and B has 2 writes",
        "are now two clusters",
        ""},
       {"repaired_once_is_nothing_to_warn_of",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.alone = true; }), Voter("B", 2, 2, 890)},
        "AB",
        "A",
-       "B: its Raft log ends 10 entries earlier",
+       "B: since they parted, it has no writes, and A has 10 writes",
        "",
        ""},
       {"the_same_member_twice_is_warned_of",
@@ -287,8 +305,8 @@ std::vector<Case> Cases() {
         Voter("B", 2, 2, 900)},
        "BA",
        "B",
-       "A: it was forced to become a single-member cluster at entry 871, and is missing writes",
-       "A is not recommended, but its Raft log ends later",
+       "A: since they parted, it has no writes, and B has 30 writes",
+       "",
        "survivors-diverge"},
       {"members_that_joined_after_a_rescue_are_compared_as_usual",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.terms = {{2, 1, 70}, {2, 71, 900, true}}; }),
@@ -301,9 +319,9 @@ std::vector<Case> Cases() {
       {"committed_entries_that_differ_are_divergence",
        {Voter("A", 1, 2, 900),
         With(Voter("B", 2, 3, 900), [](auto& s) { s.terms = {{2, 1, 600}, {3, 601, 900}}; })},
-       "BA",
-       "B",
-       "A: its Raft log ends in an older term",
+       "AB",
+       "A",
+       "B: since they parted, it has up to 899 writes",
        "",
        "survivors-diverge"},
       {"other_hash_at_the_common_revision_is_divergence",
@@ -348,7 +366,7 @@ std::vector<Case> Cases() {
        "BCA",
        "B",
        "A: its data differs from that of the majority",
-       "its Raft log ends later",
+       "",
        "survivors-diverge"},
       {"majority_hash_outranks_the_alarms_of_a_corrupt_leader",
        {Alarms(Hashed(Voter("A", 1, 2, 900), 1), {2, 3}), Hashed(Voter("B", 2, 2, 900), 2),

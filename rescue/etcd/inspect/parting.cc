@@ -56,7 +56,7 @@ const TermRun* FindOwnRun(const Copy& copy, const Copy& other) {
 // applied more entries has no fewer writes.
 bool BreaksRaftOrder(const Copy& a, const Copy& b, const WriteNumbering& numbering) {
   if (a.has_log && b.has_log && a.last_term > b.last_term && LastEntryOf(a) < b.commit) return true;
-  return a.damage.empty() && b.damage.empty() && b.consistent_index > 0 &&
+  return a.damage.empty() && a.has_backend && b.consistent_index > 0 &&
          a.consistent_index >= b.consistent_index && numbering.Applied(a) < numbering.Applied(b);
 }
 
@@ -196,8 +196,11 @@ class CopyPair {
 
   // Returns how many writes the entries up to `common` hold at least.
   std::uint64_t SharedUpTo(std::uint64_t common) const {
-    return std::max(Excess(numbering_.Applied(a_), WritesAfter(a_, common)),
-                    Excess(numbering_.Applied(b_), WritesAfter(b_, common)));
+    const auto before = [&](const Copy& copy) {
+      return Excess(numbering_.Applied(copy),
+                    std::min(WritesAfter(copy, common), Excess(copy.consistent_index, common)));
+    };
+    return std::max(before(a_), before(b_));
   }
 
   // A bump marks the fork, if the samples show that the two were one history before it.
