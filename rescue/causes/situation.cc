@@ -143,8 +143,9 @@ bool Situation::WasRemovedByRescue(const MemberState& other) const {
 }
 
 bool Situation::IsRejoinUnfinished() const {
+  if (access.has_rejoin_guard) return true;
   if (access.rejoin_markers.empty()) return false;
-  return access.has_rejoin_guard || data.state == DataState::kEmpty || self.member.is_learner ||
+  return data.state == DataState::kEmpty || self.member.is_learner ||
          (has_data() && self.member.id == 0 && !data.corruption.any());
 }
 

@@ -243,17 +243,17 @@ struct World {
     return data;
   }
 
-  void HashBesideWaitingMember(std::size_t number, Observations& seen) const {
-    const auto waiting = std::ranges::find_if(seen.others, [&](const MemberState& other) {
-      return other.reach == Reach::kNoLeader && other.member.id != 0 &&
+  void HashBesideRunningMember(std::size_t number, Observations& seen) const {
+    const auto running = std::ranges::find_if(seen.others, [&](const MemberState& other) {
+      return other.reach >= Reach::kNoLeader && other.member.id != 0 &&
              other.cluster_id == seen.data.cluster_id;
     });
-    if (waiting == seen.others.end() || DiskOf(number).is_corrupt) return;
+    if (running == seen.others.end() || DiskOf(number).is_corrupt) return;
     const History& own = DiskOf(number).history;
-    const History& theirs = DiskOf(waiting->member.id - MemberAt(0).id).history;
+    const History& theirs = DiskOf(running->member.id - MemberAt(0).id).history;
     const std::uint64_t common = std::min(own.total(), theirs.total());
     seen.self.hash = KeyHash{1 + common, 0, 0};
-    waiting->hash = KeyHash{1 + common, 0, own.SharedWith(theirs) == common ? 0U : 1U};
+    running->hash = KeyHash{1 + common, 0, own.SharedWith(theirs) == common ? 0U : 1U};
   }
 
   Observations SeenFrom(std::size_t number) const {
@@ -272,7 +272,7 @@ struct World {
       seen.others.back().member = MemberIn(machine.disk, i);
       if (!is_listed) seen.others.back().member.id = 0;
     }
-    if (has_hashes && has_data && !machine.runs) HashBesideWaitingMember(number, seen);
+    if (has_hashes && has_data && !machine.runs) HashBesideRunningMember(number, seen);
     if (machine.aside) {
       seen.copies = {{.data = CopyOfDisk(*machine.aside, number),
                       .is_from_rejoin = machine.has_marker,

@@ -90,18 +90,6 @@ bool HoldsOldData(const KeptData& kept) {
 
 Step FileCommand(std::string command) { return {.command = std::move(command)}; }
 
-// Without their markers, the runs no longer count as unfinished.
-void AddMarkerRenames(const Target& target, Steps& steps) {
-  const auto runs = FindUnfinishedRejoins(*target.data);
-  if (!runs) return;
-  for (const std::string& name : *runs) {
-    const std::string directory = JoinPath(RealPathOf(target), name);
-    steps.push_back(
-        FileCommand(fmt::format("mv {} {}", ShellWord(JoinPath(directory, kRejoinMarker)),
-                                ShellWord(directory + "/abandoned"))));
-  }
-}
-
 }  // namespace
 
 Result<std::vector<std::string>> FindUnfinishedRejoins(const FileView& data) {
@@ -177,31 +165,6 @@ std::vector<KeptData> FindKeptData(const Target& target) {
   return found;
 }
 
-Steps PutBackSteps(const Target& target, const KeptData& kept) {
-  const std::string member = RealPathOf(target) + "/member";
-  const auto move = [](const std::string& from, const std::string& to) {
-    return FileCommand(fmt::format("mv {} {}", ShellWord(from), ShellWord(to)));
-  };
-  Steps steps;
-  if (kept.wal_path.empty() && !IsMountPoint(member)) {
-    if (IsThere(member)) steps.push_back(move(member, kept.path + "/replacement"));
-    steps.push_back(move(kept.path + "/member", member));
-  } else {
-    // etcd creates member/snap when it starts, which it may still do until it is stopped.
-    const std::string old_wal = kept.WalDirectory();
-    steps = {FileCommand(fmt::format("mkdir -p {} {}", ShellWord(member + "/snap"),
-                                     ShellWord(old_wal + "/replacement"))),
-             move(member + "/snap", kept.path + "/replacement"),
-             move(JoinPath(kept.path, etcd::kSnapDirectory), member + "/snap"),
-             FileCommand(fmt::format("mv {}/*.wal {}", ShellWord(WalDirectoryOf(target)),
-                                     ShellWord(old_wal + "/replacement/"))),
-             FileCommand(fmt::format("mv {}/*.wal {}", ShellWord(old_wal),
-                                     ShellWord(WalDirectoryOf(target) + "/")))};
-  }
-  if (target.data) AddMarkerRenames(target, steps);
-  return steps;
-}
-
 Steps RemoveGuardSteps(const Target& target) {
   if (!target.data || !target.data->Stat(kRejoinGuard)) return {};
   const auto runs = FindUnfinishedRejoins(*target.data);
@@ -217,7 +180,6 @@ Steps RemoveGuardSteps(const Target& target) {
         FileCommand(fmt::format("mv {}/* {}", ShellWord(old_wal), ShellWord(wal + "/"))));
   }
   steps.push_back(FileCommand("rm " + ShellWord(JoinPath(wal, LastName(kRejoinGuard)))));
-  AddMarkerRenames(target, steps);
   return steps;
 }
 

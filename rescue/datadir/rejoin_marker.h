@@ -17,12 +17,6 @@ inline constexpr std::string_view kRejoinGuard = "member/wal/ffffffffffffffff-ff
 // Returns the names of the runs that have a marker, oldest first.
 Result<std::vector<std::string>> FindUnfinishedRejoins(const FileView& data);
 
-// Returns false too if the directory cannot be read.
-inline bool HasUnfinishedRejoin(const FileView& data) {
-  const auto runs = FindUnfinishedRejoins(data);
-  return runs && !runs->empty();
-}
-
 // Where one run keeps the old data. All paths are absolute.
 struct KeptData {
   std::string name;  // "before-rejoin-1"
@@ -49,10 +43,6 @@ Result<KeptData> PlaceOfKeptData(const Target& target, const std::string& name);
 // Returns the data that earlier runs have moved aside, newest first. The files of a learner that
 // never received anything are left out.
 std::vector<KeptData> FindKeptData(const Target& target);
-
-// Returns the commands that make `kept` this member's data again, and keep the current files. etcd
-// must be stopped before them. The member has been removed from its cluster, so `apply` follows.
-Steps PutBackSteps(const Target& target, const KeptData& kept);
 
 // Returns the commands that take back a run which has placed its guard but not yet moved the
 // database, or nothing if there is no such run.

@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
+#include "rescue/datadir/set_aside.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::datadir {
@@ -31,7 +32,7 @@ struct BegunRejoin : rescue::testing::Unpacked {
 
   void CheckIsPutBack() const {
     const Target target = OpenDirectory(root, {}).value();
-    CHECK(!HasUnfinishedRejoin(*target.data));
+    CHECK(!target.data->Stat(kRejoinGuard));
     const etcd::Findings findings = etcd::Inspect(*target.data).value();
     CHECK(findings.LastIndex() == last_index);
     CHECK(findings.log.value().end.kind != raftlog::LogEndKind::kDamaged);
@@ -67,8 +68,34 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedAsideIsFoundAndPutBack") {
   CHECK(found[0].path == kept);
   CHECK(OpenDirectory(found[0].path, {}, found[0].wal_path));
   CHECK(RemoveGuardSteps(target).empty());
+  CarryOut(PutBackSteps(target, FindSetAside(target).at(0)));
+  CheckIsPutBack();
+}
+
+TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedByHandIsFoundReadAndPutBack") {
+  std::filesystem::remove_all(kept);
+  SECTION("inside the data directory") {
+    Move("member", "member.bak");
+    std::filesystem::create_directories(root + "/member/snap");
+  }
+  SECTION("beside it") {
+    std::filesystem::rename(root, root + ".old");
+    std::filesystem::create_directory(root);
+  }
+  const Target target = OpenDirectory(root, {}).value();
+  const std::vector<SetAside> found = FindSetAside(target);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].origin == SetAside::Origin::kByHand);
+  CHECK(etcd::Inspect(*OpenSetAside(target, found[0]).value())->LastIndex() == last_index);
   CarryOut(PutBackSteps(target, found[0]));
   CheckIsPutBack();
+}
+
+TEST_CASE_METHOD(BegunRejoin, "APartialRestoreIsToldApart") {
+  std::filesystem::create_directories(root + ".part/member/snap");
+  const std::vector<SetAside> found = FindSetAside(OpenDirectory(root, {}).value());
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].origin == SetAside::Origin::kPartialRestore);
 }
 
 TEST_CASE_METHOD(BegunRejoin, "ARunThatHasMovedOnlyTheWalIsTakenBack") {

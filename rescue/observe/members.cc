@@ -70,6 +70,25 @@ std::optional<causes::KeyHash> HashOnDisk(const datadir::Target& target,
   return causes::KeyHash{theirs.revision, theirs.compact_revision, own->hash};
 }
 
+// Starting this member would give the waiting one its quorum, whatever history that one has.
+void HashBesideWaitingMember(const datadir::Target& target, const etcd::Findings& findings,
+                             const live::MemberSurvey& survey, causes::Observations& seen) {
+  const auto peer = std::ranges::find_if(survey.others, [&](const live::Peer& it) {
+    return it.contact == live::Contact::kAnswered && it.member.id != 0 &&
+           it.cluster_id == seen.data.cluster_id;
+  });
+  if (peer == survey.others.end()) return;
+  const auto ask = [&](std::uint64_t revision) {
+    return live::HashMembers(target, {*peer}, revision, seen.data.size).front().hash;
+  };
+  auto theirs = ask(0);
+  const std::uint64_t own_revision = findings.backend->latest.main;
+  if (theirs && theirs->revision > own_revision) theirs = ask(own_revision);
+  if (!theirs) return;
+  seen.others[static_cast<std::size_t>(peer - survey.others.begin())].hash = theirs;
+  seen.self.hash = HashOnDisk(target, findings, *theirs);
+}
+
 }  // namespace
 
 void TakeSurvey(const live::MemberSurvey& survey, bool is_outside, causes::Observations& seen) {
@@ -129,8 +148,12 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
       states.push_back(&seen.others[i]);
     }
   }
-  if (peers.empty()) return;
   const bool is_intact = findings.backend && !seen.data.corruption.any();
+  if (peers.empty()) {
+    if (is_intact && !seen.process.is_running)
+      HashBesideWaitingMember(target, findings, survey, seen);
+    return;
+  }
   const bool answers = survey.local && survey.local->contact == live::Contact::kAnswered;
   if (is_intact && answers) {
     peers.push_back(*survey.local);

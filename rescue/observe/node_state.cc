@@ -111,8 +111,7 @@ std::vector<Error> FindRefusals(const datadir::Target& target) {
 
 void NoteRejoins(const datadir::Target& target, causes::Access& access) {
   const auto runs = datadir::FindUnfinishedRejoins(*target.data);
-  if (!runs || runs->empty()) return;
-  for (const std::string& name : *runs) {
+  for (const std::string& name : runs.value_or(std::vector<std::string>())) {
     access.rejoin_markers.push_back(JoinPath(JoinPath(target.name, name), datadir::kRejoinMarker));
   }
   access.has_rejoin_guard = target.data->Stat(datadir::kRejoinGuard).has_value();

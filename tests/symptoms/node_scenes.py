@@ -75,6 +75,8 @@ def running_and_stopped(lab):
     expect(lab, "files-deleted", names="kill -STOP")
     member.kill()
     shutil.rmtree(member.data)
+    expect(lab, "better-copy", names="mv -T %s-old %s" % (member.data, member.data))
+    shutil.rmtree(member.data + "-old")
     expect(lab, "no-data", names="--from")
 
 
