@@ -246,10 +246,20 @@ class Planner {
     Add(fmt::format("stop {}, and wait until etcd has exited", which), std::move(steps));
   }
 
-  Steps Replace(const Nodes& nodes) const {
+  Steps Replace(const Nodes& nodes) {
     Steps steps;
     for (const NodeReport* node : nodes) {
-      Append(steps, On(*node, RejoinSteps(node->member.rejoin, &best_->member.member)));
+      Steps rejoin = RejoinSteps(node->member.rejoin, &best_->member.member);
+      // Without the consent, rejoin would send a member with more writes back to this plan.
+      const bool has_more = !history_.empty() && node->member.has_data &&
+                            node->member.is_repairable &&
+                            plan_.comparison.HasMoreWrites(NumberOf(node), NumberOf(best_));
+      for (Step& step : rejoin) {
+        if (!has_more || step.action != Action::kRejoin) continue;
+        step.command += " --accept-loss";
+        plan_.accepts_loss = true;
+      }
+      Append(steps, On(*node, std::move(rejoin)));
     }
     return steps;
   }

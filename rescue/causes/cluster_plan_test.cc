@@ -106,6 +106,8 @@ TEST_CASE("WhereBothSidesHaveWritesTheOperatorSeesBothNumbersAndChooses") {
   const auto chosen = PlanCluster(reports, "m0");
   CHECK(chosen->lost == std::vector<std::string>{"300 writes that only m1 and m2 have"});
   CHECK(StepsOfPlan(*chosen).starts_with("m1: stop; m2: stop; m0: start; m1: etcd-rescue rejoin"));
+  CHECK((chosen->accepts_loss && StepsOfPlan(*chosen).ends_with(" --accept-loss; ")));
+  CHECK(!plan->accepts_loss);
   CHECK(PlanCluster(reports, "m7")->kept.empty());
 }
 
