@@ -696,8 +696,9 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     layout.kind = &WithArguments(*layout.kind, runs->manifest, runs->tls);
     layout.instead.clear();
     layout.covered_by.clear();
-  } else if (!is_said && !layout.pod && !layout.kind->data_directory.empty()) {
-    // An etcd on another port, or in a pod of its own, runs beside this one and not in its place.
+  } else if (!is_said && !layout.pod && !layout.kind->data_directory.empty() &&
+             layout.kind->supervisor != Supervisor::kContainer) {
+    // An etcd on another port, or in a pod or container of its own, runs beside this one and not in its place.
     const auto rival = std::ranges::find_if(running, [&](const Running& other) {
       return (!layout.etcd || PeerPortOf(other.manifest) == PeerPortOf(*layout.etcd)) &&
              !PodOfDirectory(root, other.data_directory);

@@ -71,6 +71,18 @@ TEST_CASE("TheServicesOfAComposeFileAreOneClusterAlsoWithoutData") {
   CHECK((clusters[0][1].has_data && !clusters[0][2].has_data && clusters[0][2].is_configured));
 }
 
+TEST_CASE("ARunningContainerDoesNotRunInPlaceOfAnEmptyOne") {
+  const ComposeHost host;
+  host.AddService("app", "etcd1");
+  host.AddContainer("app", "etcd2");
+  std::vector<Running> running(1);
+  running[0].data_directory = ComposeHost::VolumeOf("app", "etcd1").substr(1);
+  const Layout empty =
+      LayoutOnMachine(*host.View(), ComposeHost::VolumeOf("app", "etcd2"), running);
+  REQUIRE(empty.etcd);
+  CHECK(empty.instead.empty());
+}
+
 TEST_CASE("AMemberOfAnotherProjectDoesNotTakeThePlaceOfAMissingOne") {
   const ComposeHost host;
   host.AddService("app", "etcd1");
