@@ -70,6 +70,9 @@ std::optional<causes::ClusterPlan> PlanToKeep(std::string_view keep,
 
 void SayOtherChoice(const causes::ClusterPlan& plan, std::vector<AnswerLine>& lines) {
   lines.push_back({"otherwise", fmt::format("to keep the data of {} instead:", plan.kept)});
+  for (const std::string& loss : plan.lost) {
+    lines.push_back({"", "lost: " + loss, false, AnswerLine::Weight::kBad});
+  }
   const std::size_t first_step = lines.size();
   SayNumberedSteps(plan.steps, lines);
   lines[first_step].label.clear();
@@ -103,10 +106,27 @@ std::optional<LocalPlan> PlanLocalCluster(const MemberOutcomes& members,
   }
   auto plan = PlanToKeep({}, nodes, cluster);
   if (!plan) return std::nullopt;
+  std::set<std::string> candidates;
+  for (const etcd::Choice& choice : plan->choices) {
+    candidates.insert(plan->comparison.survivors[choice.kept].label);
+  }
+  // The operator has chosen a member that was recovered. That choice stands if it loses nothing,
+  // and if no other cluster has started to serve.
+  for (const causes::NodeReport& node : nodes) {
+    if (!node.data.alone || !node.member.is_intact || node.data.revision <= 1) continue;
+    candidates.insert(node.data.label);
+    const bool has_rival = std::ranges::any_of(nodes, [&](const causes::NodeReport& other) {
+      return &other != &node && other.member.serves;
+    });
+    auto chosen = PlanToKeep(node.data.label, nodes, cluster);
+    if (!has_rival && chosen && chosen->kept == node.data.label && chosen->lost.empty()) {
+      return LocalPlan{*std::move(chosen), {}};
+    }
+  }
   LocalPlan local{*std::move(plan), {}};
-  for (const etcd::Choice& choice : local.plan.choices) {
-    const std::string& name = local.plan.comparison.survivors[choice.kept].label;
-    auto other = name == local.plan.kept ? std::nullopt : PlanToKeep(name, nodes, cluster);
+  candidates.erase(local.plan.kept);
+  for (const std::string& name : candidates) {
+    auto other = PlanToKeep(name, nodes, cluster);
     if (other && other->kept == name) local.otherwise.push_back(*std::move(other));
   }
   return local;

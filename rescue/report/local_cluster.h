@@ -17,7 +17,7 @@ bool NeedsClusterPlan(const MemberOutcomes& members);
 // The commands are typed on this machine.
 struct LocalPlan {
   causes::ClusterPlan plan;
-  std::vector<causes::ClusterPlan> otherwise;  // for the other choices, if no copy has all writes
+  std::vector<causes::ClusterPlan> otherwise;  // to keep another history, or a recovered member
 };
 // Returns nullopt if a member has no report, or if the plan would only ask for further diagnoses.
 std::optional<LocalPlan> PlanLocalCluster(const MemberOutcomes& members,

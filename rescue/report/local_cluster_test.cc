@@ -120,6 +120,41 @@ TEST_CASE("EachChoiceBetweenHistoriesHasItsSteps") {
   CHECK(said.find("apply /m1 --accept-loss") > otherwise);
 }
 
+TEST_CASE("ARecoveredMemberIsStartedUnlessThatLosesWrites") {
+  SharedMachine machine({State::kStopped, State::kStopped, State::kStopped});
+  Outcome& recovered = machine.diagnosed[2];
+  recovered.diagnosis->report->others.clear();
+  etcd::Copy& data = *recovered.summary;
+  data.alone = true;
+  for (Outcome& member : machine.diagnosed) {
+    member.summary->terms = {{.term = data.last_term, .first = 1, .last = data.last_index}};
+  }
+  data.terms.push_back({.term = data.last_term + 1,
+                        .first = data.last_index + 1,
+                        .last = data.last_index + 2,
+                        .leads_alone = true,
+                        .writes_since = 0});
+  data.last_term += 1;
+  data.last_index += 2;
+  const auto local = PlanLocalCluster(machine.members(), machine.cluster);
+  REQUIRE(local);
+  CHECK(local->plan.started == CommandList{"m2"});
+
+  for (const std::size_t removed : {0U, 1U}) {
+    etcd::Copy& newer = *machine.diagnosed[removed].summary;
+    newer.revision += 30;
+    newer.consistent_index += 30;
+    newer.last_index += 30;
+    newer.commit += 30;
+    newer.terms.back().last += 30;
+  }
+  const auto with_loss = PlanLocalCluster(machine.members(), machine.cluster);
+  REQUIRE(with_loss);
+  CHECK(with_loss->plan.started == CommandList{"m0", "m1"});
+  REQUIRE(with_loss->otherwise.size() == 1);
+  CHECK_FALSE(with_loss->otherwise[0].lost.empty());
+}
+
 TEST_CASE("StepsForALocalMemberNameItsDirectory") {
   SharedMachine machine({State::kStopped, State::kStopped, State::kStopped});
   const auto rewritten = [&](const char* member, std::string command, Action action) {
