@@ -8,6 +8,7 @@ import contextlib
 import functools
 import os
 import re
+import struct
 
 from bench import check, process, versions
 from etcdlab import folder, model
@@ -268,6 +269,34 @@ def before_the_alarm_ended(bench):
     return "what was refused stays refused"
 
 
+def unchecked_under_the_alarm(bench):
+    """Once an alarm is set, etcd 3.5 checks no permissions until it restarts. A replay from the
+    previous commit would reject a deletion that was acknowledged."""
+    version = versions.newest("3.5")
+    etcd = start(bench, version, "m0", bench.path("m0"), process.reserve_ports())
+    etcd.wait_ready(60, EtcdClient.reads)
+    history = History(bench, [etcd.endpoint])
+    history.admin.put(b"forbidden", b"x" * 2000)  # too large to be stored in the root page
+    history.users()
+    history.admin.call(*history.alarm())
+    path = bench.path("m0", "member", "snap", "db")
+    repeat("commit the alarm", lambda: check(Backend(path).bucket("alarm"), "not yet"))
+    records = len(Backend(path).bucket("key"))
+    history.guest.delete(b"forbidden")
+    repeat("commit the deletion", lambda: check(len(Backend(path).bucket("key")) > records, "not yet"))
+    etcd.kill()
+    with open(path, "r+b") as file:
+        metas = [struct.unpack_from("<32xQ24xQ", file.read(PAGE)) for _ in range(2)]
+        newest_root, _ = max(metas, key=lambda meta: meta[1])
+        file.seek(newest_root * PAGE)
+        file.write(bytes(16))
+    loss = rescue(bench, bench.path("m0"))
+    check(loss and not loss.text, "a loss is stated, although the pages have the deletion")
+    judge(bench, version, bench.path("m0"), {0: {}})
+    return "the deletion is kept"
+
+
 def groups():
     return [{"refused-" + found[-1]: functools.partial(history, version=found[-1]) for found in versions.by_series().values()},
-            {"refused-before-the-alarm-ended": before_the_alarm_ended}]
+            {"refused-before-the-alarm-ended": before_the_alarm_ended},
+            {"unchecked-under-the-alarm": unchecked_under_the_alarm}]

@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/reconstruct.h"
 #include "rescue/etcd/inspect/tail_revisions.h"
 #include "rescue/etcd/mvcc/commit_diff.h"
+#include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::etcd {
 namespace {
@@ -31,6 +32,26 @@ bool IsUnusedDatabase(const FileView& data, const Findings& findings) {
   }
   const auto file = data.Stat(findings.backend_path);
   return !file || file->size <= 2 * kPagesOfNewFile * findings.backend->meta.page_size;
+}
+
+// From the moment that an alarm is set, etcd 3.4 and 3.5 check no permissions until they restart.
+// Returns true if a replay of the entries up to `through` may therefore reject a write that succeeded.
+Result<bool> MayRejectOnReplay(const FileView& data, const Findings& findings,
+                               std::uint64_t through) {
+  const Backend& backend = *findings.backend;
+  if (findings.MinorVersion() >= 3006 || backend.alarms.empty() || !backend.users.are_in_force) {
+    return false;
+  }
+  Admission admission(RulesOf(backend));
+  raftlog::EntryReader reader(data, *findings.log);
+  for (const raftlog::EntryRef& entry : findings.log->entries) {
+    if (entry.index <= backend.consistent_index || entry.index > through) continue;
+    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
+    if (!request) continue;
+    if (request->MayWrite() && admission.Admits(*request).is_unknown()) return true;
+    admission.Follow(*request);
+  }
+  return false;
 }
 
 class Recoverer {
@@ -144,6 +165,12 @@ class Recoverer {
     }
     ASSIGN_OR_RETURN(const auto torn_values, FindTornValues(*previous_->view, previous));
     if (!torn_values.empty()) return std::nullopt;
+    // The pages of the newest commit still show the outcome of such a write.
+    ASSIGN_OR_RETURN(
+        const bool may_reject,
+        MayRejectOnReplay(data_, previous,
+                          found_.backend ? found_.ConsistentIndex() : found_.LastIndex()));
+    if (may_reject) return std::nullopt;
     // The WAL has to be able to write every revision that the newest commit shows.
     const std::uint64_t reachable =
         std::max<std::uint64_t>(previous.backend->latest.main, 1) + previous.tail.may_write;
