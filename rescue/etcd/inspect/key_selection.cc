@@ -223,12 +223,12 @@ class KeySelector {
   // A compaction has removed the record after the WAL's end, so the key was deleted or overwritten.
   // Returns true if the WAL shows the key alive, and the write that replaced the record may be lost.
   // Dropping the record could then leave less than the WAL proves.
-  bool MayBeOverwrittenAfterWal(const KeyRecord& record) const {
+  bool MayBeOverwrittenAfterWal(const MergedRecord& it) const {
     const std::uint64_t end = fill_.end_of_older_wal;
-    const std::uint64_t main = record.revision.main;
+    const std::uint64_t main = it.record.revision.main;
     if (end == 0 || end >= compacted()) return false;
-    const bool is_alive_at_end =
-        main > end ? record.create_revision <= end : fill_.explained.Contains(main);
+    const bool is_in_wal = it.source.leaf == nullptr || fill_.verified.Contains(main);
+    const bool is_alive_at_end = main > end ? it.record.create_revision <= end : is_in_wal;
     return is_alive_at_end &&
            (fill_.has_unknown_end || fill_.holes.ContainsAny(std::max(main, end) + 1, compacted()));
   }
@@ -239,8 +239,7 @@ class KeySelector {
     const std::uint64_t main = it.record.revision.main;
     if (it.record.tombstone) return main < compacted() || it.is_compacted;
     return it.is_compacted && !fill_.explained.ContainsAll(main, compacted()) &&
-           !doubts_.HasLostWriteAfter(AsText(it.record.key), main) &&
-           !MayBeOverwrittenAfterWal(it.record);
+           !doubts_.HasLostWriteAfter(AsText(it.record.key), main) && !MayBeOverwrittenAfterWal(it);
   }
 
   void Take(const MergedRecord& it) {

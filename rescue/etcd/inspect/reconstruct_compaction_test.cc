@@ -31,6 +31,10 @@ class Member {
   }
   void Delete(const std::string& key) {
     history_.Delete(key);
+    RequestDeletion(key);
+  }
+  // Of a key that does not exist.
+  void RequestDeletion(const std::string& key) {
     std::string deletion;
     ProtoWriter(deletion).add_bytes(1, key);
     Log(kDeleteRangeField, deletion);
@@ -40,6 +44,8 @@ class Member {
     ProtoWriter(compaction).add_uint64(1, revision);
     Log(kCompactionField, compaction);
   }
+  // Earlier entries have been purged.
+  void StartWal() { wal_start_ = log_.entries.size(); }
   // Later entries reach only the database.
   void EndWal() { wal_end_ = log_.entries.size(); }
   std::uint64_t revision() const { return history_.revision(); }
@@ -51,6 +57,11 @@ class Member {
     const std::uint64_t applied = log_.entries.size();
     log_.entries.resize(wal_end_.value_or(applied));
     log_.last_state = raftlog::HardState{1, 0, log_.entries.size()};
+    if (wal_start_ > 0) {
+      std::erase_if(log_.entries, [&](const raftlog::Entry& it) { return it.index <= wal_start_; });
+      log_.mark.emplace().index = wal_start_;
+      log_.mark->term = 1;
+    }
     files_.AddFile("member/wal/" + raftlog::FormatSegmentName({}),
                    raftlog::EncodeFreshLog(log_).value());
     const Bytes database = testing::MakeBackend(history_, compaction).bytes();
@@ -105,6 +116,7 @@ class Member {
 
   testing::History history_;
   raftlog::FreshLog log_;
+  std::uint64_t wal_start_ = 0;
   std::optional<std::uint64_t> wal_end_;
   rescue::testing::MemoryFileSystem files_;
 };
@@ -171,6 +183,29 @@ TEST_CASE("NoKeyIsOlderThanAWalThatEndsBeforeTheCompaction") {
   const auto older = std::ranges::find(diagnoses, "log-ends-before-backend", &Diagnosis::code);
   REQUIRE(older != diagnoses.end());
   CHECK(older->text.starts_with("the WAL is older than the database"));
+}
+
+TEST_CASE("APutOfAnOlderWalIsKeptEvenIfItsRevisionIsUnknown") {
+  Member member;
+  member.Put("xABCDEFG");
+  member.StartWal();
+  member.Put("HI");
+  // One of the two deletions took a revision, and nothing shows which.
+  member.Delete("x");
+  member.Put("a");
+  member.RequestDeletion("y");
+  member.Put("JKLMN");
+  member.EndWal();
+  member.Put("OPQRSTUVW");
+  member.Put("a");
+  const std::uint64_t lost = member.revision();
+  member.Put("XYZbcdefgh");
+  const std::uint64_t compacted = member.revision();
+  member.Put("1234567");
+  member.Write({compacted, compacted}, lost);
+  const auto repaired = member.Repair();
+  CHECK(repaired.revisions.contains("a"));
+  CHECK(repaired.loss.keys.names.contains("a"));
 }
 
 TEST_CASE("AKeyThatThePagesProveDeletedAfterTheWalStaysDeleted") {

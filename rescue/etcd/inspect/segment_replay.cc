@@ -32,9 +32,14 @@ bool IgnoresKeys(const Operation& operation) {
           std::ranges::all_of(operation.success, IsPlainPut));
 }
 
-// Returns true for a transaction that takes a revision, whatever its other operations find.
+// Returns true for a transaction that takes a revision, whatever its deletions and reads find.
 bool AlwaysPuts(const Operation& operation) {
-  return operation.comparisons.empty() && std::ranges::any_of(operation.success, IsPlainPut);
+  const auto cannot_fail = [](const Operation& it) {
+    return IsPlainPut(it) || it.kind == Operation::Kind::kDeletion ||
+           (it.kind == Operation::Kind::kRange && it.revision == 0);
+  };
+  return operation.comparisons.empty() && std::ranges::any_of(operation.success, IsPlainPut) &&
+         std::ranges::all_of(operation.success, cannot_fail);
 }
 
 bool HasWritingBranches(const Operation& operation) {
@@ -166,14 +171,17 @@ class SegmentReplayer {
 
   // Returns whether the request wrote, or nullopt if the replay has to stop.
   std::optional<bool> PresumeOutcome(const PendingWrite& write, const LikelyEffect& effect) {
+    // Only the deletions of such a request are in doubt, but not that it took a revision.
+    if (effect.may_write && write.is_admitted.is_yes() && !write.has_unknown_lease &&
+        AlwaysPuts(write.request().operation)) {
+      return true;
+    }
     if (presume_ == Presume::kNothing || HasWritingBranches(write.request().operation)) {
       return std::nullopt;
     }
-    if (presume_ == Presume::kLikelyWritten) {
-      const bool is_likely = FindGuard(write.request()) ||
-                             (AlwaysPuts(write.request().operation) && !write.has_unknown_lease);
-      const bool writes = is_likely && write.is_admitted.is_yes() && effect.may_write;
-      return writes ? std::optional(true) : std::nullopt;
+    if (presume_ == Presume::kGuardHeld) {
+      const bool is_guarded = FindGuard(write.request()) && write.is_admitted.is_yes();
+      return is_guarded && effect.may_write ? std::optional(true) : std::nullopt;
     }
     const bool writes = presume_ == Presume::kWritten && effect.may_write;
     (writes ? has_presumed_write_ : has_presumed_no_write_) = true;

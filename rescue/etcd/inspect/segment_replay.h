@@ -36,9 +36,9 @@ struct ReplayedWrite {
 
 // What to do with a request whose outcome neither the rules nor the pages decide.
 enum class Presume {
-  kNothing,        // stop there
-  kLikelyWritten,  // go on only if it always writes, or if nothing contradicts its guard
-  kWritten,        // it wrote if it can have
+  kNothing,    // stop there
+  kGuardHeld,  // go on only if it is a guarded write that nothing contradicts
+  kWritten,    // it wrote if it can have
   kNotWritten,
 };
 
@@ -62,7 +62,7 @@ struct ReplayEvidence {
 };
 
 // Replays `writes`, starting after `revision`, until they end or one cannot be decided. With
-// kNothing and kLikelyWritten, it also stops where the pages contradict the WAL.
+// kNothing and kGuardHeld, it also stops where the pages contradict the WAL.
 ReplayedSegment ReplaySegment(const ReplayEvidence& evidence, std::span<const PendingWrite> writes,
                               std::uint64_t revision, Presume presume);
 

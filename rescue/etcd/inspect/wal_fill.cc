@@ -306,6 +306,12 @@ class WindowFill {
     const WalPosition before = position_.value_or(WalPosition{.revision = 1});
     fill_.holes.Add(std::max(before.revision, highest()) + 1, anchor.anchor);
     const std::size_t first = ExplainBackwards(before, last);
+    if (HasHolesBetweenWalAndCompaction()) {
+      const std::uint64_t count = last - before.next + 1;
+      const std::uint64_t lowest = anchor.anchor - std::min(anchor.anchor, count);
+      SupplyWithoutRevisions(before.next, std::min(first, last), last,
+                             std::max(before.revision, lowest));
+    }
     if (before.next == 0 && first == last && LacksPutBefore(last)) is_misaligned_ = true;
     if (is_misaligned_ || fill_.holes.ContainsAny(before.revision + 1, anchor.anchor)) {
       NoteUnexplained(WritesBetween(before.next, first), anchor.anchor);
@@ -314,6 +320,49 @@ class WindowFill {
       NoteUnexplained(WritesBetween(last, last + 1), anchor.anchor);
     }
     position_ = WalPosition{last + 1, anchor.index(), anchor.run_end, anchor.anchor};
+  }
+
+  // Returns true if the WAL ends before the last compaction, and some writes in between are lost.
+  // The pages may then have nothing of a key that the WAL has written.
+  bool HasHolesBetweenWalAndCompaction() const {
+    const Anchor& newest = anchors_.back();
+    const std::uint64_t index = window_[newest.position].entry.index;
+    const std::uint64_t last = std::max(index, sources_.log.last_index());
+    const std::uint64_t reachable = newest.revision + (last - index);
+    const std::uint64_t compacted = sources_.pages.compacted();
+    return etcd::WritesBetween(reachable, compacted) > 0 &&
+           fill_.holes.ContainsAny(reachable + 1, compacted);
+  }
+
+  // The outcome of an unconditional request is known even if its revision is not. Each one from
+  // `first` to before `end` gets the lowest free revision between `after` and that of the write
+  // `anchor`, so that it cannot hide a newer record.
+  void SupplyWithoutRevisions(std::size_t first, std::size_t end, std::size_t anchor,
+                              std::uint64_t after) {
+    const std::uint64_t before = writes_[anchor].anchor;
+    // These writes were replayed already, and have left no tombstone for a key that was unknown.
+    TouchedKeys deleted_later;
+    for (const PendingWrite& write : WritesBetween(end, anchor + 1)) {
+      if (write.request().operation.comparisons.empty())
+        deleted_later.AddDeletions(write.request());
+    }
+    for (const PendingWrite& write : WritesBetween(first, end)) {
+      if (write.is_matched || !write.is_admitted.is_yes() || write.has_unknown_lease ||
+          !write.request().operation.comparisons.empty()) {
+        continue;
+      }
+      while (after + 1 < before && evidence().Find(after + 1) != nullptr) ++after;
+      if (after + 1 >= before || fill_.explained.Contains(after + 1)) return;
+      const auto segment = ReplaySegment(evidence(), {&write, 1}, after, Presume::kWritten);
+      if (segment.writes.empty() || segment.writes.front().records.empty()) continue;
+      Revision revision{++after, 0};
+      for (const WrittenRecord& record : segment.writes.front().records) {
+        if (!record.deletes() && (!record.value || deleted_later.Contains(record.key))) continue;
+        history_->Add(record.key, {revision.main, record.state, /*is_exact=*/false});
+        fill_.records[revision] = EncodeRecord(revision, record, /*is_exact=*/false);
+        ++revision.sub;
+      }
+    }
   }
 
   // Returns true if the request before the anchor had to write, but its revision has another
@@ -389,7 +438,7 @@ class WindowFill {
   // No anchor follows that could prove a presumption. It is made only if etcd cannot decide instead.
   void ExplainTail() {
     const bool must_presume = HasHolesUpTo(position_->revision) || IsWalOlderThanPages();
-    const Presume presume = must_presume ? Presume::kLikelyWritten : Presume::kNothing;
+    const Presume presume = must_presume ? Presume::kGuardHeld : Presume::kNothing;
     const std::uint64_t wanted = LastWantedEntry();
     for (const PendingWrite& write : WritesUpTo(position_->run_end)) {
       if (write.index() > wanted && position_->revision >= highest()) return;
@@ -532,6 +581,9 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
   raftlog::Log readable = sources.log;
   std::ranges::copy(sources.entries_after_end, std::back_inserter(readable.entries));
   const auto is_needed = [&](std::uint64_t first, std::uint64_t last) {
+    // After an older WAL, a lost write may have replaced the last value of any key.
+    const std::uint64_t wal_end = fill.end_of_older_wal;
+    if (wal_end != 0 && fill.holes.ContainsAny(wal_end + 1, sources.pages.compacted())) return true;
     return fill.holes.ContainsAny(first, last) || sources.coverage.suspect.ContainsAny(first, last);
   };
   WalPosition end{.index = kNoEntryLimit, .revision = highest};
