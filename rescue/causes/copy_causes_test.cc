@@ -106,6 +106,21 @@ TEST_CASE("ARestoredMemberIsNotSentToAnEmptyCluster") {
   CHECK(cause.details.at(0) == "this disk has 6 writes, and m1 has no writes");
 }
 
+TEST_CASE("ABackupDoesNotGiveWayToAnEmptyClusterWithoutBothNumbers") {
+  const auto refusal = [](std::uint64_t writes, std::uint64_t backup_revision) {
+    const Machine serving = {.runs = true, .disk = MemberWith(writes)};
+    return MayApply(WorldWith({}, serving, serving).SeenFrom(0),
+                    {.restores_backup = true, .backup_revision = backup_revision})
+        .error();
+  };
+  CHECK(refusal(2, 11).message.ends_with("that cluster has 2 writes, and the backup has 10"));
+  CHECK(TextOf(refusal(0, 0).steps).starts_with("stop etcd on m1 and m2"));
+  CHECK(refusal(12, 11).steps.empty());
+
+  const Machine empty = {.runs = true, .disk = MemberWith(0)};
+  CHECK(TextOf(AnswerIn(WorldWith({}, empty, empty)).note).contains("empty too"));
+}
+
 TEST_CASE("AMemberWhoseNextStartForcesANewClusterIsNotHealthy") {
   const Machine serving = {.runs = true, .disk = MemberWith(12)};
   Observations seen = WorldWith(serving, serving, serving).SeenFrom(0);

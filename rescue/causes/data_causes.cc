@@ -49,9 +49,16 @@ Detected UnfinishedRepair(const Situation& s) {
 Detected MemberEmptied(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || NoEtcd(s)) return {};
   if (Joined({s.leading, s.split, s.waiting, s.silent}).empty()) return {};
-  return WithRepair(
+  Cause cause = WithRepair(
       s, {.summary = s.Failing("") + ": its data directory is empty.",
           .evidence = "this member has no WAL and no keys, but it belongs to an existing cluster"});
+  const bool is_cluster_empty = std::ranges::any_of(s.others, [](const MemberState& other) {
+    return other.reach == Reach::kHasLeader && other.revision == 1U;
+  });
+  if (is_cluster_empty && cause.note.empty()) {
+    cause.note = Say("that cluster is empty too; if it should have data, restore a backup instead");
+  }
+  return cause;
 }
 
 Detected NoData(const Situation& s) {

@@ -14,13 +14,16 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   cause.severity = Severity::kDegraded;
   // If neither cluster expects the other's members, or both work, either may be the one to keep.
   const bool is_open = other.reach == Reach::kHasLeader && s.serves &&
-                       (other.member.id == 0 || CountVoters(other.members) > 1);
+                       (other.member.id == 0 || CountVoters(other.members) > 1 ||
+                        s.WeighAgainst(other).has_fewer.is_yes());
   if (is_open) {
     AddBalance(s, other, cause);
     return WithComparison(s, std::move(cause));
   }
   cause.steps = DiagnoseOn(other.member);
-  if (s.serves && !ClientUrlOf(s.self.member).empty()) {
+  const bool has_more_there = s.WeighAgainst(other).has_fewer.is_yes();
+  if (has_more_there) AddBalance(s, other, cause);
+  if (s.serves && !has_more_there && !ClientUrlOf(s.self.member).empty()) {
     cause.note = RejoinSteps({{.sentence = "if diagnose finds no other member there",
                                .command = "etcd-rescue rejoin",
                                .place = StepPlace::On(NameOf(other.member)),

@@ -74,6 +74,7 @@ class RunningMembers {
     silent_ = in_state({Reach::kNoAnswer});
   }
 
+  const Members& serving() const { return serving_; }
   bool serve() const { return !serving_.empty(); }
 
   // Returns an empty string if there are none.
@@ -97,6 +98,30 @@ class RunningMembers {
   Members silent_;
 };
 
+// Emptied members found an empty cluster by themselves, and a backup must not give way to that.
+Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& running,
+                                 const ApplyIntent& intent) {
+  const auto asked = std::ranges::find_if(s.others, [](const MemberState& other) {
+    return other.reach == Reach::kHasLeader && other.revision;
+  });
+  if (!intent.restores_backup || !running.serve() || asked == s.others.end()) return {};
+  const etcd::Comparison pair =
+      etcd::Compare({etcd::CopyAtRevision("the backup", intent.backup_revision),
+                     etcd::CopyAtRevision("the cluster", *asked->revision)});
+  const std::uint64_t theirs = pair.standings[1].writes;
+  if (theirs > 0 && !pair.HasMoreWrites(0, 1)) return {};
+  std::string message = fmt::format("plan: {}, but that cluster has {}", running.Describe(),
+                                    etcd::Describe(etcd::WriteCount{theirs, theirs}));
+  if (intent.backup_revision != 0) {
+    message += fmt::format(", and the backup has {}", pair.standings[0].writes);
+  }
+  const std::string stop = "stop etcd on " + NamesOf(running.serving());
+  return Overridable(WithSteps(
+      Fail(ErrorKind::kRefused, kMembersAnswer, message,
+           fmt::format("to keep the backup's data, {}, and run this command again", stop)),
+      {{.sentence = stop, .action = Action::kStop}, OwnCommand(s, Action::kRestore)}));
+}
+
 Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
                            const ApplyIntent& intent) {
   const std::string diagnose = fmt::format("run `{}`", OwnCommand(s, Action::kDiagnose).command);
@@ -112,6 +137,7 @@ Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
       intent.ignores_running_members) {
     return {};
   }
+  RETURN_IF_ERROR(CheckClusterAgainstBackup(s, running, intent));
   // A restored cluster has a new ID, so members without a leader never hear of it.
   if (intent.restores_backup && !running.serve()) return {};
   const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;

@@ -110,6 +110,7 @@ class Observer {
     seen().certificates = CheckTlsFiles(target_, node_.view(), faults, survey());
     seen().commands = MakeCommands(target_, seen(), findings_, faults);
     if (!options_.is_for_apply) return Diagnose(faults);
+    AskRevisionOfSmallCluster(target_, survey(), seen());
     if (!MayHaveOtherCopies(target_)) return;
     if (has_data()) seen().data.summary = SummarizeData(target_, *findings_);
     seen().copies = ReadOtherCopies(target_, seen());
@@ -179,6 +180,9 @@ class Observer {
     if (has_data() && options_.check_database) CompareHashes(target_, *findings_, survey(), seen());
     seen().copies = ReadOtherCopies(target_, seen());
     AskRevisions(target_, survey(), seen());
+    if (seen().data.state == causes::DataState::kEmpty) {
+      AskRevisionOfSmallCluster(target_, survey(), seen());
+    }
     if (seen().data.alarms.no_space) {
       AddUsage(target_, *findings_, seen().configuration.quota, seen().data);
     }

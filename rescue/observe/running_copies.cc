@@ -1,5 +1,6 @@
 #include "rescue/observe/running_copies.h"
 
+#include "rescue/live/cluster_state.h"
 #include "rescue/live/member_checks.h"
 
 namespace rescue::observe {
@@ -20,6 +21,19 @@ void AskRevisions(const datadir::Target& target, const live::MemberSurvey& surve
       other.revision = live::HashMembers(target, {peer}, 0, seen.data.size).front().revision;
     }
   }
+}
+
+void AskRevisionOfSmallCluster(const datadir::Target& target, const live::MemberSurvey& survey,
+                               causes::Observations& seen) {
+  // The member reads its whole database to answer.
+  constexpr std::uint64_t kSmallDatabase = 64 * kMiB;
+  const auto peer = std::ranges::find_if(survey.others, [](const live::Peer& it) {
+    return it.contact == live::Contact::kAnswered && it.has_leader.is_yes();
+  });
+  if (peer == survey.others.end()) return;
+  if (live::AskClusterState(target, *peer).db_size.value_or(0) > kSmallDatabase) return;
+  seen.others[static_cast<std::size_t>(peer - survey.others.begin())].revision =
+      live::HashMembers(target, {*peer}, 0, kSmallDatabase).front().revision;
 }
 
 }  // namespace rescue::observe

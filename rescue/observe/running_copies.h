@@ -13,4 +13,9 @@ namespace rescue::observe {
 void AskRevisions(const datadir::Target& target, const live::MemberSurvey& survey,
                   causes::Observations& seen);
 
+// Sets it for one member of a working cluster, if that has a small database. Emptied members may have
+// founded it, and then a backup has more writes.
+void AskRevisionOfSmallCluster(const datadir::Target& target, const live::MemberSurvey& survey,
+                               causes::Observations& seen);
+
 }  // namespace rescue::observe

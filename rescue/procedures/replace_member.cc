@@ -53,6 +53,7 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
     if (!endpoint.empty() || !has_configuration) {
       step.command += " --endpoints=" + (endpoint.empty() ? "URL" : ShellWord(endpoint));
     }
+    if (!kind.etcdctl.user.empty()) step.command += " --user " + ShellWord(kind.etcdctl.user);
     steps.push_back(std::move(step));
   }
   return steps;

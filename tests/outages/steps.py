@@ -239,6 +239,8 @@ class Steps:
             self.do(machine, found[1])
         elif found := re.match(r"start etcd on (.*)", text):
             consoles.start_etcd(self.named(found[1]))
+        elif found := re.match(r"stop etcd on (.*)", text):
+            consoles.stop_etcd(self.named(found[1]))
         elif found := re.search(r"restart etcd on ([^;]*)|restart it$", text):
             whom = found[1] or ""
             machines = self._rack.machines if whom.startswith("every member") else self.named(whom)
