@@ -18,10 +18,22 @@ class UnlockCache {
   void Keep(const Header& header, const Unlocked& unlocked) {
     keys_.insert_or_assign({header.uuid, header.area_digest}, unlocked);
   }
-  void Clear() { keys_.clear(); }
+  // Remembers that the master secret of one disk does not unlock another one, by their UUIDs. A TPM
+  // releases the secret only once, so a later command cannot find that out again.
+  void NoteOtherCluster(const std::string& uuid, const std::string& other) {
+    other_clusters_.emplace(uuid, other);
+  }
+  bool IsOtherCluster(const std::string& uuid, const std::string& other) const {
+    return other_clusters_.contains({uuid, other});
+  }
+  void Clear() {
+    keys_.clear();
+    other_clusters_.clear();
+  }
 
  private:
   std::map<std::pair<std::string, Sha256Digest>, Unlocked> keys_;
+  std::set<std::pair<std::string, std::string>> other_clusters_;
 };
 
 }  // namespace rescue::disk

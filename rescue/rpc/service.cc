@@ -311,6 +311,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   }
   if (disk.use_token) disk.secret = {};
   disk.may_be_emptied = unlocks;  // a later call may restore a backup
+  disk.compares_attached = true;
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
   request.begin_writing = [this] { return Enter(Phase::kWriting); };
   request.command = method->command;

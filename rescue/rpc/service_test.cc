@@ -146,6 +146,7 @@ TEST_CASE("EveryCallSaysAllThatItNeeds") {
   CHECK(fake.asked[0].disk->name == "LABEL=State");
   CHECK(fake.asked[0].disk->policy.profile == disk::Profile::kLuks2);
   CHECK(fake.asked[0].change.recommend);
+  CHECK(fake.asked[0].disk->compares_attached == true);
   for (const auto& message : planned) CHECK(message.dump().find("sesame") == std::string::npos);
   CHECK(Finals(planned).empty());
 

@@ -3,6 +3,7 @@
 #include "rescue/disk/tree.h"
 #include "rescue/node/layout.h"
 #include "rescue/report/disk.h"
+#include "rescue/session/attached_disks.h"
 #include "rescue/session/disk/node_root.h"
 #include "rescue/session/place.h"
 #include "rescue/session/unlock.h"
@@ -49,9 +50,10 @@ Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request,
 
 class Disk final : public Place {
  public:
-  using Place::Place;
+  explicit Disk(const Context& context) : Place(context), attached_(context) {}
 
   Status OpenToLook() override;
+  Status Read(const std::function<Status(const Context& context)>& read) override;
   bool is_scratch() const override { return access_ == disk::Access::kScratchView; }
   Result<bool> OpenToWrite() override;
   Status SwitchTo(const Context& context) override;
@@ -93,9 +95,10 @@ class Disk final : public Place {
   Result<disk::CloseReport> CloseVolume();
   Result<std::string> CloseAndJudge();
 
-  const DiskRequest& asked() const { return *context_.request.disk; }
+  const DiskRequest& asked() const { return attached_.unlocking(); }
   DiskFacts& facts() const { return *context_.outcome.disk; }
 
+  AttachedDisks attached_;
   disk::FoundDisk found_;
   // The first is the one that the volume lies on, or several: a group's disks may each be encrypted.
   std::vector<Encrypted> encrypted_;
@@ -111,6 +114,13 @@ Status Disk::OpenToLook() {
   const bool tries =
       (NeedsPlan(command) && command != Command::kPlan) || NeedsNoMember(context_.request);
   return FindAndOpen(tries ? disk::Access::kScratchView : disk::Access::kView);
+}
+
+Status Disk::Read(const std::function<Status(const Context& context)>& read) {
+  RETURN_IF_ERROR(read(context_));
+  Status judged = attached_.JudgeBackup();
+  if (context_.outcome.plan) attached_.AddLossesTo(*context_.outcome.plan);
+  return judged;
 }
 
 // It is opened anew, never changed from a view.
@@ -130,6 +140,7 @@ Status Disk::FindAndOpen(disk::Access access) {
   RETURN_IF_ERROR(CheckNotCancelled(context_));
   return context_.Do(Stage::kUnlock, [&]() -> Result<std::string> {
     RETURN_IF_ERROR(FindKey());
+    RETURN_IF_ERROR(attached_.Compare(found_));
     if (access == disk::Access::kReadWrite) RETURN_IF_ERROR(BeginWriting(context_));
     RETURN_IF_ERROR(Open(access));
     if (NeedsPlan(context_.request.command)) RETURN_IF_ERROR(AskItsNode());
@@ -381,6 +392,10 @@ std::string Disk::Unfinished() const {
 // With the node's own conditions, as far as the open volume shows them.
 void Disk::Describe(const Context& context) const {
   Place::Describe(context);
+  // The plan was made again before it was applied.
+  if (context.outcome.applied && &context.outcome == &context_.outcome) {
+    attached_.AddLossesTo(*context.outcome.plan);
+  }
   BootQuestion question = AskBoot(BootSafety::Basis::kVolume);
   question.file_system = volume_->file_system();
   question.layout = &target_.node->layout;

@@ -83,6 +83,10 @@ struct DiskRequest {
   // Where volume keys are kept between runs of one interface; not used when null. A disk whose key
   // is in it is opened without asking for the secret.
   disk::UnlockCache* unlocked = nullptr;
+  // Also read the other attached disks, and refuse a plan that gives up their writes unless the loss
+  // is accepted (attached_disks.h). If it is not set, that is done only in the rescue image, because
+  // elsewhere a disk that was not named may belong to the machine itself.
+  std::optional<bool> compares_attached;
 };
 
 struct Request {

@@ -6,6 +6,7 @@
 #include "rescue/report/next_steps.h"
 #include "rescue/report/report.h"
 #include "rescue/session/disk/auxiliary_disk.h"
+#include "rescue/session/known_members.h"
 
 namespace rescue::unattended {
 namespace {
@@ -97,6 +98,7 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
     end.outcome = {};
     Request request = job.request;
     request.command = command;
+    request.disk->compares_attached = true;
     return hooks.run(request, observer, end.outcome);
   };
   Status status = run(Command::kApply);
@@ -113,6 +115,10 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
   RETURN_IF_ERROR(std::move(status));
   const bool is_again = !job.request.change.confirmed_plan.empty() && end.outcome.nothing_to_do();
   end.text = is_again ? "already done: nothing was written" : ResultText(end.outcome);
+  if (std::string strangers = session::StrangersWarning(end.outcome); !strangers.empty()) {
+    end.text += "; WARNING: " + strangers;
+    end.warnings.push_back(std::move(strangers));
+  }
   const std::vector<Outcome>& others = end.outcome.others;
   NoteRefusedWrites(end.outcome, !others.empty(), end);
   for (const Outcome& other : others) NoteRefusedWrites(other, /*is_one_of_several=*/true, end);

@@ -53,6 +53,21 @@ TEST_CASE("AJobAsksThePipelineForWhatItSays") {
   CHECK(request.change.options.strategy == etcd::Strategy::kRestore);
   CHECK_FALSE(request.change.keep_report);
   CHECK_FALSE(request.disk->use_token);
+  CHECK(request.disk->compares_attached == true);
+}
+
+TEST_CASE("AJobWarnsAboutABackupWhoseMembersAreStrangers") {
+  JobHooks hooks;
+  hooks.run = [](const Request&, Observer&, Outcome& outcome) -> Status {
+    outcome.plan.emplace();
+    outcome.node.emplace().layout.etcd.emplace().name = "prod-0";
+    outcome.restored.emplace().backend.emplace().members.emplace_back().name = "staging-0";
+    return {};
+  };
+  Observer silent;
+  const JobEnd end = RunJob(Read(kJob), hooks, silent);
+  REQUIRE(end.warnings.size() == 1);
+  CHECK(end.text.ends_with("this node knows none of its members (staging-0)"));
 }
 
 TEST_CASE("AFailedJobEndsWithItsErrorAndExitCode") {
