@@ -98,6 +98,9 @@ void LearnNames(Model& model) {
     names.insert(examined.member.name);
     for (const raftlog::Member& other : examined.others) names.insert(other.name);
   }
+  for (const FoundBackup& backup : model.backups) {
+    for (const raftlog::Member& member : backup.members) names.insert(member.name);
+  }
   if (model.proposal) {
     const etcd::Plan& plan = *model.proposal->outcome.plan;
     names.insert(plan.survivor.name);

@@ -1,5 +1,6 @@
 // What the examined disks mean together: which one to repair, whether a repair is needed at all,
-// and which writes on the other disks it would give up. Pure.
+// and which writes on the other disks it would give up. The ranking and all numbers come from
+// etcd::Compare and causes::PlanCluster. Pure.
 #pragma once
 
 #include "tui/examine.h"
@@ -14,11 +15,13 @@ enum class Verdict {
   kNoRepair,         // the status of the chosen disk says why
   kNoData,           // the chosen disk has no etcd data
   kSeveralClusters,  // the operator has to say which one is meant
+  kEachLoses,        // every choice loses writes, so the operator has to make it
 };
 
 // What the operator has decided, as positions in the list of examined disks.
 struct Preference {
   std::optional<std::size_t> cluster;  // the cluster of this disk
+  std::optional<std::size_t> kept;     // the writes of this disk, where each choice loses some
   std::optional<std::size_t> disk;     // this disk, even if another one is better
 };
 
@@ -28,18 +31,27 @@ struct Assessment {
   std::vector<std::size_t> cluster;     // the disks that have data of the chosen disk's cluster
   std::vector<std::size_t> majority;    // with kStartMajority, the disks to start
   std::vector<std::string> lost;        // by starting them
+  std::vector<std::string> diverged;    // the labels of the disks that cannot follow them
+  std::vector<etcd::Choice> choices;    // with kEachLoses; `kept` is the position of a disk
   std::vector<raftlog::Member> unseen;  // the members that are on none of the disks
   std::size_t voters = 0;               // 0 if unknown
+  etcd::Comparison comparison;          // of the disks in `cluster`, in that order
 };
 
 // `all` must not be empty.
 Assessment Assess(const std::vector<Examined>& all, const Preference& preference);
 
-// Returns by how many WAL entries `other` is ahead of `chosen`; negative if it is behind.
-std::int64_t LeadOf(const Examined& other, const Examined& chosen);
+// Returns the writes that only the disk `other` has, if the disk `kept` is kept. Both are in
+// Assessment::cluster.
+const etcd::WriteCount& WritesOnlyOn(const Assessment& assessment, std::size_t other,
+                                     std::size_t kept);
 
-// Returns one line for each other disk with writes that the chosen disk may not have afterwards.
+// Returns a line for each group of disks with writes that the chosen disk will not have afterwards.
+// `unread` are the disks that could not be compared, and `restored` is a backup that replaces the
+// data of the chosen disk.
 std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
-                                            const Assessment& assessment, bool restores_backup);
+                                            const Assessment& assessment,
+                                            std::vector<etcd::Copy> unread,
+                                            const std::optional<backup::Moment>& restored);
 
 }  // namespace rescue::tui

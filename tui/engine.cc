@@ -141,6 +141,7 @@ session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secre
   disk.name = place.disk;
   disk.consent_uuid = place.luks_uuid;
   disk.unlocked = &unlocked_;
+  disk.compares_attached = false;  // The wizard shows the comparison itself.
   disk.secret = session::NoSecretKept;
   if (secret != nullptr) disk.secret = [this, secret] { return ReadOnce(*secret); };
   return request;
@@ -157,6 +158,9 @@ Status Engine::Do(const RunTask& task, session::Observer& observer) {
   session::Request request = MakeRequest(task.place, task.secret ? &*task.secret : nullptr);
   request.command = task.command;
   request.change = task.change;
+  if (task.base) {
+    return RunOnBase(request, MakeRequest(*task.base, nullptr), observer, finished_.outcome);
+  }
   return session::Run(request, observer, finished_.outcome);
 }
 

@@ -39,6 +39,7 @@ struct RunTask {
   Place place;
   session::ChangeRequest change;
   std::optional<SecretFrom> secret;
+  std::optional<Place> base = {};  // as in Proposal
 };
 // Stores the secret in the TPM, in place of the one that is there.
 struct SealTask {

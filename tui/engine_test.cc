@@ -124,7 +124,7 @@ TEST_CASE("TwoSurvivorsAreCompared") {
   REQUIRE(compared.status);
   REQUIRE(compared.examined.size() == 2);
   for (const Examined& examined : compared.examined) {
-    CHECK(examined.summary.hash);
+    CHECK(examined.data.hash);
     CHECK(examined.proposal);
   }
 }

@@ -1,28 +1,11 @@
 #include "tui/examine.h"
 
 #include "rescue/datadir/data_dir.h"
-#include "rescue/etcd/inspect/identity.h"
 #include "rescue/report/next_steps.h"
 #include "rescue/session/survivors.h"
 
 namespace rescue::tui {
 namespace {
-
-void TakeIdentity(Examined& examined) {
-  const session::Outcome& look = examined.look;
-  if (!look.findings || look.findings->Unknown() != nullptr) return;
-  examined.summary = look.summary ? *look.summary : etcd::Summarize(*look.findings, "");
-  examined.summary.label = examined.place.Name();
-  const bool has_manifest = look.node && look.node->layout.etcd;
-  auto identity = etcd::Identify(*look.findings, has_manifest ? look.node->layout.etcd->name : "");
-  if (!identity) {
-    // Without a WAL, it is one of the members that its database lists.
-    if (look.findings->backend) examined.others = look.findings->backend->members;
-    return;
-  }
-  examined.member = std::move(identity->self);
-  examined.others = std::move(identity->others);
-}
 
 // The first plan accepts no loss and cures no alarm. If either is needed, it is planned again.
 void Propose(Examined& examined, session::Request request, session::Observer& observer) {
@@ -56,6 +39,8 @@ void FindOwnBackups(Examined& examined, session::Request request) {
     return std::string();
   };
   (void)session::Run(request, silent, outcome);
+  // Only this run opens a disk whose data is gone.
+  if (examined.is_empty()) examined.known_to_node = session::MembersKnownToNode(outcome);
 }
 
 Examined ExamineOne(const Place& place, const RequestFor& request_for,
@@ -67,7 +52,8 @@ Examined ExamineOne(const Place& place, const RequestFor& request_for,
   request.change.recommend = true;
   request.diagnose = true;
   examined.status = session::Run(request, observer, examined.look);
-  TakeIdentity(examined);
+  static_cast<session::MemberCopy&>(examined) = session::MemberCopyOf(examined.look, place.Name());
+  examined.known_to_node = session::MembersKnownToNode(examined.look);
   Propose(examined, request_for(place), observer);
   if (place.is_disk() && (examined.look.findings || examined.is_empty()))
     FindOwnBackups(examined, request_for(place));
@@ -94,9 +80,59 @@ void AddHashes(std::vector<Examined>& all, const RequestFor& request_for,
   for (Examined& examined : all) {
     if (!examined.has_data()) continue;
     // The comparison does not plan a repair for a member without a database, but the diagnosis has.
-    if (!survivor->repair_loss) survivor->repair_loss = examined.summary.repair_loss;
-    examined.summary = std::move(*survivor++);
-    examined.summary.label = examined.place.Name();
+    if (!survivor->repair_loss) survivor->repair_loss = examined.data.repair_loss;
+    // A database that lacks records has another hash, although it has no other history.
+    if (survivor->repair_loss.value_or(0) > 0) survivor->hash.reset();
+    survivor->label = examined.data.label;
+    examined.data = std::move(*survivor++);
+  }
+}
+
+// A refusal that the operator can lift, such as an interrupted rescue, does not devalue the data.
+bool IsBeyondRepair(const Examined& examined) {
+  if (examined.proposal || examined.status) return false;
+  const ErrorKind kind = examined.status.error().kind;
+  return kind == ErrorKind::kDataDamaged || kind == ErrorKind::kUsage;
+}
+
+// Returns nothing if the WAL of `newer` turns out not to continue the database of `base`.
+std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
+                                   const RequestFor& request_for, session::Observer& observer) {
+  session::Request request = request_for(newer.place);
+  request.command = session::Command::kPlan;
+  session::ChangeRequest& change = request.change;
+  change.backup.from = base.place.Name();
+  change.recommend = true;
+  change.options.strategy = etcd::Strategy::kRestore;
+  change.options.accept_loss = true;  // The Confirm screen states it, and asks for its acceptance.
+  change.options = WithAlarmsCured(change.options, newer);
+  session::Outcome outcome;
+  if (!RunOnBase(request, request_for(base.place), observer, outcome) || outcome.apply_refusal) {
+    return std::nullopt;
+  }
+  if (outcome.plan->carried_entries == 0 && !outcome.plan->loss.none()) return std::nullopt;
+  Proposal proposal = MakeProposal(change, std::move(outcome));
+  proposal.base = base.place;
+  return proposal;
+}
+
+// Where the comparison finds an intact database for a corrupt member's WAL, that is the repair.
+void ProposeBases(std::vector<Examined>& all, const RequestFor& request_for,
+                  session::Observer& observer) {
+  std::vector<etcd::Copy> copies;
+  copies.reserve(all.size());
+  for (const Examined& examined : all) copies.push_back(examined.data);
+  const etcd::Comparison comparison = etcd::Compare(std::move(copies));
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto base = comparison.standings[i].base;
+    if (!base) continue;
+    if (auto proposal = PlanOnBase(all[i], all[*base], request_for, observer)) {
+      all[i].proposal = std::move(proposal);
+      all[i].status = {};
+    } else {
+      // Later comparisons must not count on a replay that has failed.
+      all[i].data.is_log_intact = false;
+    }
   }
 }
 
@@ -117,8 +153,24 @@ etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& exa
       std::ranges::contains(look.diagnosis->causes, std::string_view("quota-exceeded"),
                             &causes::Cause::code);
   options.compact = exceeds_quota || (look.plan && report::IsFull(look));
-  options.clear_alarms = !examined.summary.corrupt_members.empty();
+  options.clear_alarms = !examined.data.corrupt_members.empty();
   return options;
+}
+
+Status RunOnBase(session::Request request, session::Request base, session::Observer& observer,
+                 session::Outcome& outcome) {
+  std::optional<Status> done;
+  base.command = session::Command::kReadOnlyTask;
+  base.look = [&](const datadir::Target& target) -> Result<std::string> {
+    request.change.backup.open_member = &target;
+    done = session::Run(request, observer, outcome);
+    return std::string();
+  };
+  session::Observer silent;
+  session::Outcome of_base;
+  Status opened = session::Run(base, silent, of_base);
+  // The base was only read, so a failure to close it does not change the result.
+  return done ? *std::move(done) : std::move(opened);
 }
 
 std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor& request_for,
@@ -130,6 +182,8 @@ std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor
     if (std::ranges::none_of(all, is_same)) all.push_back(std::move(examined));
   }
   AddHashes(all, request_for, observer);
+  for (Examined& examined : all) examined.data.is_beyond_repair = IsBeyondRepair(examined);
+  ProposeBases(all, request_for, observer);
   return all;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/base/base.h"
+#include "rescue/session/member_copy.h"
 #include "rescue/session/pipeline.h"
 #include "tui/find_backups.h"
 
@@ -25,23 +26,24 @@ struct Place {
 struct Proposal {
   session::Outcome outcome;
   session::ChangeRequest change;
+  std::optional<Place> base = {};  // whose intact database replaces the member's corrupt one
 };
 // `outcome` must have a plan, which was made for `asked`.
 Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome);
 
-struct Examined {
+struct Examined : session::MemberCopy {
   Place place;
   session::Outcome look;  // with the diagnosis and the advice
   Status status;          // an error says why there is no proposal
   std::optional<Proposal> proposal;
-  raftlog::Member member;  // without a name if the data does not tell
-  std::vector<raftlog::Member> others;
-  etcd::Copy summary;                // labelled with the name of the place
-  std::vector<FoundBackup> backups;  // on the disk itself
+  session::MemberList known_to_node;  // also if the disk has no data
+  std::vector<FoundBackup> backups;   // on the disk itself
 
   bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }
-  bool is_empty() const { return !status && status.error().code == "no-data-directory"; }
-  bool has_data() const { return summary.usable(); }
+  bool is_empty() const { return !status && session::MeansNoData(status.error()); }
+  // Its repair is refused, because another directory on its node has more writes.
+  bool has_better_copy() const { return !status && status.error().code == "better-copy"; }
+  bool has_data() const { return data.usable(); }
 };
 
 // Returns the options with what etcd needs besides to accept writes: a compaction if the database
@@ -50,6 +52,10 @@ etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& exa
 
 // Returns a request that names the place and can unlock it.
 using RequestFor = std::function<session::Request(const Place&)>;
+
+// Runs the request while `base` is open, and restores from the database that is there.
+Status RunOnBase(session::Request request, session::Request base, session::Observer& observer,
+                 session::Outcome& outcome);
 
 // A place that cannot be opened has the reason in its status. Disks that lead to the same volume
 // are returned once.

@@ -16,11 +16,25 @@ constexpr const char* kBackupDirectories[] = {"backup",
                                               "var/lib/rancher/rke2/server/db/snapshots",
                                               "opt/rke/etcd-snapshots"};
 
+// A compressed backup has to be read to its end, so only the newest one of a directory is.
+void ReadMembers(const FileView& files, std::span<FoundBackup> of_one_directory) {
+  constexpr std::size_t kMostToRead = 100;
+  std::ranges::stable_sort(of_one_directory, std::greater(), &FoundBackup::made);
+  for (std::size_t i = 0; i < std::min(of_one_directory.size(), kMostToRead); ++i) {
+    FoundBackup& found = of_one_directory[i];
+    const auto source = backup::OpenSource(files, found.path.substr(1), found.path, {});
+    if (source && (i == 0 || source->base_revision)) {
+      found.members = session::MembersOfBackup(*source);
+    }
+  }
+}
+
 void AddBackups(const FileView& files, const std::string& root, const std::string& disk,
                 std::vector<FoundBackup>& found) {
   const auto catalogue = backup::ListStore(files, root);
   if (!catalogue) return;
   for (const backup::Store& store : catalogue->stores) {
+    const std::size_t first = found.size();
     FoundBackup directory{.disk = disk, .path = "/" + store.prefix, .is_directory = true};
     const bool has_deltas = std::ranges::any_of(store.objects, [](const auto& object) {
       return object.name.kind == backup::ObjectKind::kDelta;
@@ -34,6 +48,7 @@ void AddBackups(const FileView& files, const std::string& root, const std::strin
       directory.size += object.size;
     }
     if (directory.size > 0) found.push_back(std::move(directory));
+    ReadMembers(files, std::span(found).subspan(first));
   }
 }
 
@@ -93,6 +108,18 @@ std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks) 
     if (open) std::ranges::move(FindBackupsIn(open->files(), disk.path), std::back_inserter(found));
   }
   return NewestFirst(std::move(found));
+}
+
+bool AreOfSeveralClusters(const std::vector<FoundBackup>& backups) {
+  const auto differ = [](const session::MemberList& a, const session::MemberList& b) {
+    const auto id = &raftlog::Member::id;
+    const bool shares_id = std::ranges::find_first_of(a, b, {}, id, id) != a.end();
+    return !a.empty() && !b.empty() && (!shares_id || session::AreStrangers(a, b));
+  };
+  return std::ranges::any_of(backups, [&](const FoundBackup& one) {
+    return std::ranges::any_of(
+        backups, [&](const FoundBackup& other) { return differ(one.members, other.members); });
+  });
 }
 
 }  // namespace rescue::tui

@@ -4,6 +4,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/disk/find.h"
+#include "rescue/session/known_members.h"
 
 namespace rescue::tui {
 
@@ -12,7 +13,8 @@ struct FoundBackup {
   std::string path;       // on that disk, beginning with a slash
   std::int64_t made = 0;  // seconds since 1970
   std::uint64_t size = 0;
-  bool is_directory = false;  // of full and delta snapshots
+  bool is_directory = false;         // of full and delta snapshots
+  session::MemberList members = {};  // empty if they are not known
 
   bool operator==(const FoundBackup&) const = default;
 };
@@ -24,5 +26,8 @@ std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks);
 std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk);
 // Searches only the usual directories.
 std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::string& disk);
+
+// Whether two of them have no member in common, by ID or by name.
+bool AreOfSeveralClusters(const std::vector<FoundBackup>& backups);
 
 }  // namespace rescue::tui

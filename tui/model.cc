@@ -128,8 +128,14 @@ Effects Begin(Model& model) {
 void SeeDevices(Model& model, const std::set<std::string>& devices) {
   if (!model.devices || !model.setup.disks.empty()) return;
   const bool is_on_disks = model.screen == Screen::kDisks;
-  model.has_new_devices =
+  const bool has_new =
       is_on_disks ? devices != *model.devices : !std::ranges::includes(*model.devices, devices);
+  if (has_new && !model.has_new_devices) {
+    // Comparing the new disk becomes the default, whatever was chosen before.
+    model.spots.erase(Screen::kSituation);
+    model.spots.erase(Screen::kOthersMayRun);
+  }
+  model.has_new_devices = has_new;
 }
 
 Effects Do(Model& model, Action action) {

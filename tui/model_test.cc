@@ -63,27 +63,17 @@ TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
   CHECK_FALSE(Says(story.model, "Lost"));
 }
 
-TEST_CASE("ADiskThatIsLeftOutIsMentionedBeforeTheWriteAndKeptAfterIt") {
+TEST_CASE("ADiskWhoseMarkWasClearedIsMentionedBeforeTheWriteAndKeptAfterIt") {
   Story story({"older", "newer"});
-  std::string mention = "/dev/vdc was not compared";
   ToDisks(story);
-  SECTION("it is still locked") { story.locked = "/dev/vdc"; }
-  SECTION("its mark was cleared") {
-    story.Press("up");
-    story.Press(" ");
-    story.Press("down");
-  }
-  SECTION("it was attached after the scan") {
-    story.model.disks.erase(story.model.disks.begin() + 1);
-    story.model.marks.erase(story.model.marks.begin() + 1);
-    mention = "attached after the scan";
-  }
+  story.Press("up");
+  story.Press(" ");
+  story.Press("down");
   story.Press("enter");
   story.Unlock(kSecret);
   story.Work();
-  if (story.model.disks.size() == 2) SeeDevices(story.model, {"/dev/vdb", "/dev/vdd"});
   story.Press("enter");
-  CHECK(Says(story.model, mention));
+  CHECK(Says(story.model, "/dev/vdc was not compared"));
   Confirm(story);
   story.Work();
   CHECK(Show(story.model).body.front().text.starts_with("Keep the other disks"));
@@ -116,7 +106,7 @@ TEST_CASE("ChoosingTheOlderDiskStatesTheLossAndNeedsAnotherWord") {
   story.Choose("Other repairs");
   story.Choose("Work on /dev/vdb");
   story.Press("enter");
-  CHECK(Says(story.model, "writes that only control-plane000001 on /dev/vdc has"));
+  CHECK(Says(story.model, "80 writes that only control-plane000001 on /dev/vdc has"));
   const int started = story.started;
   story.Type("rescue");
   story.Press("enter");

@@ -1,11 +1,13 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "tui/member_variants_testing.h"
 #include "tui/steps_testing.h"
 
 namespace rescue::tui::testing {
 namespace {
 
 constexpr const char* kSnapshot = "etcd-snapshot.db";
+constexpr const char* kNodeName = "constell-f2332c74-control-plane000001";
 
 struct Silent final : session::Observer {};
 
@@ -58,6 +60,12 @@ void UnpackMembers(const rescue::testing::TemporaryDirectory& directory) {
   rescue::testing::UnpackArchive(rescue::testing::FixturePath("wizard/members.tar.xz"),
                                  directory.path());
   std::filesystem::create_directory(directory.path() / "emptied");
+  std::filesystem::create_directory(directory.path() / "staging");
+  const std::filesystem::path staging = directory.path() / "staging" / kSnapshot;
+  std::filesystem::copy_file(directory.path() / "full/member/snap/db", staging);
+  std::filesystem::last_write_time(
+      staging,
+      std::filesystem::last_write_time(directory.path() / kSnapshot) + std::chrono::hours(1));
 }
 
 // Unpacking takes time, so everything that only reads shares one copy.
@@ -130,7 +138,12 @@ void Story::Choose(std::string_view label) {
 std::string Story::DirectoryOf(const Place& place) {
   if (model.work.writes() && !own_) UnpackMembers(own_.emplace());
   const std::string& name = attached_.at(static_cast<std::size_t>(place.disk.back() - 'b'));
-  return (own_ ? own_->path() : SharedMembers()) / name;
+  const std::filesystem::path members = own_ ? own_->path() : SharedMembers();
+  if (std::filesystem::exists(members / name)) return members / name;
+  // Beside a member with a similar name, it would count as a copy that was set aside.
+  const std::filesystem::path variant = members / "variants" / name / "etcd";
+  if (!std::filesystem::exists(variant)) MakeVariant(name, variant);
+  return variant;
 }
 
 Finished Story::Find(const FindTask& task) const {
@@ -141,7 +154,7 @@ Finished Story::Find(const FindTask& task) const {
   for (std::size_t i = 0; i < attached_.size(); ++i) {
     const std::string path = PathOfDisk(i);
     finished.devices.insert(path);
-    if (attached_[i] != "backup") {
+    if (!attached_[i].starts_with("backup")) {
       finished.disks.push_back(StateDisk(path));
       continue;
     }
@@ -149,7 +162,8 @@ Finished Story::Find(const FindTask& task) const {
     finished.disks.back().inside.label = "BACKUP";
     const auto files = RealFileSystem::OpenRoot(SharedMembers());
     for (const FoundBackup& backup : FindBackupsIn(**files, path)) {
-      if (backup.path.ends_with(kSnapshot)) finished.backups.push_back(backup);
+      const bool is_left_out = attached_[i] == "backup" && backup.path.starts_with("/staging");
+      if (backup.path.ends_with(kSnapshot) && !is_left_out) finished.backups.push_back(backup);
     }
   }
   if (task.tpm) finished.sealed = "the TPM's NV index 0x01c5d7a1";
@@ -175,10 +189,12 @@ Finished Story::Examine(const ExamineTask& task) {
   for (Examined& examined : finished.examined) {
     DressUp(examined.place, examined.look);
     if (examined.proposal) DressUp(examined.place, examined.proposal->outcome);
+    if (examined.is_empty()) examined.known_to_node.emplace_back().name = kNodeName;
     if (examined.place.disk != locked) continue;
     const Place place = examined.place;
     examined = {};
     examined.place = place;
+    examined.data.label = place.Name();
     examined.status = Fail(ErrorKind::kCannotUnlock, "wrong-secret", "the secret is wrong");
   }
   return finished;
@@ -189,15 +205,21 @@ Finished Story::Run(const RunTask& task) {
   request.data_directory = DirectoryOf(task.place);
   request.command = task.command;
   request.change = task.change;
-  if (!task.change.backup.from.empty()) {
-    request.change.backup.from = SharedMembers() / kSnapshot;
+  if (const std::string& from = task.change.backup.from; !from.empty() && !task.base) {
+    request.change.backup.from = SharedMembers().string() + from.substr(from.find(':') + 1);
     // A disk has these in the node's manifest.
-    request.change.options.name = "constell-f2332c74-control-plane000001";
+    request.change.options.name = kNodeName;
     request.change.options.peer_urls = {"http://127.0.0.1:23803"};
   }
   Silent silent;
   Finished finished;
-  finished.status = session::Run(request, silent, finished.outcome);
+  if (task.base) {
+    session::Request base;
+    base.data_directory = DirectoryOf(*task.base);
+    finished.status = RunOnBase(request, base, silent, finished.outcome);
+  } else {
+    finished.status = session::Run(request, silent, finished.outcome);
+  }
   DressUp(task.place, finished.outcome);
   return finished;
 }
@@ -333,6 +355,16 @@ void PlaySeveralDisks(Recorder& recorder) {
   locked.locked = "/dev/vdc";
   ToSituation(locked);
   recorder.Keep("situation-locked", locked);
+  locked.Choose("Yes:");
+  recorder.Keep("confirm-locked", locked);
+
+  Story corrupt({"older", "newer-corrupt"});
+  ToSituation(corrupt);
+  recorder.Keep("situation-base", corrupt);
+
+  Story diverged({"older-rescued-and-used", "newer"});
+  ToSituation(diverged);
+  recorder.Keep("situation-diverged", diverged);
 
   Story clusters({"newer", "full"});
   ToSituation(clusters);
@@ -364,6 +396,11 @@ void PlayOtherRepairs(Recorder& recorder) {
   emptied.Press("enter");
   emptied.Work();
   recorder.Keep("confirm-backup", emptied);
+
+  Story strangers({"emptied", "backups"});
+  ToSituation(strangers);
+  strangers.Press("enter");
+  recorder.Keep("backups-strangers", strangers);
 
   Story none({"backup"});
   ToDisks(none);

@@ -13,7 +13,8 @@ class Story {
  public:
   // Attaches a disk for each word, from /dev/vdb on: "newer" and "older" are members of one
   // cluster, "full" is over its quota in another, "emptied" has no member/, and "backup" has a
-  // snapshot of the first cluster.
+  // snapshot of the first cluster. "backups" also has a newer one of the other cluster. For more
+  // words, see member_variants_testing.h.
   explicit Story(std::vector<std::string> attached = {"newer"});
 
   Model model;

@@ -78,6 +78,12 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 // One line for each disk that may have etcd data and was not compared.
 std::vector<std::string> LeftOut(const Model& model);
+// The disks among those that the operator has not set aside: they are locked, unreadable or new.
+std::vector<etcd::Copy> UnreadDisks(const Model& model);
+// One line for each disk that the operator has set aside, or that belongs to another cluster.
+std::vector<std::string> SetAside(const Model& model);
+// What this repair gives up on the other disks, including the unread ones.
+std::vector<std::string> LossesBeside(const Model& model, const session::Outcome& outcome);
 
 // ---- secrets ----
 

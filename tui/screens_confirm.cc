@@ -30,9 +30,9 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome) {
 // On every attached disk.
 std::vector<std::string> AllLosses(const Model& model) {
   const session::Outcome& outcome = model.proposal->outcome;
-  std::vector<std::string> losses =
-      LossesOnOtherDisks(model.examined, model.assessment, outcome.backup.has_value());
+  std::vector<std::string> losses = LossesBeside(model, outcome);
   std::ranges::move(LossesOf(outcome), std::back_inserter(losses));
+  std::ranges::copy(outcome.members.left_behind, std::back_inserter(losses));
   for (const session::Outcome& other : outcome.others) {
     for (const std::string& loss : LossesOf(other)) {
       losses.push_back(fmt::format("of {}: {}", causes::NameOf(other.plan->survivor), loss));
@@ -44,7 +44,10 @@ std::vector<std::string> AllLosses(const Model& model) {
 void SayWhatIsKept(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
   const etcd::Plan& plan = *outcome.plan;
-  if (outcome.backup) {
+  if (const auto& base = model.proposal->base) {
+    page.Say(
+        Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
+  } else if (outcome.backup) {
     const std::string made = FormatTime(outcome.backup->at, "%F %H:%M UTC");
     page.Say(Labelled("Backup", fmt::format("{}, revision {}{}", model.proposal->change.backup.from,
                                             outcome.backup->revision,
@@ -55,9 +58,7 @@ void SayWhatIsKept(const Model& model, Page& page) {
   page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
   page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
   // The plan knows only its own disk.
-  const Assessment& assessment = model.assessment;
-  if (assessment.cluster.size() > 1 &&
-      LossesOnOtherDisks(model.examined, assessment, false).empty()) {
+  if (model.assessment.cluster.size() > 1 && LossesBeside(model, outcome).empty()) {
     page.Say(Labelled("Compared", "the other disks here have nothing newer", Style::kGood));
   }
 }
@@ -93,6 +94,9 @@ void SayWarnings(const Model& model, Page& page) {
   std::vector<std::string> warnings = outcome.plan->warnings;
   // The screen before has asked about the members that were not seen.
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
+  // These are among the first lines.
+  std::erase(warnings, session::StrangersWarning(outcome));
+  for (const std::string& line : outcome.members.left_behind) std::erase(warnings, line);
   if (report::IsFull(outcome))
     warnings.emplace_back("etcd will refuse writes until space is freed");
   if (!outcome.kind->undone_by.empty()) warnings.emplace_back(outcome.kind->undone_by);
@@ -124,14 +128,16 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
            Style::kStrong);
   page.Say("");
   // What can be lost comes first, where it is in sight on the smallest screen.
+  const std::string strangers = session::StrangersWarning(model.proposal->outcome);
+  if (!strangers.empty()) page.Say(Labelled("Warning", strangers, Style::kBad));
   const std::vector<std::string> losses = AllLosses(model);
   SayAll("Lost", losses, Style::kBad, page);
-  SayAll("Left out", LeftOut(model), Style::kWarn, page);
+  SayAll("Left out", SetAside(model), Style::kWarn, page);
   SayWhatIsKept(model, page);
   SayChanges(model.proposal->outcome, page);
   SayWarnings(model, page);
   page.view.commands = {{Action::kDetails, "Details"}};
-  if (!losses.empty()) return {"accept"};
+  if (!losses.empty() || !strangers.empty()) return {"accept"};
   // Scripts type the words that the command line asks for.
   std::vector<std::string> words = report::ConfirmingWords(*model.proposal->outcome.plan);
   words.insert(words.begin(), "rescue");
@@ -166,9 +172,12 @@ std::vector<std::string> DescribeSealing(const Model& model, Page& page) {
 
 Effects CarryOut(Model& model) {
   if (model.purpose == Purpose::kRescue) {
-    return Start(
-        model, TaskKind::kApply, "Writing the changes",
-        RunTask{session::Command::kApply, model.chosen().place, model.proposal->change, {}});
+    return Start(model, TaskKind::kApply, "Writing the changes",
+                 RunTask{session::Command::kApply,
+                         model.chosen().place,
+                         model.proposal->change,
+                         {},
+                         model.proposal->base});
   }
   if (model.purpose == Purpose::kSeal) {
     std::vector<Place> disks = MarkedPlaces(model);
@@ -220,6 +229,10 @@ std::string DescribeRepair(const Proposal& proposal) {
   const etcd::Plan& plan = *proposal.outcome.plan;
   const std::string name = causes::NameOf(plan.survivor);
   const std::string compacts = plan.compaction ? " and compact it" : "";
+  if (proposal.base) {
+    return fmt::format("recover {} with the intact database of {}{}", name, proposal.base->Name(),
+                       compacts);
+  }
   if (proposal.outcome.backup) return fmt::format("restore the backup as {}{}", name, compacts);
   if (plan.strategy == etcd::Strategy::kRebuild) {
     return fmt::format("rebuild the database of {} from its WAL{}", name, compacts);

@@ -120,6 +120,10 @@ void AddRestoreTargets(const Model& model, Page& page) {
   }
 }
 
+std::string NotCompared(std::string_view name, std::string_view reason) {
+  return fmt::format("{} was not compared ({}), and may have newer data", name, reason);
+}
+
 }  // namespace
 
 Page DisksPage(const Model& model) {
@@ -193,32 +197,55 @@ std::vector<disk::FoundDisk> OtherDisks(const Model& model) {
   return disks;
 }
 
-std::vector<std::string> LeftOut(const Model& model) {
-  std::vector<std::string> lines;
-  const auto add = [&](const std::string& name, std::string_view reason) {
-    lines.push_back(fmt::format("{} was not compared ({}), and may have newer data", name, reason));
-  };
-  for (std::size_t i = 0; i < model.marks.size(); ++i) {
-    if (model.marks[i]) continue;
-    if (!UsesDisks(model)) {
-      add(model.setup.data_directories[i], "not marked");
-    } else if (const disk::FoundDisk& disk = model.disks[i]; disk.is_candidate) {
-      add(disk.path, "not marked");
-    } else if (disk.inside.kind == disk::ContentKind::kLuks2 && !disk.in_use) {
-      add(disk.path, "cannot be opened");
-    }
+std::vector<etcd::Copy> UnreadDisks(const Model& model) {
+  std::vector<etcd::Copy> unread;
+  for (const disk::FoundDisk& disk : model.disks) {
+    if (disk.is_candidate || disk.in_use || !session::MayHoldEtcd(disk)) continue;
+    if (disk.inside.kind != disk::ContentKind::kLuks2) continue;
+    unread.push_back(etcd::UnreadableCopy(disk.path, "it cannot be opened"));
   }
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& other = model.examined[i];
-    if (i == model.assessment.chosen || other.is_empty()) continue;
-    if (!other.has_data()) {
-      add(other.place.Name(), other.is_locked() ? "still locked" : "cannot be read");
-    } else if (!std::ranges::contains(model.assessment.cluster, i)) {
-      lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
-    }
+    if (i == model.assessment.chosen || other.has_data() || other.is_empty()) continue;
+    const auto disk = std::ranges::find(model.disks, other.place.disk, &disk::FoundDisk::path);
+    if (disk != model.disks.end() && !session::MayHoldEtcd(*disk)) continue;
+    unread.push_back(session::UnreadablePlace(other.place.Name(),
+                                              other.status ? Error() : other.status.error()));
   }
-  if (model.has_new_devices) add("a disk", "attached after the scan");
+  if (model.has_new_devices) {
+    unread.push_back(etcd::UnreadableCopy("a new disk", "it was attached after the scan"));
+  }
+  return unread;
+}
+
+std::vector<std::string> SetAside(const Model& model) {
+  std::vector<std::string> lines;
+  for (std::size_t i = 0; i < model.marks.size(); ++i) {
+    if (model.marks[i] || (UsesDisks(model) && !model.disks[i].is_candidate)) continue;
+    lines.push_back(NotCompared(
+        UsesDisks(model) ? model.disks[i].path : model.setup.data_directories[i], "not marked"));
+  }
+  for (std::size_t i = 0; i < model.examined.size(); ++i) {
+    const Examined& other = model.examined[i];
+    if (!other.has_data() || std::ranges::contains(model.assessment.cluster, i)) continue;
+    lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
+  }
   return lines;
+}
+
+std::vector<std::string> LeftOut(const Model& model) {
+  std::vector<std::string> lines = SetAside(model);
+  for (const etcd::Copy& copy : UnreadDisks(model)) {
+    lines.push_back(NotCompared(copy.label, copy.unreadable));
+  }
+  return lines;
+}
+
+std::vector<std::string> LossesBeside(const Model& model, const session::Outcome& outcome) {
+  // With its own WAL on top of the backup, the member keeps its position.
+  const bool keeps_wal = outcome.plan && outcome.plan->carried_entries > 0;
+  return LossesOnOtherDisks(model.examined, model.assessment, UnreadDisks(model),
+                            keeps_wal ? std::nullopt : outcome.backup);
 }
 
 }  // namespace rescue::tui

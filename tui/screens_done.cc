@@ -19,10 +19,7 @@ std::vector<Steps> StepsAfter(const session::Outcome& outcome) {
 
 // The usual steps have the operator delete the other members' disks.
 Steps KeepOtherDisks(const Model& model) {
-  const bool has_more =
-      !LossesOnOtherDisks(model.examined, model.assessment, model.result.backup.has_value())
-           .empty();
-  if (!has_more && LeftOut(model).empty()) return {};
+  if (LossesBeside(model, model.result).empty() && LeftOut(model).empty()) return {};
   return {{.sentence = fmt::format("keep the other disks, or snapshots of them: they may have "
                                    "writes that {} lacks",
                                    model.chosen().place.Name())}};

@@ -165,6 +165,19 @@ void BeginRestore(Model& model, std::string from) {
   change.options.accept_loss = true;
 }
 
+Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
+  Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
+  choice.details = {
+      Text(fmt::format("{} of {}, {}", backup.is_directory ? "snapshots, the newest" : "snapshot",
+                       FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size)))};
+  if (!names_member || backup.members.empty()) return choice;
+  const std::string member =
+      causes::NameOf(std::ranges::min(backup.members, {}, &raftlog::Member::name));
+  choice.details.push_back(is_stranger ? Text("another cluster, that of " + member, Style::kWarn)
+                                       : Text("the cluster of " + member));
+  return choice;
+}
+
 }  // namespace
 
 Effects StartPlanning(Model& model) {
@@ -222,7 +235,13 @@ Page BackupsPage(const Model& model) {
   for (const FoundBackup& own : chosen.backups) {
     if (!std::ranges::contains(backups, own)) backups.push_back(own);
   }
+  const auto is_stranger = [&](const FoundBackup& backup) {
+    return session::AreStrangers(chosen.known_to_node, backup.members);
+  };
   std::ranges::stable_sort(backups, std::greater(), &FoundBackup::made);
+  std::ranges::stable_partition(backups, std::not_fn(is_stranger));
+  const bool has_strangers = std::ranges::any_of(backups, is_stranger);
+  const bool has_no_default = has_strangers || AreOfSeveralClusters(backups);
   page.Say(
       fmt::format("The backup is restored onto {}. Files that are there now are kept beside it.",
                   chosen.place.Name()));
@@ -232,18 +251,21 @@ Page BackupsPage(const Model& model) {
         "first screen, where it appears.",
         Style::kWarn);
   }
+  if (has_no_default) {
+    page.Say(has_strangers ? "A backup has only members that this node does not know."
+                           : "These backups belong to different clusters.",
+             Style::kWarn);
+  }
   page.view.question = "Which backup do you want to restore?";
+  // It comes first, so that the list is in sight however long it is.
+  if (has_no_default) AddLeave(model, page, ", and restore nothing");
   for (const FoundBackup& backup : backups) {
     const std::string from =
         backup.disk == chosen.place.disk ? backup.path : backup.disk + ":" + backup.path;
-    const std::string facts =
-        fmt::format("{} of {}, {}", backup.is_directory ? "snapshots, the newest" : "snapshot",
-                    FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size));
-    page.Add(Choice{fmt::format("{} on {}", Printable(backup.path), backup.disk), {Text(facts)}},
-             [from](Model& m) {
-               BeginRestore(m, from);
-               return StartPlanning(m);
-             });
+    page.Add(DescribeBackup(backup, has_no_default, is_stranger(backup)), [from](Model& m) {
+      BeginRestore(m, from);
+      return StartPlanning(m);
+    });
   }
   page.Add(Choice{backups.empty() ? "Type the location of a backup"
                                   : "Type another location, or change settings"},

@@ -24,16 +24,21 @@ std::string DescribeState(const Model& model, std::size_t position) {
   if (one.is_empty()) return "no etcd data";
   if (!one.has_data()) return "cannot be read";
   if (assessment.verdict == Verdict::kSeveralClusters) {
-    return "cluster " + Hex16(one.summary.cluster_id).substr(0, 8);
+    return "cluster " + Hex16(one.data.cluster_id).substr(0, 8);
   }
   if (!std::ranges::contains(assessment.cluster, position)) return "another cluster";
-  const char* const state = one.summary.removed          ? "removed"
-                            : one.summary.damage.empty() ? "intact"
-                                                         : "corrupt";
+  const char* const state = one.data.removed          ? "removed"
+                            : one.data.damage.empty() ? "intact"
+                                                      : "corrupt";
   if (position == assessment.chosen || !model.chosen().has_data()) return state;
-  const std::int64_t lead = LeadOf(one, model.chosen());
-  if (lead == 0) return state;
-  return fmt::format("{}, {} {}", state, std::abs(lead), lead > 0 ? "ahead" : "behind");
+  const etcd::WriteCount& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
+  const etcd::WriteCount& behind = WritesOnlyOn(assessment, assessment.chosen, position);
+  if (ahead.none() && behind.none()) return state;
+  if (!ahead.none() && !behind.none()) return fmt::format("{}, diverged", state);
+  const etcd::WriteCount& lead = ahead.none() ? behind : ahead;
+  const char* const direction = ahead.none() ? "behind" : "ahead";
+  return lead.at_most ? fmt::format("{}, {} {}", state, Describe(lead), direction)
+                      : fmt::format("{}, may be {}", state, direction);
 }
 
 void SayMembers(const Model& model, Page& page) {
@@ -85,7 +90,9 @@ const causes::Cause* FindCause(const Examined& examined) {
 std::string DescribeQuorum(const Model& model) {
   const std::size_t voters = model.assessment.voters;
   const Examined& chosen = model.chosen();
-  if (model.preference.disk) return fmt::format("You chose the data on {}.", chosen.place.Name());
+  if (model.preference.disk || model.preference.kept) {
+    return fmt::format("You chose the data on {}.", chosen.place.Name());
+  }
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (model.assessment.cluster.size() > 1) {
     return fmt::format("Too few members are intact for quorum, and {} has the best data.",
@@ -133,11 +140,28 @@ void AddUndo(const Model& model, Page& page) {
            [](Model& m) { return AskToConfirm(m, Purpose::kUndo); });
 }
 
+// The keys of the other disks are kept.
+void AddNewDisk(const Model& model, Page& page) {
+  if (!model.has_new_devices) return;
+  page.FocusNext();
+  page.Add(Choice{"Compare the new disk"}, [](Model& m) {
+    Jump(m, Screen::kDisks, {});
+    return Scan(m);
+  });
+}
+
+// A disk that was not read may have the best data, so reading it is the default.
 void AddSidePaths(const Model& model, Page& page) {
-  if (std::ranges::any_of(model.examined, &Examined::is_locked)) {
+  const std::vector<etcd::Copy> unread = UnreadDisks(model);
+  const auto can_be_unlocked = [&](const Examined& one) {
+    return one.is_locked() && std::ranges::contains(unread, one.place.Name(), &etcd::Copy::label);
+  };
+  if (std::ranges::any_of(model.examined, can_be_unlocked)) {
+    page.FocusNext();
     page.Add(Choice{"Enter another secret, for the locked disk"},
              [](Model& m) { return AskForSecret(m, Purpose::kRescue); });
   }
+  AddNewDisk(model, page);
   if (model.chosen().look.advice || model.examined.size() > 1) {
     page.Add(Choice{"Other repairs and settings"},
              [](Model& m) { return Open(m, Screen::kOptions); });
@@ -151,6 +175,13 @@ void AddWayPastRefusal(const Error& refusal, Page& page) {
       m.form = {};
       m.form.request.change.options.peer_urls = m.chosen().member.peer_urls;
       return Open(m, Screen::kSettings);
+    });
+  }
+  if (refusal.code == "better-copy") {
+    page.Add(Choice{"Keep this data anyway, and give up the better copy"}, [](Model& m) {
+      m.form = {};
+      m.form.request.change.options.accept_loss = true;
+      return StartPlanning(m);
     });
   }
   const auto* const acceptable =
@@ -195,17 +226,23 @@ void ShowRepair(const Model& model, Page& page) {
 void ShowMajority(const Model& model, Page& page) {
   const Assessment& assessment = model.assessment;
   const std::size_t count = assessment.majority.size();
+  const bool loses_nothing = assessment.lost.empty() && UnreadDisks(model).empty();
   page.Say(fmt::format("No rescue is needed: {} intact members of {} are a quorum.{}", count,
-                       assessment.voters,
-                       assessment.lost.empty() ? " Starting them loses nothing." : ""),
+                       assessment.voters, loses_nothing ? " Starting them loses nothing." : ""),
            Style::kGood);
   for (const std::string& lost : assessment.lost) page.Say(Labelled("Lost", lost, Style::kBad));
   const Examined& chosen = model.chosen();
-  if (chosen.proposal->outcome.plan->compaction) {
+  if (chosen.proposal && chosen.proposal->outcome.plan->compaction) {
     page.Say("The database is full. Compact it once etcd has a leader.", Style::kWarn);
   }
+  const std::vector<std::string>& diverged = assessment.diverged;
+  if (!diverged.empty()) {
+    page.Say(fmt::format("Never start {} with that data again.", fmt::join(diverged, " or ")),
+             Style::kWarn);
+  }
   if (chosen.place.is_disk()) {
-    page.Say("Give each intact disk back to its node.");
+    page.Say(diverged.empty() ? "Give each intact disk back to its node."
+                              : "Give the other intact disks back to their nodes.");
     page.Say(StepLines({procedures::StartNodeStep(*chosen.look.kind, chosen.member.name)}));
   }
   std::vector<Line> boot;
@@ -219,7 +256,7 @@ void ShowMajority(const Model& model, Page& page) {
   AddLeave(model, page, ", and start them");
   std::string& label = page.view.choices.back().label;
   label = "Yes: " + LowerCase(label);
-  AddRepair(model, "No: ", page);
+  if (chosen.proposal) AddRepair(model, "No: ", page);
 }
 
 void ShowNothingToDo(const Model& model, Page& page) {
@@ -230,7 +267,7 @@ void ShowNothingToDo(const Model& model, Page& page) {
   page.Say(causes::NameOf(outcome.plan->survivor) +
                " is already a single-member cluster: there is nothing to repair.",
            Style::kGood);
-  for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, false)) {
+  for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, {}, {})) {
     page.Say(Labelled("Lost", lost, Style::kBad));
   }
   for (const std::string& lost :
@@ -306,7 +343,7 @@ void ShowSeveralClusters(const Model& model, Page& page) {
   std::set<std::uint64_t> offered;
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& one = model.examined[i];
-    const std::uint64_t id = one.summary.cluster_id;
+    const std::uint64_t id = one.data.cluster_id;
     if (!one.has_data() || (id != 0 && !offered.insert(id).second)) continue;
     page.Add(Choice{fmt::format("The cluster of {} on {}", causes::NameOf(one.member),
                                 one.place.Name())},
@@ -317,12 +354,23 @@ void ShowSeveralClusters(const Model& model, Page& page) {
   }
 }
 
+void ShowEachLoses(const Model& model, Page& page) {
+  page.Say("No copy has all writes, so each choice loses some.", Style::kStrong);
+  page.view.question = "Which data do you want to keep?";
+  for (const etcd::Choice& choice : model.assessment.choices) {
+    page.Add(Choice{Capitalized(choice.text)}, [kept = choice.kept](Model& m) {
+      m.preference.kept = kept;
+      return ShowSituation(m);
+    });
+  }
+}
+
 }  // namespace
 
 Page SituationPage(const Model& model) {
   constexpr void (*kShow[])(const Model&, Page&) = {
-      ShowRepair,   ShowMajority, ShowNothingToDo,    ShowOtherCure,
-      ShowNoRepair, ShowNoData,   ShowSeveralClusters};
+      ShowRepair,   ShowMajority, ShowNothingToDo,     ShowOtherCure,
+      ShowNoRepair, ShowNoData,   ShowSeveralClusters, ShowEachLoses};
   static_assert(std::size(kShow) == CountOf<Verdict>());
   Page page = Blank(model);
   const Verdict verdict = model.assessment.verdict;
@@ -335,9 +383,11 @@ Page SituationPage(const Model& model) {
     AddSidePaths(model, page);
   }
   page.view.commands = {{Action::kDetails, "Details"}};
-  if (!model.preference.disk && !model.preference.cluster) return page;
+  const auto& [cluster, kept, disk] = model.preference;
+  if (!cluster && !kept && !disk) return page;
   page.on_back = [](Model& m) {
-    (m.preference.disk ? m.preference.disk : m.preference.cluster).reset();
+    Preference& last = m.preference;
+    (last.disk ? last.disk : last.kept ? last.kept : last.cluster).reset();
     return ShowSituation(m);
   };
   return page;
@@ -359,6 +409,7 @@ Page OthersMayRunPage(const Model& model) {
   page.view.question = "What do you want to do?";
   AddLeave(model, page);
   page.Add(Choice{"Go back: they are switched off now"}, GoBack);
+  AddNewDisk(model, page);
   return page;
 }
 

@@ -9,6 +9,7 @@ import subprocess
 import time
 
 import bench as disk_bench
+import better_copy_cases
 import command_cases
 import compact_cases
 import enter_cases
@@ -567,4 +568,5 @@ ALL = {
     **script_cases.ALL,
     **secret_cases.ALL,
     **in_guest.ALL,
+    **better_copy_cases.ALL,
 }

@@ -29,7 +29,7 @@ SCENES = {
     "an emptied member": Scene(["older:member", "newer"], ["newer"], "no etcd data"),
     "over the quota": Scene(["full"], ["full"], "and compact it"),
     "already rescued": Scene(["newer:rescued"], ["newer"], "nothing to repair", is_written=False),
-    "the wrong one was rescued": Scene(["older:rescued", "newer"], ["older"], "Lost", is_written=False, loses=True),
+    "the wrong one was rescued": Scene(["older:rescued", "newer"], ["newer"], "recover control-plane000001"),
     "two clusters": Scene(["newer", "full"], ["newer"], "different clusters"),
 }
 
@@ -80,7 +80,7 @@ def play(bench, data, title, scene):
     cluster = wizard_scenes.MEMBERS[scene.started[0]][0]
     sources = [name for name in paths if wizard_scenes.MEMBERS[name][0] == cluster]
     missing = wizard_scenes.count_missing(data, sources, {name: paths[name] for name in scene.started})
-    stated = re.search(r"Lost (?:up to (\d+)|any) writes", walk.text())
+    stated = re.search(r"Lost (?:up to |\d+ to )?(?:(\d+)|any newer|an unknown number of) writes", walk.text())
     check(bool(stated) == scene.loses, "the stated loss is wrong with " + seen)
     check(not missing or stated and missing <= int(stated[1] or missing), "%d writes were lost with %s" % (missing, seen))
     shutil.rmtree(bench.path("scene"))

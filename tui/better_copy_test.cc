@@ -1,0 +1,156 @@
+// The wizard's defaults never discard the better copy.
+#include "tui/steps_testing.h"
+
+namespace rescue::tui::testing {
+namespace {
+
+std::string WordToType(const Story& story) { return Show(story.model).fields.at(0).words.front(); }
+
+TEST_CASE("ALockedDiskIsUnlockedByDefaultAndOtherwiseNeedsConsent") {
+  Story story({"older", "newer"});
+  story.locked = "/dev/vdc";
+  ToSituation(story);
+  CHECK(FocusedChoice(story.model) == "Enter another secret, for the locked disk");
+  SECTION("unlocking it") {
+    story.locked.clear();
+    story.Press("enter");
+    story.Unlock(kSecret);
+    story.Work();
+    CHECK(Says(story.model, "Starting them loses nothing"));
+  }
+  SECTION("going on without it") {
+    story.Choose("Yes: recover");
+    CHECK(Says(story.model, "any newer writes of /dev/vdc (it is locked)"));
+    CHECK(WordToType(story) == "accept");
+    Confirm(story);
+    story.Work();
+    CHECK(Show(story.model).body.front().text.starts_with("Keep the other disks"));
+  }
+}
+
+TEST_CASE("ADiskThatIsAttachedAfterTheComparisonIsComparedByDefault") {
+  Story story({"older", "newer"});
+  ToDisks(story);
+  story.model.disks.erase(story.model.disks.begin() + 1);
+  story.model.marks.erase(story.model.marks.begin() + 1);
+  story.model.devices = {"/dev/vdb"};
+  story.Press("enter");
+  story.Unlock(kSecret);
+  story.Work();
+  story.Choose("No, or I am not sure");
+  SeeDevices(story.model, {"/dev/vdb", "/dev/vdc"});
+  CHECK(FocusedChoice(story.model) == "Compare the new disk");
+  story.Choose("Go back");
+  CHECK(FocusedChoice(story.model) == "Compare the new disk");
+  SECTION("comparing it") {
+    story.Press("enter");
+    story.Work();
+    CHECK(FocusedChoice(story.model) == "Continue, and compare them");
+    story.Press("enter");
+    story.Unlock(kSecret);
+    story.Work();
+    CHECK(Says(story.model, "Starting them loses nothing"));
+  }
+  SECTION("going on without it") {
+    story.Choose("Yes: recover");
+    CHECK(Says(story.model, "attached after the scan"));
+    CHECK(WordToType(story) == "accept");
+  }
+}
+
+TEST_CASE("AfterAMistakenRescueTheMajorityWithTheNewerWritesIsKept") {
+  Story story({"older-rescued", "newer", "third"});
+  ToSituation(story);
+  CHECK(story.model.assessment.verdict == Verdict::kStartMajority);
+  CHECK(std::set(story.model.assessment.majority.begin(), story.model.assessment.majority.end()) ==
+        std::set<std::size_t>{1, 2});
+  CHECK(Says(story.model, "Starting them loses nothing"));
+  CHECK(Says(story.model, "Never start control-plane000000 on /dev/vdb"));
+}
+
+TEST_CASE("WhereBothSidesHaveWritesTheOperatorSeesBothLossesAndChooses") {
+  Story story({"older-rescued-and-used", "newer", "third"});
+  ToSituation(story);
+  REQUIRE(story.model.assessment.verdict == Verdict::kEachLoses);
+  CHECK(FocusedChoice(story.model).contains("3 writes that only control-plane000000"));
+  SECTION("the majority") {
+    story.Press("enter");
+    CHECK(story.model.assessment.verdict == Verdict::kStartMajority);
+    CHECK(Says(story.model, "3 writes that only control-plane000000"));
+  }
+  SECTION("the rescued member") {
+    story.Choose("Keeping control-plane000000");
+    CHECK(story.model.chosen().place.disk == "/dev/vdb");
+    CHECK(story.model.assessment.majority.empty());
+  }
+  story.Press("esc");
+  CHECK(story.model.assessment.verdict == Verdict::kEachLoses);
+}
+
+TEST_CASE("ACorruptMembersWalIsReplayedOnTheIntactDatabaseOfAnOlderOne") {
+  Story story({"older", "newer-corrupt"});
+  ToSituation(story);
+  INFO(TextOf(Show(story.model)));
+  CHECK(FocusedChoice(story.model) ==
+        "Yes: recover control-plane000001 with the intact database of /dev/vdb");
+  story.Press("enter");
+  CHECK(WordToType(story) == "rescue");
+  Confirm(story);
+  story.Work();
+  REQUIRE(story.model.result_status);
+  CHECK(story.model.result.plan->loss.none());
+  CHECK(story.model.result.built->carried_entries >= 80);
+}
+
+TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseBothChoicesAreShown") {
+  Story story({"older", "newer-corrupt-gap"});
+  ToSituation(story);
+  REQUIRE(story.model.assessment.verdict == Verdict::kEachLoses);
+  CHECK(Says(story.model, "writes by its repair"));
+  story.Choose("Keeping control-plane000000");
+  INFO(TextOf(Show(story.model)));
+  story.Press("enter");
+  CHECK(Says(story.model, "80 writes that only control-plane000001"));
+  CHECK(WordToType(story) == "accept");
+}
+
+TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {
+  Story story({"older-beside-newer"});
+  ToSituation(story);
+  INFO(TextOf(Show(story.model)));
+  CHECK(FocusedChoice(story.model) == "Power off");
+  story.Choose("Keep this data anyway");
+  story.Work();
+  CHECK(Says(story.model, "80 writes"));
+  CHECK(WordToType(story) == "accept");
+}
+
+TEST_CASE("NoBackupIsTheDefaultAmongThoseOfDifferentClusters") {
+  Story story({"emptied", "backups"});
+  ToSituation(story);
+  SECTION("the node knows one of them") {}
+  SECTION("the node knows no member") { story.model.examined.front().known_to_node.clear(); }
+  SECTION("only the stranger is there") {
+    std::erase_if(story.model.backups, [](const auto& it) { return !it.path.contains("staging"); });
+  }
+  story.Choose("Restore a backup");
+  CHECK(FocusedChoice(story.model) == "Power off, and restore nothing");
+}
+
+TEST_CASE("ABackupOfStrangersIsWarnedAboutBeforeItIsRestored") {
+  Story story({"newer", "backups"});
+  ToSituation(story);
+  story.Choose("Restore a backup");
+  bool is_stranger = true;
+  SECTION("of another cluster") { story.Choose("/staging/etcd-snapshot.db"); }
+  SECTION("of this cluster") {
+    story.Choose("/etcd-snapshot.db");
+    is_stranger = false;
+  }
+  story.Work();
+  REQUIRE(story.model.screen == Screen::kConfirm);
+  CHECK(Says(story.model, "this node knows none of its members") == is_stranger);
+}
+
+}  // namespace
+}  // namespace rescue::tui::testing

@@ -1,0 +1,102 @@
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/base/proto.h"
+#include "rescue/raftlog/continuation.h"
+#include "rescue/session/pipeline.h"
+#include "tests/support/fixtures.h"
+#include "tui/member_variants_testing.h"
+
+namespace rescue::tui::testing {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Replaces the WAL by a changed copy of it.
+void RewriteWal(const fs::path& directory,
+                const std::function<void(const etcd::Findings&, raftlog::FreshLog&)>& change) {
+  const auto files = RealFileSystem::OpenRoot(directory).value();
+  const etcd::Findings findings = etcd::Inspect(*files).value();
+  const raftlog::Log& log = *findings.log;
+  raftlog::FreshLog fresh;
+  fresh.metadata = log.metadata;
+  fresh.wire_form = log.wire_form;
+  fresh.last_state = log.hard_state;
+  raftlog::EntryReader reader(*files, log);
+  for (const auto& entry : log.entries) fresh.entries.push_back(reader.Read(entry).value());
+  change(findings, fresh);
+  const fs::path wal = directory / "member/wal";
+  fs::remove_all(wal);
+  fs::create_directory(wal);
+  const std::uint64_t first = fresh.mark ? fresh.entries.front().index : 0;
+  rescue::testing::WriteFileBytes(wal / raftlog::FormatSegmentName({0, first}),
+                                  raftlog::EncodeFreshLog(fresh).value());
+}
+
+void PurgeWal(const fs::path& directory, std::uint64_t first) {
+  RewriteWal(directory, [&](const etcd::Findings&, raftlog::FreshLog& fresh) {
+    std::erase_if(fresh.entries, [&](const raftlog::Entry& entry) { return entry.index < first; });
+    fresh.mark.emplace().index = first - 1;
+    fresh.mark->term = fresh.entries.front().term;
+  });
+}
+
+// Zeroes the page that has one of the first writes.
+void DestroyOldPage(const fs::path& directory) {
+  constexpr std::size_t kPageSize = 4096;
+  const fs::path path = directory / etcd::kBackendPath;
+  Bytes database = rescue::testing::ReadFileBytes(path);
+  for (auto at = AsText(database).find("key-020"); at != std::string_view::npos;
+       at = AsText(database).find("key-020")) {
+    std::ranges::fill(std::span(database).subspan(at - at % kPageSize, kPageSize), std::byte{0});
+  }
+  rescue::testing::WriteFileBytes(path, database);
+}
+
+void BecomeThirdMember(const etcd::Findings& findings, raftlog::FreshLog& fresh) {
+  for (const raftlog::Member& member : findings.backend->members) {
+    if (member.name.ends_with("000002")) fresh.metadata.node_id = member.id;
+  }
+}
+
+void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
+  for (int i = 0; i < 3; ++i) {
+    std::string put;
+    ProtoWriter(put).add_bytes(1, fmt::format("after-the-rescue-{}", i));
+    std::string request;
+    ProtoWriter(request).add_bytes(etcd::kPutField, put);
+    fresh.entries.push_back({fresh.last_state->term, fresh.entries.back().index + 1,
+                             raftlog::EntryType::kNormal, EncodedBytes(request)});
+  }
+  fresh.last_state->commit = fresh.entries.back().index;
+}
+
+void RescueByMistake(const fs::path& directory) {
+  session::Request request;
+  request.command = session::Command::kApply;
+  request.data_directory = directory;
+  session::Observer silent;
+  session::Outcome outcome;
+  REQUIRE(session::Run(request, silent, outcome));
+}
+
+}  // namespace
+
+void MakeVariant(const std::string& name, const fs::path& directory) {
+  const fs::path unpacked = directory.string() + ".unpacked";
+  fs::create_directories(unpacked);
+  rescue::testing::UnpackArchive(rescue::testing::FixturePath("wizard/members.tar.xz"), unpacked);
+  fs::rename(unpacked / (name.starts_with("older") ? "older" : "newer"), directory);
+  if (name == "older-beside-newer") fs::rename(unpacked / "newer/member", directory / "member.bak");
+  fs::remove_all(unpacked);
+  if (name.starts_with("newer-corrupt")) {
+    PurgeWal(directory, name.ends_with("gap") ? 300 : 200);
+    DestroyOldPage(directory);
+  } else if (name == "third") {
+    RewriteWal(directory, BecomeThirdMember);
+  } else if (name.starts_with("older-rescued")) {
+    RescueByMistake(directory);
+    if (name.ends_with("used")) RewriteWal(directory, AppendWrites);
+  }
+}
+
+}  // namespace rescue::tui::testing
