@@ -99,10 +99,17 @@ bool NamesAnotherCure(const Examined& examined) {
          !cause.Does(rescue::Action::kPlan);
 }
 
+bool HasBetterCopySetAside(const Examined& examined) {
+  if (!examined.look.diagnosis) return false;
+  const causes::Cause& cause = examined.look.diagnosis->first();
+  return cause.code == "better-copy" && cause.severity == causes::Severity::kOutage;
+}
+
 Verdict VerdictFor(const Examined& chosen, bool is_only_disk) {
   if (chosen.is_empty()) return Verdict::kNoData;
   if (!chosen.proposal) return Verdict::kNoRepair;
   if (chosen.proposal->outcome.nothing_to_do()) return Verdict::kNothingToDo;
+  if (HasBetterCopySetAside(chosen)) return Verdict::kOtherCure;
   return is_only_disk && NamesAnotherCure(chosen) ? Verdict::kOtherCure : Verdict::kRepair;
 }
 

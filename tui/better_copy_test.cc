@@ -1,4 +1,6 @@
 // The wizard's defaults never discard the better copy.
+#include <catch2/generators/catch_generators.hpp>
+
 #include "tui/steps_testing.h"
 
 namespace rescue::tui::testing {
@@ -115,13 +117,14 @@ TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseBothChoicesAreShown") {
 }
 
 TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {
-  Story story({"older-beside-newer"});
+  const bool is_inside = GENERATE(true, false);
+  Story story({is_inside ? "older-around-newer" : "older-beside-newer"});
   ToSituation(story);
   INFO(TextOf(Show(story.model)));
-  CHECK(FocusedChoice(story.model) == "Power off");
-  story.Choose("Keep this data anyway");
-  story.Work();
+  CHECK(FocusedChoice(story.model).starts_with("Power off"));
   CHECK(Says(story.model, "80 writes"));
+  story.Choose(is_inside ? "Go on anyway" : "Keep this data anyway");
+  if (!is_inside) story.Work();
   CHECK(WordToType(story) == "accept");
 }
 

@@ -52,10 +52,13 @@ void DestroyOldPage(const fs::path& directory) {
   rescue::testing::WriteFileBytes(path, database);
 }
 
-void BecomeThirdMember(const etcd::Findings& findings, raftlog::FreshLog& fresh) {
-  for (const raftlog::Member& member : findings.backend->members) {
-    if (member.name.ends_with("000002")) fresh.metadata.node_id = member.id;
-  }
+// Gives the data to the member whose name has this ending.
+void GiveToMember(const fs::path& directory, std::string_view ending) {
+  RewriteWal(directory, [&](const etcd::Findings& findings, raftlog::FreshLog& fresh) {
+    for (const raftlog::Member& member : findings.backend->members) {
+      if (member.name.ends_with(ending)) fresh.metadata.node_id = member.id;
+    }
+  });
 }
 
 void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
@@ -86,13 +89,15 @@ void MakeVariant(const std::string& name, const fs::path& directory) {
   fs::create_directories(unpacked);
   rescue::testing::UnpackArchive(rescue::testing::FixturePath("wizard/members.tar.xz"), unpacked);
   fs::rename(unpacked / (name.starts_with("older") ? "older" : "newer"), directory);
-  if (name == "older-beside-newer") fs::rename(unpacked / "newer/member", directory / "member.bak");
+  if (name.ends_with("-newer")) GiveToMember(unpacked / "newer", "000000");
+  if (name == "older-around-newer") fs::rename(unpacked / "newer/member", directory / "member.bak");
+  if (name == "older-beside-newer") fs::rename(unpacked / "newer", directory.string() + ".bak");
   fs::remove_all(unpacked);
   if (name.starts_with("newer-corrupt")) {
     PurgeWal(directory, name.ends_with("gap") ? 300 : 200);
     DestroyOldPage(directory);
   } else if (name == "third") {
-    RewriteWal(directory, BecomeThirdMember);
+    GiveToMember(directory, "000002");
   } else if (name.starts_with("older-rescued")) {
     RescueByMistake(directory);
     if (name.ends_with("used")) RewriteWal(directory, AppendWrites);

@@ -12,7 +12,8 @@ namespace rescue::tui::testing {
 //   newer-corrupt           a page of its database is destroyed, and its WAL lacks the first writes
 //   newer-corrupt-gap       the same, and its WAL begins after the end of the older member's
 //   third                   the third member, which has all writes of the newer one
-//   older-beside-newer      the older member, with the newer one's data in member.bak
+//   older-around-newer      the older member, with a newer copy of its own in member.bak
+//   older-beside-newer      the same, with that copy in etcd.bak beside the data directory
 //   older-rescued           the older member after a mistaken rescue
 //   older-rescued-and-used  the same, with 3 writes since
 void MakeVariant(const std::string& name, const std::filesystem::path& directory);

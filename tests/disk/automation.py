@@ -188,7 +188,8 @@ def emptied_disks(bench):
     backup = _file_system(bench, "BACKUP", {"snapshot.db": database + hashlib.sha256(database).digest(), "corrupt.db": database + b"x" * 32})
     restore = {"version": 1, "strategy": "restore", "backup": {"from": "LABEL=BACKUP:/snapshot.db"}}
     with open(bench.path("job.json"), "w") as file:
-        json.dump({**restore, "consent": {"luks-uuid": _uuid(state)}, "name": "cp-0", "peer-urls": ["http://127.0.0.1:2380"]}, file)
+        json.dump({**restore, "consent": {"luks-uuid": _uuid(state)}, "name": "cp-0", "peer-urls": ["http://127.0.0.1:2380"],
+                   "accept-loss": True}, file)  # The intact disk has more writes than the backup.
     with open(bench.path("call"), "wb") as file:
         file.write(_call_record("run", {**restore, "consent": {"uuid": PLAIN_UUID}}))
     unchanged = sha256(intact), sha256(backup)
@@ -213,6 +214,7 @@ rescue other-secret check --disk /dev/ubda --secret "$OTHER_SECRET"
     answer = next(message for message in _client_module().Records().feed(steps["call"].expect(0).out.encode()) if "id" in message)
     check(answer["result"]["refuses_writes"] and "refuse writes" in answer["result"]["text"], "the quota is not mentioned: %s" % answer)
     job = steps["job"].expect(0).json()
+    check("on /dev/ubdb has" in job["plan"]["lost"][0], "the intact disk's writes are not stated: %s" % job["plan"]["lost"])
     check(job["applied"] and not job["refuses_writes"], "the job's result is %s" % job["text"])
     steps["secret"].expect(0, "has no etcd", "the secret unlocks /dev/ubda")
     steps["other-secret"].expect(1, "has no etcd")

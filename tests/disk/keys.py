@@ -115,11 +115,11 @@ rescue sealed plan --disk /dev/ubdd --json
     steps["sealed"].expect(4, "talos-tpm", "talosctl")
     check({name: sha256(image) for name, image in images.items()} == before, "looking changed a disk")
     places = {"machine": ("/dev/ubda", how["capitals"]), "static": ("/dev/ubdb", ""), "locked": ("/dev/ubdc", how["digits"])}
-    # Consent names the disk by its partition table, as sfdisk shows it.
+    # Consent names the disk by its partition table, as sfdisk shows it. The other nodes' disks stay locked, and may be newer.
     table = subprocess.run(["sfdisk", "--disk-id", images["static"]], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
     jobs = {"job": {"uuid": table}, "other": {"uuid": MACHINE}}
     for name, consent in jobs.items():
-        write(bench.path(name), json.dumps({"version": 1, "disk": {"path": "/dev/ubdb"}, "consent": consent}).encode())
+        write(bench.path(name), json.dumps({"version": 1, "disk": {"path": "/dev/ubdb"}, "consent": consent, "accept-loss": True}).encode())
     kept = {name: first_mib(image, 0, *range(42, 58)) for name, image in images.items()}
     steps = bench.guest('rescue other run --job "$WORK/other"\nrescue job run --job "$WORK/job"\nrescue back undo --yes --disk /dev/ubdb\n'
                         + "".join(RESCUE % {"name": name, "disk": disk, "how": way} for name, (disk, way) in places.items()),
