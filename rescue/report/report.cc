@@ -80,6 +80,9 @@ std::string BackendText(const etcd::Findings& findings) {
                                                   &etcd::Diagnosis::severity);
     if (!check->clean()) {
       text += fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count, check->pages);
+    } else if (!findings.recovery.cause.empty()) {
+      // Without a check of the original, the pages that were checked are the recovered ones.
+      text += "; CORRUPT";
     } else if (has_damage) {
       text += fmt::format("; all {} pages are well-formed", check->pages);
     } else {
