@@ -33,7 +33,12 @@ Cause UnlessClusterReturns(const Situation& s, Cause cause, Steps steps) {
 
 // A rescue that has not been started has taken no write, so taking it back loses nothing.
 Cause WithUndo(const Situation& s, const Members& returned, Cause cause) {
-  cause.note = Say(fmt::format("do not start this data: it would make {} exit", NamesOf(returned)));
+  // A restored cluster has another ID, so the old members never hear of their removal.
+  cause.note =
+      Say(std::ranges::contains(s.foreign, returned.front())
+              ? fmt::format("to keep the restored data instead, stop {} before you start it",
+                            NamesOf(returned))
+              : fmt::format("do not start this data: it would make {} exit", NamesOf(returned)));
   cause.steps = s.commands.stop;
   cause.steps.push_back(OwnCommand(s, Action::kUndo));
   cause.steps.push_back(OwnCommand(s, Action::kDiagnose));

@@ -118,7 +118,8 @@ Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& runni
   const std::string stop = "stop etcd on " + NamesOf(running.serving());
   return Overridable(WithSteps(
       Fail(ErrorKind::kRefused, kMembersAnswer, message,
-           fmt::format("to keep the backup's data, {}, and run this command again", stop)),
+           fmt::format("keep that cluster only if it has the data that you want; otherwise {}",
+                       stop)),
       {{.sentence = stop, .action = Action::kStop}, OwnCommand(s, Action::kRestore)}));
 }
 

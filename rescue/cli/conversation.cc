@@ -17,6 +17,7 @@
 #include "rescue/procedures/local_steps.h"
 #include "rescue/report/diagnosis_text.h"
 #include "rescue/report/report.h"
+#include "rescue/report/steps_text.h"
 
 namespace rescue::cli {
 namespace {
@@ -426,6 +427,13 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
 // Returns WhatNext, with the cause before it, and with the cure if no command goes on with this one.
 std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error) {
   std::vector<report::AnswerLine> next = WhatNext(error);
+  // The diagnosis does not know the backup, and would advise joining the cluster that is in its way.
+  if (error.code == "members-answer" && !error.steps.empty()) {
+    Steps steps = error.steps;
+    if (!words_.next.apply.empty()) steps.back().command = words_.next.apply;
+    report::SaySteps("next", steps, next);
+    return next;
+  }
   if (!outcome_.diagnosis || outcome_.plan) return next;
   const causes::Cause& cause = outcome_.diagnosis->first();
   const bool is_about_cluster =
