@@ -199,8 +199,9 @@ def follow_plan(bench, data_dir):
     plan = bench.rescue.run("plan", data_dir)
     if refusal := re.search(r"^(?:next|override) +etcd-rescue (plan .*)$", plan.stdout + plan.stderr, re.M):
         plan = bench.rescue.run(*shlex.split(refusal[1]))
-    check(plan.status == 0, plan.describe())
-    command = re.search(r"^(?:next|override) +etcd-rescue (apply .*)$", plan.stdout, re.M)
+    command = re.search(r"^(?:next|override) +etcd-rescue (apply .*)$", plan.stdout + plan.stderr, re.M)
+    needs_consent = plan.status == 6 and command and "--accept-" in command[1]
+    check(plan.status == 0 or needs_consent, plan.describe())
     if not command:
         check("nothing to do" in plan.stdout and not re.search("^lost ", plan.stdout, re.M), plan.stdout)
         return [], plan.stdout, StatedLoss()
