@@ -3,6 +3,7 @@
 #include "rescue/live/live_members.h"
 #include "rescue/live/local_etcd.h"
 #include "rescue/live/peer_probe.h"
+#include "rescue/node/local_members.h"
 #include "rescue/node/machine.h"
 
 namespace rescue::live {
@@ -15,12 +16,16 @@ pid_t FindEtcdProcess(const datadir::Target& target) {
   return local.Look() == LocalEtcd::State::kForeignHolder ? 0 : local.process().id();
 }
 
-// The containers of one Compose file share a network and its names.
-pid_t FindOtherMembersProcess(const node::Manifest& etcd) {
-  const std::vector<raftlog::Member> others = ConfiguredMembers(etcd).others;
+// The containers of one Compose file share a network and its names. Another project may have the
+// same names.
+pid_t FindOtherMembersProcess(const datadir::Target& target) {
+  const std::vector<raftlog::Member> others = ConfiguredMembers(*target.manifest()).others;
+  const node::LocalCluster cluster = node::FindLocalCluster(target.name);
   for (const node::Running& running : node::RunningEtcds()) {
     if (std::ranges::contains(others, running.manifest.initial_advertise_peer_urls,
                               &raftlog::Member::peer_urls) &&
+        std::ranges::contains(cluster, "/" + running.data_directory,
+                              &node::LocalMember::directory) &&
         !host::SharesNetworkWith(running.process)) {
       return running.process;
     }
@@ -45,7 +50,7 @@ std::optional<host::Network> FindEtcdNetwork(const datadir::Target& target, Outl
   const bool is_container =
       process != 0 || target.places.kind->supervisor == node::Supervisor::kContainer;
   if (!is_container || target.manifest() == nullptr) return std::nullopt;
-  return host::NetworkOf(FindOtherMembersProcess(*target.manifest()));
+  return host::NetworkOf(FindOtherMembersProcess(target));
 }
 
 }  // namespace rescue::live

@@ -2,6 +2,7 @@
 
 #include "rescue/datadir/rejoin_marker.h"
 #include "rescue/datadir/set_aside.h"
+#include "rescue/node/local_members.h"
 #include "rescue/node/machine.h"
 #include "rescue/observe/repair.h"
 
@@ -12,6 +13,15 @@ using Origin = datadir::SetAside::Origin;
 
 // A copy that was last written this long before the member's own data was left behind on purpose.
 constexpr std::chrono::nanoseconds kAbandonedAfter = std::chrono::hours(24);
+
+bool IsContainer(const datadir::Target& target) {
+  return target.node && target.places.kind->supervisor == node::Supervisor::kContainer;
+}
+
+// The volumes of removed containers are not among the node's data directories.
+bool MayHaveNeighbors(const datadir::Target& target) {
+  return !target.other_directories.empty() || IsContainer(target);
+}
 
 class CopyReader {
  public:
@@ -86,15 +96,15 @@ class CopyReader {
 
   // A running member is probed instead.
   std::vector<std::string> FindStoppedNeighbors() const {
-    if (target_.volume != nullptr || target_.other_directories.empty()) {
-      return target_.other_directories;
-    }
+    if (target_.volume != nullptr || !MayHaveNeighbors(target_)) return target_.other_directories;
     std::vector<std::string> stopped = target_.other_directories;
     const auto configured = node::FindDataDirectories(*node::MachineFiles());
     std::erase_if(stopped, [&](const std::string& directory) {
       return !configured || !std::ranges::contains(*configured, directory);
     });
-    return stopped;
+    if (!IsContainer(target_)) return stopped;
+    return node::FindNeighborVolumes(*node::MachineFiles(),
+                                     "/" + target_.node->layout.data_directory, std::move(stopped));
   }
 
   void AddNeighbor(const std::string& directory) {
@@ -140,7 +150,7 @@ std::vector<causes::OtherCopy> ReadOtherCopies(const datadir::Target& target,
 }
 
 bool MayHaveOtherCopies(const datadir::Target& target) {
-  return !target.other_directories.empty() || !datadir::FindSetAside(target).empty();
+  return MayHaveNeighbors(target) || !datadir::FindSetAside(target).empty();
 }
 
 }  // namespace rescue::observe
