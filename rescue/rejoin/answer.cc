@@ -32,8 +32,9 @@ std::vector<std::string> StepsOf(const Outcome& outcome) {
   const std::string start =
       !outcome.moved_manifest.empty()
           ? fmt::format("move {} back to start etcd", Printable(outcome.moved_manifest, 200))
-      : outcome.unit.empty() ? "wait for etcd to start"
-                             : "start " + Printable(outcome.unit);
+      : !outcome.container_start.empty() ? "start etcd's container"
+      : outcome.unit.empty()             ? "wait for etcd to start"
+                                         : "start " + Printable(outcome.unit);
   steps.push_back(fmt::format("{}, and let it copy {}", start, FormatSize(plan.db_size)));
   steps.push_back(fmt::format("{}compare its hash with the leader's",
                               plan.adds_voter ? "" : "promote the learner, and "));

@@ -7,7 +7,9 @@
 
 #include <filesystem>
 
+#include "rescue/base/text_encoding.h"
 #include "rescue/base/whole_file.h"
+#include "rescue/host/network.h"
 #include "rescue/live/local_etcd.h"
 
 namespace rescue::rejoin {
@@ -57,6 +59,21 @@ std::string SystemdUnitOf(const datadir::Target& target) {
   const bool is_unit =
       target.manifest() != nullptr && kind.supervisor == node::Supervisor::kSystemd;
   return has_systemd && is_unit ? std::string(kind.unit) : "";
+}
+
+std::string ContainerStartOf(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  const bool is_container =
+      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kContainer;
+  return is_container ? std::string(kind.start) : "";
+}
+
+// Docker and Podman allow nothing in a container's name that a shell would have to interpret.
+bool StartContainer(const std::string& command) {
+  // This thread may be in another member's network, where Podman would connect the container.
+  bool has_started = false;
+  host::RunIn(host::NetworkOf(::getpid()), [&] { has_started = RunQuietly(WordsOf(command)); });
+  return has_started;
 }
 
 bool StartUnit(const std::string& unit) {

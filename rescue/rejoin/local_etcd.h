@@ -19,6 +19,11 @@ std::string SystemdUnitOf(const datadir::Target& target);
 // that crashed too often has hit the start limit. Returns whether systemd accepted the job.
 bool StartUnit(const std::string& unit);
 
+// Returns the command that starts etcd's container, or an empty string if etcd has none.
+std::string ContainerStartOf(const datadir::Target& target);
+// Runs that command, and returns whether it succeeded.
+bool StartContainer(const std::string& command);
+
 // Moves a static pod's manifest back, unless `to` exists. Both paths are absolute.
 Status MoveManifestBack(const std::string& from, const std::string& to);
 // The same between two file systems. A power cut leaves the whole file in at least one of them.

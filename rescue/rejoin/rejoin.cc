@@ -20,6 +20,9 @@ void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
   if (!outcome.unit.empty() && !StartUnit(outcome.unit)) {
     progress(fmt::format("systemctl could not start {}", Printable(outcome.unit)));
   }
+  if (!outcome.container_start.empty() && !StartContainer(outcome.container_start)) {
+    progress(fmt::format("could not run `{}`", Printable(outcome.container_start)));
+  }
   if (outcome.moved_manifest.empty()) return;
   const Status moved =
       MoveManifestBack(outcome.moved_manifest, std::string(target.places.kind->manifest));
@@ -128,6 +131,7 @@ Status Rejoin::Observe(SecretBytes password) {
   machine_.data = {};
   local.peer_urls = plan.peer_urls;
   outcome_.unit = SystemdUnitOf(target);
+  outcome_.container_start = ContainerStartOf(target);
   outcome_.moved_manifest = MovedManifestOf(target);
   outcome_.plan = std::move(plan);
   return {};
