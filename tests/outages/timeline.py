@@ -139,7 +139,8 @@ def _better_copies(history, lost, kept):
     """Returns the copies that the advice should have kept. `lost` and `kept` are traces."""
     better = set()
     for index, decision in enumerate(history.decisions):
-        existing = kept & _union(decision.copies)
+        restored = history.backup if decision.verb == "restore" else set()
+        existing = kept & (_union(decision.copies) | restored)
         for copy in filter(decision.passes_over, decision.copies):
             # What apply could not repair on this machine was not lost by choosing another copy.
             repaired = _union(each for later in history.decisions[index:] if later.verb == "apply"

@@ -94,6 +94,10 @@ RESCUES = {
         MANY, [_step("restore", "m1", SET_ASIDE)], BACKUP, "needless"),
     "only the backup is left": (
         MANY, [_event(_pair(MANY, MANY), []), _step("restore", "m1", [])], BACKUP, "none"),
+    "a backup with more writes replaces a cluster of emptied members": (
+        COMMON | _writes(100, 2),
+        [_event(_pair(COMMON, COMMON), []), _step("restore", "m1", [Copy("m2", _writes(100, 2))])],
+        BACKUP, "consented"),
     "an empty cluster replaces the restored one": (
         MANY, [_event(_pair(MANY, MANY), []), _step("restore", "m1", []),
                _give_up("m1", _pair(BACKUP, set()))], set(), "needless"),

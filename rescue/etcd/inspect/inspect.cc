@@ -230,7 +230,7 @@ void LookForNewerPast(const FileView& data, Findings& findings) {
     // The operator gave that one up by restoring a backup.
     if (entry.name.starts_with("member.before-restore")) continue;
     const auto aside = ReadBackend(data, JoinPath(entry.name, "snap/db"));
-    if (!aside || aside->latest.main <= newest) continue;
+    if (!aside || WritesBetween(newest, aside->latest.main) == 0) continue;
     findings.newer_past = fmt::format(
         "{} has newer data (revision {}) than this member (revision {}). To use the newer data, "
         "swap the newer directory with member/ and plan again",
