@@ -3,6 +3,7 @@
 #include "rescue/backup/past.h"
 #include "rescue/edit/overlay.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/wal_continuity.h"
 
 namespace rescue::backup {
 namespace {
@@ -78,6 +79,16 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
     ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, old, source));
   }
   ASSIGN_OR_RETURN(const std::string repair, DescribeRepair(data, old, restore));
+  // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
+  if (etcd::BeganWithARestore(*old.log) && !restore.is_other_past &&
+      (!has_database || etcd::LogIsForeign(joined))) {
+    plan.loss.unknown = true;
+    plan.lost.push_back(
+        "all writes that the backup lacks; their number is unknown, because this member's WAL "
+        "begins with a restore and cannot be matched with the backup" +
+        repair);
+    return {};
+  }
   const std::uint64_t last = LastKnownEntry(data, old);
   const std::uint64_t applied = joined.ConsistentIndex();
   // After a gap, the WAL's requests refer to revisions that even a backup of their history lacks.
