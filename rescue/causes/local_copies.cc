@@ -91,6 +91,7 @@ const OtherCopy* FindBaseCopy(const Observations& seen) {
     return nullptr;
   }
   std::vector<const OtherCopy*> candidates;
+  candidates.reserve(seen.copies.size());
   for (const OtherCopy& copy : seen.copies) candidates.push_back(&copy);
   const auto base = CompareWithOwn(seen, candidates).standings[0].base;
   return base ? candidates[*base - 1] : nullptr;

@@ -102,7 +102,8 @@ Result<MemberReport> ReadMemberReport(const json& document) {
     ForEachReportField(
         report, [&](const char* name, auto& value) { Decode(document.at(field = name), value); });
     ForEachOptionalField(report, [&](const char* name, auto& value) {
-      if (document.contains(field = name)) Decode(document.at(name), value);
+      field = name;
+      if (document.contains(name)) Decode(document.at(name), value);
     });
   } catch (const json::exception&) {
     return Fail(ErrorKind::kUsage, "bad-summary", field);

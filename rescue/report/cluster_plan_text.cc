@@ -16,6 +16,7 @@ std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comp
   say("diverged", all.divergence);
   say("warning", plan.comparison.warnings);
   std::vector<std::string> choices;
+  choices.reserve(plan.choices.size());
   for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
   say("choice", choices);
   say("lost", plan.lost, AnswerLine::Weight::kBad);

@@ -12,7 +12,7 @@ using causes::model::State;
 
 // The members m0, m1 and m2, all on this machine, in the directories /m0, /m1 and /m2.
 struct SharedMachine {
-  explicit SharedMachine(std::initializer_list<State> states) {
+  SharedMachine(std::initializer_list<State> states) {
     const auto world = causes::model::World::Of(states).value();
     for (std::size_t i = 0; i < world.size; ++i) {
       causes::Observations seen = world.SeenFrom(i);

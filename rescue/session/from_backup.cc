@@ -18,6 +18,7 @@
 #include "rescue/session/bump_basis.h"
 #include "rescue/session/change.h"
 #include "rescue/session/compaction_checks.h"
+#include "rescue/session/known_members.h"
 #include "rescue/session/locked_build.h"
 #include "rescue/session/open_backups.h"
 
@@ -299,6 +300,10 @@ void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& r
   if (const std::string other = report::OtherOrigin(outcome); !other.empty()) {
     outcome.plan->warnings.push_back(other);
   }
+  const std::string strangers = StrangersWarning(outcome);
+  if (strangers.empty() || std::ranges::contains(outcome.plan->warnings, strangers)) return;
+  outcome.plan->warnings.push_back(strangers);
+  outcome.lasting_warnings.push_back(strangers);
 }
 
 // Reads all of the source and proves it.

@@ -341,7 +341,12 @@ Fact HaveSameHash(const Copy& a, const Copy& b) {
       a.hash->compact_revision != b.hash->compact_revision) {
     return Fact::Unknown();
   }
-  return Fact::Observed(a.hash->hash == b.hash->hash);
+  if (a.hash->hash == b.hash->hash) return Fact::Yes();
+  // A database that is known to lack records has another hash, whatever its history.
+  const auto lacks_records = [](const Copy& copy) {
+    return copy.repair_loss.value_or(0) > 0 || copy.is_beyond_repair;
+  };
+  return lacks_records(a) || lacks_records(b) ? Fact::Unknown() : Fact::No();
 }
 
 }  // namespace rescue::etcd

@@ -14,7 +14,7 @@ constexpr std::uint64_t kUsualBump = 8'700 * kRevisionUnit;
 // A member whose entry N + 4 is its write N. Every eighth write is sampled.
 Copy MemberAfter(std::string label, std::uint64_t writes) {
   Copy copy;
-  copy.member_id = static_cast<std::uint64_t>(label.front());
+  copy.member_id = static_cast<unsigned char>(label.front());
   copy.label = std::move(label);
   copy.cluster_id = 7;
   copy.has_log = copy.has_backend = copy.is_log_intact = true;
@@ -135,6 +135,11 @@ TEST_CASE("AnIntactDatabaseIsABaseOnlyIfTheWalReachesBackToIt") {
   corrupt.terms = {{2, 255, 334}};
   const Comparison connects = Compare({corrupt, MemberAfter("B", 250)});
   CHECK((connects.recommended == 0U && connects.standings[0].base == 1U));
+  // What can be salvaged of the corrupt database has another hash, but no other history.
+  Copy intact = MemberAfter("B", 250);
+  corrupt.hash = KeySpaceHash{.hash = 1};
+  intact.hash = KeySpaceHash{.hash = 2};
+  CHECK(Compare({corrupt, intact}).standings[0].base == 1U);
   const Comparison has_gap = Compare({corrupt, MemberAfter("B", 249)});
   CHECK((has_gap.recommended == 1U && !has_gap.standings[0].base));
   CHECK(DescribeLosses(has_gap, 1) == std::vector<std::string>{"81 writes that only A has"});
