@@ -226,11 +226,17 @@ class KeySelector {
   bool MayBeOverwrittenAfterWal(const MergedRecord& it) const {
     const std::uint64_t end = fill_.end_of_older_wal;
     const std::uint64_t main = it.record.revision.main;
-    if (end == 0 || end >= compacted()) return false;
     const bool is_in_wal = it.source.leaf == nullptr || fill_.verified.Contains(main);
-    const bool is_alive_at_end = main > end ? it.record.create_revision <= end : is_in_wal;
-    return is_alive_at_end &&
-           (fill_.has_unknown_end || fill_.holes.ContainsAny(std::max(main, end) + 1, compacted()));
+    const bool is_alive_at_end = is_in_wal || (main > end && it.record.create_revision <= end);
+    return is_alive_at_end && MayLackWritesAfter(main);
+  }
+
+  // Returns true if writes after both the revision and an older WAL may be lost.
+  bool MayLackWritesAfter(std::uint64_t revision) const {
+    const std::uint64_t end = fill_.end_of_older_wal;
+    return end != 0 && end < compacted() &&
+           (fill_.has_unknown_end ||
+            fill_.holes.ContainsAny(std::max(revision, end) + 1, compacted()));
   }
 
   // Of a key's last record up to the compaction. If a later write of the key is lost, an older
@@ -254,6 +260,10 @@ class KeySelector {
     }
     if (is_superseded || (is_old && IsDeleted(it))) {
       if (!is_superseded) doubts_.Settle(key, main);
+      // Nothing shows whether the key was deleted or overwritten.
+      if (!is_superseded && !it.record.tombstone && !key.empty() && MayLackWritesAfter(main)) {
+        doubts_.Add(key, main + 1, Harm::kUncertain);
+      }
       return TakeObsolete(it, is_superseded || it.record.tombstone);
     }
     doubts_.Settle(key, main);

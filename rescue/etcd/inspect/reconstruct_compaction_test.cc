@@ -39,6 +39,28 @@ class Member {
     ProtoWriter(deletion).add_bytes(1, key);
     Log(kDeleteRangeField, deletion);
   }
+  // A transaction without comparisons, which deletes an existing key and then puts `keys`.
+  void DeleteAndPut(const std::string& deleted, std::string_view keys) {
+    history_.Delete(deleted);
+    std::string transaction;
+    const auto add = [&](std::uint32_t field, const std::string& message) {
+      std::string operation;
+      ProtoWriter(operation).add_bytes(field, message);
+      ProtoWriter(transaction).add_bytes(2, operation);
+    };
+    std::string deletion;
+    ProtoWriter(deletion).add_bytes(1, deleted);
+    add(3, deletion);
+    for (const char key : keys) {
+      const std::string value = fmt::format("value-{}-{}.", revision(), key);
+      history_.AndPut(std::string(1, key), value);
+      std::string put;
+      ProtoWriter(put).add_bytes(1, std::string(1, key));
+      ProtoWriter(put).add_bytes(2, value);
+      add(2, put);
+    }
+    Log(kTransactionField, transaction);
+  }
   void RequestCompaction(std::uint64_t revision) {
     std::string compaction;
     ProtoWriter(compaction).add_uint64(1, revision);
@@ -206,6 +228,31 @@ TEST_CASE("APutOfAnOlderWalIsKeptEvenIfItsRevisionIsUnknown") {
   const auto repaired = member.Repair();
   CHECK(repaired.revisions.contains("a"));
   CHECK(repaired.loss.keys.names.contains("a"));
+}
+
+TEST_CASE("ATransactionOfAnOlderWalIsCompletedIfThePagesHaveOnlyAPartOfIt") {
+  Member member;
+  member.Put("xABCDEFG");
+  member.StartWal();
+  member.Put("HaI");
+  // The deleted key is unknown, so the replay gives the puts other sub revisions than etcd did.
+  member.DeleteAndPut("x", "az");
+  const std::uint64_t transaction = member.revision();
+  member.Put("JKLMN");
+  member.EndWal();
+  member.Put("OPQRSTUVW");
+  member.Put("a");
+  const std::uint64_t lost = member.revision();
+  member.Put("XYZbcdefgh");
+  const std::uint64_t compacted = member.revision();
+  member.Put("1234567");
+  member.Write({compacted, compacted}, lost);
+  const auto repaired = member.Repair();
+  REQUIRE(repaired.revisions.contains("a"));
+  CHECK(repaired.revisions.at("a") == transaction);
+  CHECK(repaired.revisions.at("z") == transaction);
+  CHECK(repaired.loss.keys.names.contains("a"));
+  CHECK_FALSE(repaired.revisions.contains("x"));
 }
 
 TEST_CASE("AKeyThatThePagesProveDeletedAfterTheWalStaysDeleted") {

@@ -2,6 +2,7 @@
 
 #include "rescue/base/proto.h"
 #include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/older_wal.h"
 #include "rescue/etcd/inspect/segment_replay.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/revision_timeline.h"
@@ -152,6 +153,22 @@ class WindowFill {
       fill_.compactions.push_back(
           {index, revision, JudgeCompaction(revision, timeline_.At(index), is_admitted)});
     }
+  }
+
+  // Supplies the last writes of keys whose exact revision or sub revision is unknown.
+  void SupplyMissingWrites() {
+    MissingWrites missing = FindMissingWrites(writes_, *history_, sources_.pages.compacted());
+    for (const auto& [main, record] : missing.writes) {
+      const RevisionRecords* const held = evidence().Find(main);
+      Revision revision{main, 0};
+      if (held != nullptr) revision.sub = held->records.back().revision.sub + 1;
+      const auto after = fill_.records.lower_bound({main + 1, 0});
+      if (after != fill_.records.begin() && std::prev(after)->first.main == main) {
+        revision.sub = std::max(revision.sub, std::prev(after)->first.sub + 1);
+      }
+      fill_.records[revision] = EncodeRecord(revision, record, /*is_exact=*/false);
+    }
+    std::ranges::move(missing.doubts, std::back_inserter(fill_.doubts));
   }
 
   // The sender of a guarded write has seen the revision that it names.
@@ -306,12 +323,6 @@ class WindowFill {
     const WalPosition before = position_.value_or(WalPosition{.revision = 1});
     fill_.holes.Add(std::max(before.revision, highest()) + 1, anchor.anchor);
     const std::size_t first = ExplainBackwards(before, last);
-    if (HasHolesBetweenWalAndCompaction()) {
-      const std::uint64_t count = last - before.next + 1;
-      const std::uint64_t lowest = anchor.anchor - std::min(anchor.anchor, count);
-      SupplyWithoutRevisions(before.next, std::min(first, last), last,
-                             std::max(before.revision, lowest));
-    }
     if (before.next == 0 && first == last && LacksPutBefore(last)) is_misaligned_ = true;
     if (is_misaligned_ || fill_.holes.ContainsAny(before.revision + 1, anchor.anchor)) {
       NoteUnexplained(WritesBetween(before.next, first), anchor.anchor);
@@ -320,49 +331,6 @@ class WindowFill {
       NoteUnexplained(WritesBetween(last, last + 1), anchor.anchor);
     }
     position_ = WalPosition{last + 1, anchor.index(), anchor.run_end, anchor.anchor};
-  }
-
-  // Returns true if the WAL ends before the last compaction, and some writes in between are lost.
-  // The pages may then have nothing of a key that the WAL has written.
-  bool HasHolesBetweenWalAndCompaction() const {
-    const Anchor& newest = anchors_.back();
-    const std::uint64_t index = window_[newest.position].entry.index;
-    const std::uint64_t last = std::max(index, sources_.log.last_index());
-    const std::uint64_t reachable = newest.revision + (last - index);
-    const std::uint64_t compacted = sources_.pages.compacted();
-    return etcd::WritesBetween(reachable, compacted) > 0 &&
-           fill_.holes.ContainsAny(reachable + 1, compacted);
-  }
-
-  // The outcome of an unconditional request is known even if its revision is not. Each one from
-  // `first` to before `end` gets the lowest free revision between `after` and that of the write
-  // `anchor`, so that it cannot hide a newer record.
-  void SupplyWithoutRevisions(std::size_t first, std::size_t end, std::size_t anchor,
-                              std::uint64_t after) {
-    const std::uint64_t before = writes_[anchor].anchor;
-    // These writes were replayed already, and have left no tombstone for a key that was unknown.
-    TouchedKeys deleted_later;
-    for (const PendingWrite& write : WritesBetween(end, anchor + 1)) {
-      if (write.request().operation.comparisons.empty())
-        deleted_later.AddDeletions(write.request());
-    }
-    for (const PendingWrite& write : WritesBetween(first, end)) {
-      if (write.is_matched || !write.is_admitted.is_yes() || write.has_unknown_lease ||
-          !write.request().operation.comparisons.empty()) {
-        continue;
-      }
-      while (after + 1 < before && evidence().Find(after + 1) != nullptr) ++after;
-      if (after + 1 >= before || fill_.explained.Contains(after + 1)) return;
-      const auto segment = ReplaySegment(evidence(), {&write, 1}, after, Presume::kWritten);
-      if (segment.writes.empty() || segment.writes.front().records.empty()) continue;
-      Revision revision{++after, 0};
-      for (const WrittenRecord& record : segment.writes.front().records) {
-        if (!record.deletes() && (!record.value || deleted_later.Contains(record.key))) continue;
-        history_->Add(record.key, {revision.main, record.state, /*is_exact=*/false});
-        fill_.records[revision] = EncodeRecord(revision, record, /*is_exact=*/false);
-        ++revision.sub;
-      }
-    }
   }
 
   // Returns true if the request before the anchor had to write, but its revision has another
@@ -580,11 +548,14 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
                                   WalFill& fill) {
   raftlog::Log readable = sources.log;
   std::ranges::copy(sources.entries_after_end, std::back_inserter(readable.entries));
-  const auto is_needed = [&](std::uint64_t first, std::uint64_t last) {
-    // After an older WAL, a lost write may have replaced the last value of any key.
+  // After an older WAL, a lost write may have replaced the last value of any key.
+  const auto has_holes_after_wal = [&] {
     const std::uint64_t wal_end = fill.end_of_older_wal;
-    if (wal_end != 0 && fill.holes.ContainsAny(wal_end + 1, sources.pages.compacted())) return true;
-    return fill.holes.ContainsAny(first, last) || sources.coverage.suspect.ContainsAny(first, last);
+    return wal_end != 0 && fill.holes.ContainsAny(wal_end + 1, sources.pages.compacted());
+  };
+  const auto is_needed = [&](std::uint64_t first, std::uint64_t last) {
+    return has_holes_after_wal() || fill.holes.ContainsAny(first, last) ||
+           sources.coverage.suspect.ContainsAny(first, last);
   };
   WalPosition end{.index = kNoEntryLimit, .revision = highest};
   for (bool is_newest = sets_end; is_newest || is_needed(0, end.revision); is_newest = false) {
@@ -597,6 +568,7 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
     if (is_newest || is_needed(oldest ? oldest->revision - 1 : 0, end.revision)) {
       RETURN_IF_ERROR(part.Fill(is_newest));
       if (is_newest) part.Finish();
+      if (has_holes_after_wal()) part.SupplyMissingWrites();
       part.NoteLostRevisions();
     }
     if (is_newest) {
