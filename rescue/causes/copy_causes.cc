@@ -55,7 +55,7 @@ Detected BetterCopy(const Situation& s) {
       .summary = fmt::format("{} has better data in a directory that was set aside.", s.name),
       .evidence = better->balance};
   if (better->copy->put_back.empty()) {
-    cause.steps = Say(fmt::format("if {} is complete, make it the member directory", label));
+    cause.steps = Say(fmt::format("mount the disk, and swap {} with member/", label));
     return cause;
   }
   if (better->has_own_writes) {

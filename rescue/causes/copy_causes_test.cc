@@ -51,6 +51,14 @@ TEST_CASE("DataThatWasMovedAsideComesBeforeABackup") {
   CHECK(TextOf(cause.steps) == "stop\nmv\netcd-rescue diagnose /data");
 }
 
+TEST_CASE("ASidecarsPartialRestoreIsNamedAndNotPutBack") {
+  Observations seen = WorldWith({.aside = MemberWith(12)}).SeenFrom(0);
+  seen.copies.front().is_partial = true;
+  const Cause cause = Diagnose(seen).first();
+  CHECK(cause.Does(Action::kRestore));
+  CHECK(cause.details.at(0) == "aside is only an unfinished restore");
+}
+
 TEST_CASE("AnEmptyClusterThatServesIsNotHealthyBesideItsOldData") {
   const Disk alone = {1, {}, 1};
   World world = {.size = 1, .machines = {{{.runs = true, .disk = alone, .aside = MemberWith(12)}}}};

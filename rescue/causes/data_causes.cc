@@ -65,10 +65,15 @@ Detected NoData(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
   if (!s.access.sqlite.empty() || NoEtcd(s)) return {};
   const bool has_asked = s.knows_members() && s.not_asked.empty();
+  std::vector<std::string> details;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_partial) details.push_back(copy.data.label + " is only an unfinished restore");
+  }
   return WithRecovery(
       s, {.summary = fmt::format("etcd on {} has no data.", s.name),
           .evidence = fmt::format("the data directory is empty or missing, and no other member {}",
                                   has_asked ? "responds" : "could be asked"),
+          .details = std::move(details),
           .note = Say("if another member still has its data, recover that member instead")});
 }
 

@@ -61,7 +61,7 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
   for (const OtherCopy& copy : seen.copies) {
     const bool is_needed_again =
         !serves && (has_nothing || (is_rejoin_unfinished && copy.is_from_rejoin));
-    if (copy.is_other_member || (copy.is_given_up && !is_needed_again)) continue;
+    if (copy.is_other_member || copy.is_partial || (copy.is_given_up && !is_needed_again)) continue;
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
     candidates.push_back(&copy);
   }
@@ -91,8 +91,9 @@ const OtherCopy* FindBaseCopy(const Observations& seen) {
     return nullptr;
   }
   std::vector<const OtherCopy*> candidates;
-  candidates.reserve(seen.copies.size());
-  for (const OtherCopy& copy : seen.copies) candidates.push_back(&copy);
+  for (const OtherCopy& copy : seen.copies) {
+    if (!copy.is_partial) candidates.push_back(&copy);
+  }
   const auto base = CompareWithOwn(seen, candidates).standings[0].base;
   return base ? candidates[*base - 1] : nullptr;
 }

@@ -123,9 +123,10 @@ struct OtherCopy {
   std::string path = {};         // of its member directory
   bool is_other_member = false;  // another container's volume; otherwise it was set aside
   bool is_from_rejoin = false;
+  bool is_partial = false;  // a sidecar has not finished restoring it, so it is never put back
   // It was replaced on purpose, so it counts only if this member has no usable data.
   bool is_given_up = false;
-  Steps put_back = {};  // make it this member's data; empty if it must not be
+  Steps put_back = {};  // make it this member's data; empty on a disk
 };
 
 // Obstacles between etcd and its files. Each text is one line, and empty if there is none.

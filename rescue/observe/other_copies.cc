@@ -88,9 +88,8 @@ class CopyReader {
     copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
     if (!aside.is_inside && !IsOfThisMember(copy.data)) return;
     copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
-    if (aside.origin != Origin::kPartialRestore) {
-      copy.put_back = datadir::PutBackSteps(target_, aside);
-    }
+    copy.is_partial = aside.origin == Origin::kPartialRestore;
+    copy.put_back = datadir::PutBackSteps(target_, aside);
     copies_.push_back(std::move(copy));
   }
 
