@@ -534,6 +534,10 @@ class Past:
         damages = ("log cut", "no database", "empty database", "damaged database", "cut database", "skipped the last", *self.EARLIER)
         damage = self.one_of(("",) * 6 + damages, damage)
         others = [node for node in self.nodes if node != survivor]
+        if damage == "skipped the last" and alarms:
+            # The expected alarms must be in the database, or they would be skipped with the writes.
+            database = survivor.place("snap", "db")
+            repeat("the alarm", lambda: check(Backend(database).bucket("alarm"), "is not stored"))
         if damage in self.EARLIER:
             if not survivor.learner and len(self.voters) < 3:
                 damage = ""  # without it nobody could go on
