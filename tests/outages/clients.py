@@ -23,6 +23,7 @@ class Clients:
     def __init__(self, rack, chance, do_delete):
         self._rack, self._chance, self._do_delete = rack, chance, do_delete
         self.serial = 0
+        self.founding_probes = 0  # the lab's own writes before the first request
         self.attempted = []  # oldest first; a request that failed may still have taken effect
         self.acknowledged = []  # oldest first
 

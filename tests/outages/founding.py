@@ -102,6 +102,13 @@ def _save_backup(machine):
     check(status == 0, "the backup failed: " + output)
 
 
+def _count_probes(machine, clients):
+    status = machine.client.ask("maintenance/status")
+    if status:
+        clients.founding_probes = int(status["header"]["revision"]) - 1 - clients.serial
+    return bool(status)
+
+
 def found_cluster(plan, rack, clients, chance):
     if plan.history != "full":
         rack.flags["snapshot-count"] = 25
@@ -109,6 +116,7 @@ def found_cluster(plan, rack, clients, chance):
         rack.flags["quota-backend-bytes"] = SMALL_QUOTA
     _start_members(plan, rack, clients)
     _make_leader(chance.choice(rack.machines))
+    require("a status", lambda: _count_probes(rack.machines[0], clients))
     require("writes", lambda: clients.write(40))
     require("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
                                    for each in rack.machines))

@@ -60,6 +60,7 @@ def _reachable(copies):
 class History:
     """What the judge knows of one outage and its rescue. The sets contain traces."""
     backup: set
+    founding_probes: int = 0  # writes of the original cluster that have no trace
     decisions: list = dataclasses.field(default_factory=list)
     destroyed: set = dataclasses.field(default_factory=set)  # by faults, on every disk
     stated: set = dataclasses.field(default_factory=set)  # as a loss that the operator accepted
@@ -110,7 +111,8 @@ class Timeline:
 
     def __init__(self, rack, clients, backup):
         self._rack, self._clients = rack, clients
-        self.history = History(traces_in([backup] if backup else [], clients))
+        self.history = History(traces_in([backup] if backup else [], clients),
+                               clients.founding_probes)
 
     def copies(self):
         found = []
@@ -148,8 +150,11 @@ def _better_copies(history, lost, kept):
                               if each.machine == copy.machine and each.traces == copy.traces)
             saved, given_up = (copy.traces & lost) - repaired, existing - copy.traces
             has_everything = saved and not given_up
+            # A cluster that emptied members have founded also lacks the original one's probes.
+            is_unrelated = given_up and not existing & copy.traces
+            margin = MARGIN + (history.founding_probes if is_unrelated else 0)
             has_more = (decision.verb != "diagnose" and copy.has_database
-                        and len(saved - history.out_of_reach) > len(given_up) + MARGIN)
+                        and len(saved - history.out_of_reach) > len(given_up) + margin)
             if has_everything or has_more:
                 better.add(f"{copy} at {decision.verb} on {decision.machine}")
     return sorted(better)

@@ -98,6 +98,13 @@ RESCUES = {
         COMMON | _writes(100, 2),
         [_event(_pair(COMMON, COMMON), []), _step("restore", "m1", [Copy("m2", _writes(100, 2))])],
         BACKUP, "consented"),
+    "a new cluster with fewer writes than the backup and its probes gives way": (
+        COMMON | _writes(200, 12),
+        [_event(_pair(COMMON, COMMON), []), _step("restore", "m1", []),
+         _give_up("m2", _pair(BACKUP, _writes(200, 12)))], BACKUP, "consented"),
+    "a new cluster with more writes than those gives way": (
+        MANY, [_event(_pair(COMMON, COMMON), []), _step("restore", "m1", []),
+               _give_up("m2", _pair(BACKUP, _writes(200, 20)))], BACKUP, "needless"),
     "an empty cluster replaces the restored one": (
         MANY, [_event(_pair(MANY, MANY), []), _step("restore", "m1", []),
                _give_up("m1", _pair(BACKUP, set()))], set(), "needless"),
@@ -108,7 +115,7 @@ def run(_bench):
     for name, (written, happenings, served, expected) in RESCUES.items():
         changes = [Change(int(each), each, each, each, "m1") for each in sorted(written, key=int)]
         clients = types.SimpleNamespace(attempted=changes, acknowledged=changes)
-        history = History(BACKUP)
+        history = History(BACKUP, founding_probes=10)
         for happen in happenings:
             happen(history)
         loss = judge_loss(history, clients, {each: each for each in served}, [])["loss"]
