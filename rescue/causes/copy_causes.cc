@@ -13,6 +13,15 @@ Steps WhileStopped(const Situation& s, const Steps& moves) {
   return steps;
 }
 
+// These commands ask for no consent, so their heading states the loss.
+Steps PutBack(const Situation& s, const BetterLocalCopy& better) {
+  Steps steps = WhileStopped(s, better.copy->put_back);
+  if (better.given_up.none()) return steps;
+  steps.insert(steps.begin(), Heading(fmt::format("put it back, which loses {} of the current data",
+                                                  etcd::Describe(better.given_up))));
+  return steps;
+}
+
 bool NeedsDataFromBeforeRejoin(const Situation& s) {
   return s.IsRejoinUnfinished() && s.better_copy && s.better_copy->copy->is_from_rejoin;
 }
@@ -58,10 +67,10 @@ Detected BetterCopy(const Situation& s) {
     cause.steps = Say(fmt::format("mount the disk, and swap {} with member/", label));
     return cause;
   }
-  if (better->has_own_writes) {
+  if (!better->given_up.none()) {
     cause.note = Say("to keep the current data instead, move that copy to another place");
   }
-  cause.steps = WhileStopped(s, better->copy->put_back);
+  cause.steps = PutBack(s, *better);
   return cause;
 }
 
@@ -79,7 +88,7 @@ Detected UnfinishedRejoin(const Situation& s) {
   if (!NeedsDataFromBeforeRejoin(s)) return WithRecovery(s, std::move(cause));
   cause.details = {s.better_copy->balance};
   OfferReplacement(s, "to give that data up instead, finish the rejoin", cause);
-  return UnlessClusterReturns(s, std::move(cause), WhileStopped(s, s.better_copy->copy->put_back));
+  return UnlessClusterReturns(s, std::move(cause), PutBack(s, *s.better_copy));
 }
 
 Detected RemovedMemberReturned(const Situation& s) {

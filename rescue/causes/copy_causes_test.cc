@@ -51,6 +51,13 @@ TEST_CASE("DataThatWasMovedAsideComesBeforeABackup") {
   CHECK(TextOf(cause.steps) == "stop\nmv\netcd-rescue diagnose /data");
 }
 
+TEST_CASE("PuttingDataBackStatesTheWritesThatItLoses") {
+  const Disk bootstrapped = {1, {0, 1, 2}, 0b111};
+  const Cause cause = AnswerIn(WorldWith({.disk = bootstrapped, .aside = MemberWith(12)}));
+  CHECK(TextOf(cause.steps).starts_with("put it back, which loses 2 writes of the current data:"));
+  CHECK(TextOf(cause.note).starts_with("to keep the current data instead"));
+}
+
 TEST_CASE("ASidecarsPartialRestoreIsNamedAndNotPutBack") {
   Observations seen = WorldWith({.aside = MemberWith(12)}).SeenFrom(0);
   seen.copies.front().is_partial = true;

@@ -82,7 +82,7 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
     balance = fmt::format("{}: {}", data.label, Weigh(data, *home).text);
   }
   return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
-                         !own_writes.none() && !has_nothing, std::move(balance)};
+                         has_nothing ? etcd::WriteCount() : own_writes, std::move(balance)};
 }
 
 const OtherCopy* FindBaseCopy(const Observations& seen) {

@@ -20,7 +20,7 @@ Balance Weigh(etcd::Copy own, const MemberState& other);
 struct BetterLocalCopy {
   const OtherCopy* copy = nullptr;
   std::uint64_t writes = 0;
-  bool has_own_writes = false;  // the current data has writes that the copy lacks
+  etcd::WriteCount given_up = {};  // that only the current data has
   std::string balance = {};
 };
 

@@ -141,6 +141,9 @@ EVENTFUL_IF_LONG = {
     # Two emptied nodes found an empty cluster while the restore waits at its prompt.
     "empty-cluster-at-restore-prompt": Scenario(
         "new 3.5 3 full backup wiped:m3+gone:m1+gone:m2 apply-prompt/back:others visit:m3 then"),
+    # etcd has founded a new cluster beside the renamed data, and both have writes.
+    "new-cluster-beside-moved-data": Scenario(
+        "kubeadm 3.6 3 snap off:m2+gone:m3+moved:m1 serving/back:m2+back:m3 visit:m1 then"),
     # The flag would split the cluster at the next start.
     "force-flag-left": Scenario("new 3.6 3 full gone:m2+gone:m3 flag-left:m1 visit:m1 then"),
     # The marker of an interrupted rejoin is left on a healthy voter, which needs no recovery.

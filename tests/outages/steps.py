@@ -151,6 +151,10 @@ class Steps:
                 if "only this member has is lost" in item:
                     self._record.consents.append(("rejoin", subject.name))
                 continue
+            if bare(item).startswith("put it back, which loses "):
+                self._record.consents.append(("compare", machine.name))
+                self._consoles.meanwhile.note_stated_plan()
+                continue
             if item.endswith(":") and is_placed(following):
                 self._read_heading(machine, item)
                 continue
