@@ -58,6 +58,14 @@ TEST_CASE("PuttingDataBackStatesTheWritesThatItLoses") {
   CHECK(TextOf(cause.note).starts_with("to keep the current data instead"));
 }
 
+TEST_CASE("AnEmptyMemberWhoseClusterIsGoneIsNotJoining") {
+  Observations seen = WorldWith({}).SeenFrom(0);
+  seen.process.is_running = true;
+  seen.self.reach = Reach::kAlive;
+  const Cause cause = Diagnose(seen).first();
+  CHECK((cause.code == "no-data" && cause.Does(Action::kStop)));
+}
+
 TEST_CASE("ASidecarsPartialRestoreIsNamedAndNotPutBack") {
   Observations seen = WorldWith({.aside = MemberWith(12)}).SeenFrom(0);
   seen.copies.front().is_partial = true;

@@ -16,7 +16,11 @@ Detected Corrupt(const Situation& s, const std::string& evidence, std::string_vi
 }
 
 // A member that was just added has no data until the leader has sent it.
-bool IsJoining(const Situation& s) { return s.responds() && !s.Logs("member-rolled-back"); }
+bool IsJoining(const Situation& s) {
+  const bool has_no_sender =
+      !s.serves && !s.others.empty() && s.stopped.size() + s.unreachable.size() == s.others.size();
+  return s.responds() && !has_no_sender && !s.Logs("member-rolled-back");
+}
 
 bool IsUpgrading(const Situation& s) {
   return s.data.version == kEtcd35 && s.configuration.version >= kEtcd36;
