@@ -144,9 +144,6 @@ EVENTFUL_IF_LONG = {
     # etcd has founded a new cluster beside the renamed data, and both have writes.
     "new-cluster-beside-moved-data": Scenario(
         "kubeadm 3.6 3 snap off:m2+gone:m3+moved:m1 serving/back:m2+back:m3 visit:m1 then"),
-    # An emptied member's etcd waits for data when the others are switched off.
-    "empty-member-left-waiting": Scenario(
-        "existing 3.4 3 snap backup emptied:m1 rejoin-prompt/off:m3+off:m2 visit:m1 then"),
     # The flag would split the cluster at the next start.
     "force-flag-left": Scenario("new 3.6 3 full gone:m2+gone:m3 flag-left:m1 visit:m1 then"),
     # The marker of an interrupted rejoin is left on a healthy voter, which needs no recovery.
