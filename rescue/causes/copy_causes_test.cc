@@ -66,6 +66,15 @@ TEST_CASE("AnEmptyMemberWhoseClusterIsGoneIsNotJoining") {
   CHECK((cause.code == "no-data" && cause.Does(Action::kStop)));
 }
 
+TEST_CASE("AnEmptiedFirstMemberIsToldWhereItsClusterIs") {
+  const Machine serving = {.runs = true, .disk = MemberWith(12)};
+  Observations seen = WorldWith({}, serving, serving).SeenFrom(0);
+  seen.configuration.name = "m0";
+  CHECK(TextOf(Diagnose(seen).first().steps) == "etcd-rescue rejoin /data");
+  seen.configuration.lists_only_itself = true;
+  CHECK(TextOf(Diagnose(seen).first().steps).contains(" --endpoints=http://10.0.0.2:2379"));
+}
+
 TEST_CASE("ASidecarsPartialRestoreIsNamedAndNotPutBack") {
   Observations seen = WorldWith({.aside = MemberWith(12)}).SeenFrom(0);
   seen.copies.front().is_partial = true;

@@ -282,7 +282,8 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   // By itself, rejoin looks at the members that the data and the configuration list.
   const bool is_unambiguous =
       s.split.empty() && (s.foreign.empty() || s.leading.empty()) &&
-      (s.home->member.id != 0 || (!s.has_data() && !s.configuration.name.empty()));
+      (s.home->member.id != 0 ||
+       (!s.has_data() && !s.configuration.name.empty() && !s.configuration.lists_only_itself));
   const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
   cause.cure = Cure::kRejoin;
   const bool finds_cluster = is_unambiguous || !s.commands.access.empty();

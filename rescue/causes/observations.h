@@ -175,8 +175,9 @@ struct Configuration {
   unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
   std::optional<std::uint64_t> quota;
   std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
-  Steps remove_force_flag;                 // set if etcd's next start has --force-new-cluster
-  std::string foreign_address;             // one to listen on that this machine does not have
+  bool lists_only_itself = false;  // in --initial-cluster, as the first member of kubeadm does
+  Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
+  std::string foreign_address;     // one to listen on that this machine does not have
 };
 
 struct CertificateProblem {

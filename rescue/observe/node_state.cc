@@ -189,6 +189,7 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   configuration.name = etcd->name;
+  configuration.lists_only_itself = etcd->initial_cluster.size() == 1;
   configuration.remove_force_flag = FindForceFlag(target, is_running);
   const std::string& file = target.node->layout.manifest;
   if (!file.empty() && !configuration.is_generated) configuration.file = "/" + file;
