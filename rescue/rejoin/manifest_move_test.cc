@@ -1,7 +1,6 @@
-#include "rescue/rejoin/local_etcd.h"
-
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/rejoin/local_etcd.h"
 #include "tests/support/memory_file_system.h"
 
 namespace rescue::rejoin {
