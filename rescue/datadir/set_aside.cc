@@ -10,7 +10,7 @@ namespace {
 
 using Origin = SetAside::Origin;
 
-// Bounds the work in a directory that somebody has filled with copies.
+// Bounds the work in a directory that holds very many copies.
 constexpr std::size_t kMaxCopies = 16;
 
 Result<std::unique_ptr<RealFileSystem>> OpenBeside(const Target& target, const std::string& path) {

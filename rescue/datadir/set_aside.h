@@ -1,4 +1,4 @@
-// Copies of a member's data that lie beside its member directory: moved there by hand, by `rejoin`,
+// Copies of a member's data stored beside its member directory: moved there by hand, by `rejoin`,
 // by a restore, or by a backup sidecar.
 #pragma once
 

@@ -81,7 +81,7 @@ void SayOtherChoice(const causes::ClusterPlan& plan, std::vector<AnswerLine>& li
 }  // namespace
 
 bool NeedsClusterPlan(const MemberOutcomes& members) {
-  // A rescue that can still be taken back is taken back before any copy is chosen.
+  // A rescue that can still be undone is undone before any copy is chosen.
   const auto undoes = [](const Outcome* member) {
     return member->diagnosis->first().Does(Action::kUndo);
   };
