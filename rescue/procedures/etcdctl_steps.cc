@@ -16,6 +16,26 @@ Step TypedHere(std::string command) {
   return {.command = std::move(command), .place = StepPlace::Here()};
 }
 
+// Returns etcdctl's call in a form that bypasses the shell function of the same name.
+std::string WithoutFunction(const node::NodeKind& kind, const std::string& call) {
+  const bool is_shadowed = kind.etcdctl.program.empty() || kind.etcdctl.program == "etcdctl";
+  return is_shadowed ? "command " + call : call;
+}
+
+// A member rejects a token that another member has issued until it has applied that login itself
+// (etcd issue 18437). With a user, each member is therefore the only endpoint of its command.
+Steps DefragOneByOne(const node::NodeKind& kind, node::Etcdctl etcdctl,
+                     const std::vector<std::string>& other_urls) {
+  Steps steps = {TypedHere(fmt::format("etcdctl defrag{}", kLongTimeout))};
+  for (const std::string& url : other_urls) {
+    etcdctl.endpoint = url;
+    const std::string call = node::EtcdctlFor(node::WithEtcdctl(kind, etcdctl), url);
+    steps.push_back(
+        TypedHere(fmt::format("{} defrag{}", WithoutFunction(kind, call), kLongTimeout)));
+  }
+  return steps;
+}
+
 // `defrag --cluster` would fail on a member that is down, so this names the endpoints. A member that
 // cannot be named is defragmented on its own node.
 Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
@@ -35,6 +55,11 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
       elsewhere.push_back(
           {.sentence = "run the same defrag", .place = StepPlace::On(NameOf(other))});
     }
+  }
+  if (!etcdctl.user.empty()) {
+    Steps steps = DefragOneByOne(kind, etcdctl, urls);
+    Append(steps, std::move(elsewhere));
+    return steps;
   }
   std::string command = "etcdctl defrag";
   if (!urls.empty()) {
@@ -90,9 +115,8 @@ Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
   Append(steps, GetEtcdctlStep(kind, self));
   // A shell function keeps the following commands short.
   if (const std::string call = EtcdctlOn(kind, self); call != "etcdctl") {
-    const bool calls_itself = kind.etcdctl.program.empty() || kind.etcdctl.program == "etcdctl";
-    steps.push_back(TypedHere(
-        fmt::format("etcdctl() {{ {}{} \"$@\"; }}", calls_itself ? "command " : "", call)));
+    steps.push_back(
+        TypedHere(fmt::format("etcdctl() {{ {} \"$@\"; }}", WithoutFunction(kind, call))));
   }
   if (revision != 0) {
     steps.push_back(

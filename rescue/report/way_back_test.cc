@@ -166,7 +166,9 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
       "free space in the database, so that etcd accepts writes again:\n"
       "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
       "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
-      "here:  etcdctl defrag --endpoints=http://10.0.0.2:2379 --command-timeout=10m\n"
+      "here:  etcdctl defrag --command-timeout=10m\n"
+      "here:  command etcdctl --endpoints=http://10.0.0.2:2379 --user root defrag "
+      "--command-timeout=10m\n"
       "here:  etcdctl alarm disarm");
   other.client_urls = self.client_urls;
   CHECK(TextOf(procedures::CompactionStep(kind, self, {other}, 81))

@@ -108,9 +108,12 @@ def alarms(lab):
 
     # With authentication, each printed command asks for the password.
     lab.enable_authentication("secret")
-    wait_until("authentication", lambda: "--user root" in lab.rescue.run("diagnose", member.data).stdout)
-    cause = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]["causes"][0]
-    paste(lab, {"next": cause["next"].replace("--user root", "--user root:secret")})
+
+    def steps_with_user():
+        steps = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]["causes"][0]["next"]
+        return "--user root" in steps and steps
+    steps = wait_until("authentication", steps_with_user)
+    paste(lab, {"next": steps.replace("--user root", "--user root:secret")})
     for _ in range(16):
         wait_until("a write", lambda: member.client.put(b"/busy", bytes(32 << 10)))
     check(not member.client.alarms(), "the alarm is back, so a member was not defragmented")
