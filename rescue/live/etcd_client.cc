@@ -140,6 +140,19 @@ Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_vi
   return Send(endpoint, {method, message, *token, max_response}, timeout);
 }
 
+// etcd fails the linearizable reads that are waiting when a leader is elected. A member with a
+// higher term causes such elections as long as it is not replaced.
+Result<std::string> EtcdClient::Range(const std::string& endpoint, std::string_view message,
+                                      std::optional<std::uint32_t> max_response) {
+  constexpr int kMaxElections = 10;
+  for (int elections = 0;; ++elections) {
+    auto response = Call(endpoint, "KV/Range", message, kToCommit, max_response);
+    if (response || !EtcdSaid(response.error(), "leader changed") || elections == kMaxElections) {
+      return response;
+    }
+  }
+}
+
 Status EtcdClient::Change(const std::string& endpoint, std::string_view method,
                           std::string_view message) {
   RETURN_IF_ERROR(Call(endpoint, method, message, kToCommit));
@@ -189,7 +202,7 @@ Result<etcd::KeyState> EtcdClient::GetKey(const std::string& endpoint, std::stri
                                           std::uint64_t revision) {
   const ByteView name = AsBytes(key);
   const std::string request = EncodeRequest(Field{1, name}, Field{4, revision});
-  ASSIGN_OR_RETURN(const auto response, Call(endpoint, "KV/Range", request, kToCommit));
+  ASSIGN_OR_RETURN(const auto response, Range(endpoint, request));
   std::optional<ByteView> found;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{2, found}));
   if (!found) return etcd::KeyState();
@@ -205,8 +218,8 @@ Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, con
     const std::uint64_t limit = keys_in_page_;
     const ByteView start = AsBytes(from);
     const std::string request = EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit});
-    const auto response = Call(endpoint, "KV/Range", request, kToCommit,
-                               limit == 1 ? std::nullopt : std::optional(kMaxBytesInPage));
+    const auto response =
+        Range(endpoint, request, limit == 1 ? std::nullopt : std::optional(kMaxBytesInPage));
     if (!response) {
       // After small values, a page of large ones may exceed the limit of a response.
       if (limit == 1 || response.error().code != http::failure::kMalformed) {

@@ -88,6 +88,8 @@ class EtcdClient {
   Result<std::string> Call(const std::string& endpoint, std::string_view method,
                            std::string_view message, Timeout timeout,
                            std::optional<std::uint32_t> max_response = {});
+  Result<std::string> Range(const std::string& endpoint, std::string_view message,
+                            std::optional<std::uint32_t> max_response = {});
   Status Change(const std::string& endpoint, std::string_view method, std::string_view message);
   Result<std::string> Send(const std::string& endpoint, const GrpcRequest& request,
                            Timeout timeout) const;

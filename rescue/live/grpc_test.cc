@@ -1,6 +1,13 @@
 #include "rescue/live/grpc.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #include <catch2/catch_test_macros.hpp>
+#include <thread>
+
+#include "rescue/base/unique_fd.h"
+#include "rescue/live/etcd_client.h"
 
 namespace rescue::live {
 namespace {
@@ -71,6 +78,43 @@ TEST_CASE("ACancelledCallDiffersFromAServerThatIsNotGrpc") {
   CHECK(ReadFrom(ResponseHead() + reset).error().code == http::failure::kBroken);
   const std::string go_away = FrameOf(7, 0, BigEndian(0) + BigEndian(0), 0);
   CHECK(ReadFrom(ServerSettings() + go_away).error().code == http::failure::kBroken);
+}
+
+// Returns what the client reads from a server that fails with each of `errors`, and then succeeds.
+Result<etcd::KeyState> GetKeyAfter(const std::vector<std::string>& errors) {
+  const UniqueFd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+  socklen_t size = sizeof address;
+  REQUIRE(::bind(listener.get(), reinterpret_cast<sockaddr*>(&address), size) == 0);
+  REQUIRE(::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  REQUIRE(::listen(listener.get(), 1) == 0);
+  const std::jthread server([&] {
+    for (std::size_t call = 0;; ++call) {
+      const UniqueFd connection(::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+      if (connection.get() < 0) return;
+      std::string response = ResponseHead() + MessagePrefix(0) + SuccessTrailers();
+      if (call < errors.size()) {
+        response = ServerSettings() + FrameOf(1, 5,
+                                              "\x88" + LiteralField("grpc-status", "14") +
+                                                  LiteralField("grpc-message", errors[call]));
+      }
+      (void)::send(connection.get(), response.data(), response.size(), MSG_NOSIGNAL);
+      std::array<char, 1024> request{};
+      while (::recv(connection.get(), request.data(), request.size(), 0) > 0) {
+      }
+    }
+  });
+  EtcdClient client({.tls = http::NewTlsContext(), .user = {}, .password = {}});
+  auto key = client.GetKey(fmt::format("http://127.0.0.1:{}", ntohs(address.sin_port)), "k", 0);
+  ::shutdown(listener.get(), SHUT_RDWR);
+  return key;
+}
+
+TEST_CASE("AReadIsRepeatedAfterAnElectionButNotForever") {
+  const std::string election = "etcdserver: leader changed";
+  CHECK(GetKeyAfter({election, election}));
+  CHECK(EtcdSaid(GetKeyAfter(std::vector(20, election)).error(), "leader changed"));
+  CHECK(EtcdSaid(GetKeyAfter({"etcdserver: corrupt cluster"}).error(), "corrupt cluster"));
 }
 
 }  // namespace
