@@ -5,6 +5,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/backup/store_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::backup {
 namespace {
@@ -172,19 +173,23 @@ TEST_CASE("ADigestThatDoesNotFitIsRefused") {
   CHECK(Opened(content, 2, 51).Code() == "delta-hash-mismatch");
 }
 
-TEST_CASE("EveryTruncationOfADeltaIsRefused") {
+TEST_CASE("EveryTruncationOfADeltaIsRefused", "[exhaustive]") {
   const History history = testing::SampleHistory(4);
   const Bytes content = DeltaContent(history, 2, 5);
+  rescue::testing::Sample sample(23);
   for (std::size_t size = 0; size < content.size(); ++size) {
+    if (sample.SkipsNext()) continue;
     CAPTURE(size);
     CHECK(Opened(ToBytes(ByteView(content).first(size)), 2, 5).Code() == "delta-truncated");
   }
 }
 
-TEST_CASE("OneChangedByteNeverPasses") {
+TEST_CASE("OneChangedByteNeverPasses", "[exhaustive]") {
   const History history = testing::SampleHistory(6);
   const Bytes content = DeltaContent(history, 2, 7);
+  rescue::testing::Sample sample(23);
   for (std::size_t at = 0; at < content.size(); ++at) {
+    if (sample.SkipsNext()) continue;
     Bytes changed = content;
     changed[at] ^= std::byte{4};
     CAPTURE(at);

@@ -4,6 +4,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
+#include <catch2/generators/catch_generators_range.hpp>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
@@ -14,6 +15,7 @@
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
+#include "tests/support/sample.h"
 #include "tests/support/tree_snapshot.h"
 
 namespace rescue::backup {
@@ -368,8 +370,8 @@ TEST_CASE("Verifying a source reads all of it and writes nothing") {
   CHECK(verified->base.revision == 404);
 }
 
-TEST_CASE("A backup that cannot be read is never called damaged") {
-  StoreFolder store(GENERATE(Compression::kNone, Compression::kGzip));
+TEST_CASE("A backup that cannot be read is never called damaged", "[exhaustive]") {
+  StoreFolder store(GENERATE_SAMPLE(Compression::kNone, Compression::kGzip));
   Fill(store, SampleHistory(999));
   const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
   const auto verify = [&](FaultScript& script) -> Result<Verified> {
@@ -390,7 +392,8 @@ TEST_CASE("A backup that cannot be read is never called damaged") {
   }
 }
 
-TEST_CASE("A restore that dies at any operation leaves the old member or the restored one whole") {
+TEST_CASE("A restore that dies at any operation leaves the old member or the restored one whole",
+          "[exhaustive]") {
   const History history = SampleHistory(60);
   StoreFolder store;
   store.Full(history, 30, 1000, 32);
@@ -402,7 +405,7 @@ TEST_CASE("A restore that dies at any operation leaves the old member or the res
   Tree before = TreeOf(start, kJournals);
   ForgetRootTime(before);
   const Records expected = RecordsUntil(history, 61);
-  const auto unsynced = GENERATE(Unsynced::kLost, Unsynced::kKept, Unsynced::kRandomSubset);
+  const auto unsynced = GENERATE_SAMPLE(Unsynced::kLost, Unsynced::kKept, Unsynced::kRandomSubset);
   std::size_t old_members = 0;
   std::size_t new_members = 0;
   for (std::uint64_t at = 0;; ++at) {

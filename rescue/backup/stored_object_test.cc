@@ -7,6 +7,7 @@
 #include <random>
 
 #include "rescue/backup/store_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::backup {
 namespace {
@@ -66,12 +67,12 @@ TEST_CASE("LeavesOtherNamesAlone") {
   CHECK_FALSE(ParseObjectName(name));
 }
 
-TEST_CASE("GivesBackWhatWasCompressed") {
+TEST_CASE("GivesBackWhatWasCompressed", "[exhaustive]") {
   const auto compression = GENERATE(from_range(kAll));
   CAPTURE(Name(compression));
   for (const std::size_t size :
        std::initializer_list<std::size_t>{0, 1, 2, 255, 999, 1000, 1001, 70'000, 300'000}) {
-    for (const unsigned letters : {1U, 2U, 7U, 256U}) {
+    for (const unsigned letters : rescue::testing::OneOrAll({1U, 2U, 7U, 256U})) {
       CAPTURE(size, letters);
       const Bytes plain = Noise(size, letters);
       const auto expanded = Expand(Compress(plain, compression), compression);
@@ -144,7 +145,7 @@ TEST_CASE("AStreamGoesOnFromWhereItWasCloned") {
   }
 }
 
-TEST_CASE("ACompressedObjectCanBeReadAnywhere") {
+TEST_CASE("ACompressedObjectCanBeReadAnywhere", "[exhaustive]") {
   const auto compression = GENERATE(from_range(kAll));
   CAPTURE(Name(compression));
   const Bytes plain = Noise(1'500'000, 40);
@@ -154,7 +155,8 @@ TEST_CASE("ACompressedObjectCanBeReadAnywhere") {
   REQUIRE(file);
   REQUIRE((*file)->size() == plain.size());
   std::minstd_rand random(3);  // NOLINT(cert-msc32-c,cert-msc51-cpp): can be repeated
-  for (int i = 0; i < 30; ++i) {
+  const int reads = rescue::testing::IsSampling() ? 3 : 30;
+  for (int i = 0; i < reads; ++i) {
     const std::size_t offset = random() % (plain.size() + 10);
     Bytes piece(random() % 300'000);
     const auto count = (*file)->ReadAt(offset, piece);
@@ -167,7 +169,7 @@ TEST_CASE("ACompressedObjectCanBeReadAnywhere") {
   }
 }
 
-TEST_CASE("DamagedCompressionNeverReadsBeyondItsBuffers") {
+TEST_CASE("DamagedCompressionNeverReadsBeyondItsBuffers", "[exhaustive]") {
   for (const auto compression : {Compression::kGzip, Compression::kZlib, Compression::kLzw}) {
     const Bytes stored = Compress(Noise(3000, 20), compression);
     rescue::testing::ForRandomMutations(stored, 5, 2000, [&](ByteView bytes) {

@@ -84,7 +84,7 @@ TEST_CASE("The real backend is clean") {
   CHECK(outcome.clean);
 }
 
-TEST_CASE("A backend cut at any length is refused with a reason") {
+TEST_CASE("A backend cut at any length is refused with a reason", "[exhaustive]") {
   const Bytes whole = RealBackend();
   rescue::testing::ForEveryTruncation(whole, [&](ByteView bytes) {
     const Outcome outcome = Try(bytes);
@@ -115,7 +115,7 @@ TEST_CASE("A backend cut at any page, with meta pages that agree, is never clean
   }
 }
 
-TEST_CASE("Ten thousand damaged backends end in a value or an error") {
+TEST_CASE("Ten thousand damaged backends end in a value or an error", "[exhaustive]") {
   const Bytes whole = RealBackend();
   int opened = 0;
   int clean = 0;
@@ -132,6 +132,7 @@ TEST_CASE("Ten thousand damaged backends end in a value or an error") {
         damaged_and_noticed += outcome.checked && !outcome.clean ? 1 : 0;
       },
       RepairMetas);
+  if (rescue::testing::IsSampling()) return;
   // The damage must reach all three: values and free pages, the tree, and what is after the metas.
   CHECK(opened > 3000);
   CHECK(clean > 500);
@@ -139,11 +140,13 @@ TEST_CASE("Ten thousand damaged backends end in a value or an error") {
 }
 
 // The same on the pages that hold structure, where chance rarely hits: headers and element tables.
-TEST_CASE("Ten thousand backends with damaged structure end in a value or an error") {
+TEST_CASE("Ten thousand backends with damaged structure end in a value or an error",
+          "[exhaustive]") {
   const Bytes whole = RealBackend();
   std::mt19937 random(7);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the same damage every time
   int noticed = 0;
-  for (int i = 0; i < 10000; ++i) {
+  const int count = rescue::testing::IsSampling() ? 500 : 10000;
+  for (int i = 0; i < count; ++i) {
     Bytes damaged = whole;
     const std::size_t pages = whole.size() / 4096;
     for (std::size_t changes = 1 + random() % 3; changes > 0; --changes) {
@@ -160,7 +163,7 @@ TEST_CASE("Ten thousand backends with damaged structure end in a value or an err
     if (outcome.clean) REQUIRE(outcome.walked);
     noticed += outcome.checked && !outcome.clean ? 1 : 0;
   }
-  CHECK(noticed > 1000);
+  CHECK(noticed > count / 10);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <random>
 
 #include "rescue/bolt/commit_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::bolt {
 namespace {
@@ -110,16 +111,18 @@ class Model {
   std::uint64_t depth_ = 0;
 };
 
-TEST_CASE("Hundreds of random transactions give what a map gives") {
-  for (const std::uint64_t page_size : {1024U, 4096U, 16384U, 65536U}) {
+TEST_CASE("Hundreds of random transactions give what a map gives", "[exhaustive]") {
+  for (const std::uint64_t page_size : rescue::testing::OneOrAll({1024U, 4096U, 16384U, 65536U})) {
     CAPTURE(page_size);
-    const int count = page_size <= 4096 ? 60 : 20;
+    const int in_full = page_size <= 4096 ? 60 : 20;
+    const int count = rescue::testing::IsSampling() ? in_full / 4 : in_full;
     Model after(page_size, 11);
     for (int i = 0; i < count; ++i) after.Transact(Placement::kBehind);
     Model in_runs(page_size, 11);
     for (int i = 0; i < count; ++i) in_runs.Transact(Placement::kFreeRuns);
     Model mixed(page_size, 12);
     for (int i = 0; i < count; ++i) mixed.Transact(Placement::kMixed);
+    if (rescue::testing::IsSampling()) return;
     // Both kinds of placement must have been at work, and trees of several levels.
     CHECK(in_runs.size() < after.size() / 2);
     if (page_size <= 4096) CHECK(after.depth() >= 3);

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "rescue/causes/operator_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::causes::model {
 namespace {
@@ -32,7 +33,9 @@ std::vector<SeenState> AllSeenStates(bool only_full) {
 }
 
 // Calls `visit` for each world. Machine 0 is the local one.
-void ForEachWorld(bool only_full, const std::function<void(const World&)>& visit) {
+void ForEachWorld(bool only_full, std::size_t largest,
+                  const std::function<void(const World&)>& visit) {
+  rescue::testing::Sample sample(only_full ? 23 : 47);
   const std::vector<SeenState> choices = AllSeenStates(only_full);
   std::array<State, kMaxMachines> states{};
   std::array<View, kMaxMachines> views{};
@@ -45,6 +48,7 @@ void ForEachWorld(bool only_full, const std::function<void(const World&)>& visit
       }
       return;
     }
+    if (sample.SkipsNext()) return;
     auto world = World::Of(std::span(states).first(size));
     if (!world) return;
     for (std::size_t i = 1; i < size; ++i) world->machines[i].view = views[i];
@@ -58,6 +62,7 @@ void ForEachWorld(bool only_full, const std::function<void(const World&)>& visit
     visit(*world);
   };
   for (const std::size_t size : kClusterSizes) {
+    if (size > largest) break;
     for (int local = 0; local < std::to_underlying(State::kGone); ++local) {
       states[0] = static_cast<State>(local);
       fill(fill, size, 1, 0);
@@ -162,8 +167,7 @@ struct Verdict {
 Verdict JudgeEveryWorld(const Distortion& distort, std::size_t largest = kMaxMachines) {
   Verdict verdict;
   std::unordered_map<std::uint64_t, Advice> advised;
-  ForEachWorld(/*only_full=*/false, [&](const World& world) {
-    if (world.size > largest) return;
+  ForEachWorld(/*only_full=*/false, largest, [&](const World& world) {
     ++verdict.worlds;
     auto known = advised.find(KeyOfObservations(world));
     if (known == advised.end()) {
@@ -300,7 +304,7 @@ bool GoesWrongSomewhere(const Distortion& distort) {
   return goes_wrong;
 }
 
-TEST_CASE("TheAdviceDoesNoHarmInAnyWorldThatFitsTheObservations") {
+TEST_CASE("TheAdviceDoesNoHarmInAnyWorldThatFitsTheObservations", "[exhaustive]") {
   const Verdict verdict = JudgeEveryWorld([](Observations&) {});
   fmt::println("{} worlds, {} different observations", verdict.worlds, verdict.observations);
   INFO(verdict.example);
@@ -320,19 +324,21 @@ TEST_CASE("TakingUnknownForDownDoesHarm") {
   CHECK(JudgeEveryWorld(take_for_switched_off, /*largest=*/3).harmed > 0);
 }
 
-TEST_CASE("WithCompleteObservationsTheAdviceEndsTheOutage") {
+TEST_CASE("WithCompleteObservationsTheAdviceEndsTheOutage", "[exhaustive]") {
   std::size_t worlds = 0;
-  ForEachWorld(/*only_full=*/true, [&](const World& world) {
+  ForEachWorld(/*only_full=*/true, kMaxMachines, [&](const World& world) {
     ++worlds;
     if (const std::string wrong = FollowAdvice(world); !wrong.empty()) FAIL(wrong);
   });
   fmt::println("{} worlds", worlds);
 }
 
-TEST_CASE("WhereHistoriesHaveForkedTheAdviceKeepsTheBetterCopy") {
+TEST_CASE("WhereHistoriesHaveForkedTheAdviceKeepsTheBetterCopy", "[exhaustive]") {
   std::size_t worlds = 0;
   std::map<std::string, std::size_t> failures;
+  rescue::testing::Sample sample(11);
   ForEachForkedWorld([&](const World& world) {
+    if (sample.SkipsNext()) return true;
     ++worlds;
     const std::string wrong = FollowAdvice(world);
     if (!wrong.empty() && ++failures[wrong.substr(0, wrong.find('\n'))] <= 2) FAIL_CHECK(wrong);

@@ -228,7 +228,7 @@ TEST_CASE("JsonThatTwoParsersCouldReadDifferentlyIsRefused") {
   CHECK(CodeOf(ParseHeader(MetadataWithText(std::string(20000, ' ')))) == "header-json");
 }
 
-TEST_CASE("HeaderParserSurvivesTruncationAtEveryLength") {
+TEST_CASE("HeaderParserSurvivesTruncationAtEveryLength", "[exhaustive]") {
   rescue::testing::ForEveryTruncation(RealMetadata(), [](ByteView area) {
     // Up to the end of the first copy nothing is whole; from there on it is enough.
     CHECK(ParseHeader(area).has_value() == (area.size() >= kMetadataSize));
@@ -245,12 +245,12 @@ void CheckAccepted(ByteView area) {
   for (const KeySlot& slot : header->key_slots) CHECK(slot.area_cipher == "aes-xts-plain64");
 }
 
-TEST_CASE("HeaderParserSurvivesRandomDamage") {
+TEST_CASE("HeaderParserSurvivesRandomDamage", "[exhaustive]") {
   rescue::testing::ForRandomMutations(RealMetadata(), 1, 3000, CheckAccepted);
   rescue::testing::ForRandomMutations(RealMetadata(), 2, 3000, CheckAccepted, RepairChecksums);
 }
 
-TEST_CASE("HeaderParserSurvivesDamagedJsonWithValidChecksums") {
+TEST_CASE("HeaderParserSurvivesDamagedJsonWithValidChecksums", "[exhaustive]") {
   const std::string json = RealJson().dump();
   rescue::testing::ForRandomMutations(AsBytes(json), 3, 10000, [](ByteView text) {
     CheckAccepted(MetadataWithText(AsText(text)));

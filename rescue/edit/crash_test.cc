@@ -11,6 +11,7 @@
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
+#include "tests/support/sample.h"
 #include "tests/support/tree_snapshot.h"
 
 namespace rescue::edit {
@@ -103,14 +104,15 @@ Tree PlannedTree(const EditList& edits) {
 
 // The fault at operation 0, 1, 2 ... of `run` until it is over before the fault comes.
 void ForEveryFault(const FaultScript& kind, const std::function<bool(FaultScript&)>& run) {
+  rescue::testing::Sample sample(11);
   std::uint64_t at = 0;
-  while (true) {
+  for (;; ++at) {
+    REQUIRE(at < 5'000);
+    if (sample.SkipsNext()) continue;
     FaultScript script = kind;
     script.fail_at = at;
     CAPTURE(at);
     if (!run(script)) break;
-    ++at;
-    REQUIRE(at < 5'000);
   }
   CHECK(at > 8);
 }
@@ -211,20 +213,25 @@ TEST_CASE("A failed write of an append is taken back at once") {
   CheckOneShots(testing::AppendPlan());
 }
 
-TEST_CASE("A failed operation of a rebuild is taken back at once") { CheckOneShots(Rebuild()); }
+TEST_CASE("A failed operation of a rebuild is taken back at once", "[exhaustive]") {
+  CheckOneShots(Rebuild());
+}
 
 TEST_CASE("A crash at any write of an append is undone or complete") {
   CheckDeaths(testing::AppendPlan());
 }
 
-TEST_CASE("A crash at any operation of a rebuild is undone or complete") { CheckDeaths(Rebuild()); }
+TEST_CASE("A crash at any operation of a rebuild is undone or complete", "[exhaustive]") {
+  CheckDeaths(Rebuild());
+}
 
-TEST_CASE("A failed operation of a build is taken back at once") {
+TEST_CASE("A failed operation of a build is taken back at once", "[exhaustive]") {
   CheckOneShots(Restored());
   CheckOneShots(FirstRestored());
 }
 
-TEST_CASE("A crash at any operation of a build leaves the old directory or the new one") {
+TEST_CASE("A crash at any operation of a build leaves the old directory or the new one",
+          "[exhaustive]") {
   CheckDeaths(Restored());
   CheckDeaths(FirstRestored());
 }
@@ -252,7 +259,7 @@ TEST_CASE("At no moment of a build is there no member to start") {
   });
 }
 
-TEST_CASE("Undo can fail once at any operation and be repeated") {
+TEST_CASE("Undo can fail once at any operation and be repeated", "[exhaustive]") {
   for (const FaultKind& kind : OneShotKinds()) {
     CheckUndoInterrupted(testing::AppendPlan(), kind, Unsynced::kLost);
     CheckUndoInterrupted(Rebuild(), kind, Unsynced::kLost);
@@ -261,7 +268,7 @@ TEST_CASE("Undo can fail once at any operation and be repeated") {
   }
 }
 
-TEST_CASE("Undo can die at any operation and be repeated") {
+TEST_CASE("Undo can die at any operation and be repeated", "[exhaustive]") {
   for (const FaultKind& kind : Deaths()) {
     for (const Unsynced unsynced : {Unsynced::kLost, Unsynced::kKept, Unsynced::kRandomSubset}) {
       CheckUndoInterrupted(testing::AppendPlan(), kind, unsynced);
@@ -271,9 +278,10 @@ TEST_CASE("Undo can die at any operation and be repeated") {
   }
 }
 
-TEST_CASE("Apply and every undo after it can be interrupted in a row") {
+TEST_CASE("Apply and every undo after it can be interrupted in a row", "[exhaustive]") {
   std::mt19937 random(Catch::getSeed());  // others in each run; --rng-seed repeats them
-  for (int round = 0; round < 100; ++round) {
+  const int rounds = rescue::testing::IsSampling() ? 10 : 100;
+  for (int round = 0; round < rounds; ++round) {
     const EditList edits = round % 2 == 0 ? Rebuild() : Restored();
     const Tree planned = PlannedTree(edits);
     CAPTURE(round);

@@ -222,30 +222,34 @@ TEST_CASE("Times that 64 bits do not hold survive the journal") {
   }
 }
 
-TEST_CASE("A journal cut at any length is incomplete, damaged or whole, and undo stays within it") {
+TEST_CASE("A journal cut at any length is incomplete, damaged or whole, and undo stays within it",
+          "[exhaustive]") {
   const Applied applied;
   HostileRun run;
   rescue::testing::ForEveryTruncation(applied.journal,
                                       [&](ByteView content) { run(applied.files, content); });
-  CHECK(run.complete > 100);
   CHECK(run.undone > 0);
   CHECK(run.undone == run.complete);  // the names tell how far it came
+  if (rescue::testing::IsSampling()) return;
+  CHECK(run.complete > 100);
 }
 
-TEST_CASE("Undo after a damaged journal stays within what it records") {
+TEST_CASE("Undo after a damaged journal stays within what it records", "[exhaustive]") {
   const Applied applied;
   HostileRun run;
   rescue::testing::ForRandomMutations(applied.journal, 11, 10'000,
                                       [&](ByteView content) { run(applied.files, content); });
+  if (rescue::testing::IsSampling()) return;
   CHECK(run.complete > 0);
 }
 
-TEST_CASE("Undo after a forged journal stays within what it records") {
+TEST_CASE("Undo after a forged journal stays within what it records", "[exhaustive]") {
   const Applied applied;
   HostileRun run;
   rescue::testing::ForRandomMutations(
       applied.journal, 12, 10'000, [&](ByteView content) { run(applied.files, content); },
       RepairChecksums);
+  if (rescue::testing::IsSampling()) return;
   CHECK(run.complete > 300);
   CHECK(run.undone > 0);
 }

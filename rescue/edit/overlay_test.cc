@@ -9,6 +9,7 @@
 #include "rescue/edit/scenarios_testing.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
+#include "tests/support/sample.h"
 #include "tests/support/tree_snapshot.h"
 
 namespace rescue::edit {
@@ -111,10 +112,11 @@ EditList RandomPlan(const FileView& files, EditMaker& maker) {
 
 }  // namespace
 
-TEST_CASE("The overlay shows what really applying gives, and undo takes it back") {
+TEST_CASE("The overlay shows what really applying gives, and undo takes it back", "[exhaustive]") {
   EditMaker maker(1);
   std::size_t edits_done = 0;
-  for (int round = 0; round < 250; ++round) {
+  const int rounds = rescue::testing::IsSampling() ? 25 : 250;
+  for (int round = 0; round < rounds; ++round) {
     CAPTURE(round);
     MemoryFileSystem files;
     Fill(files);
@@ -136,6 +138,7 @@ TEST_CASE("The overlay shows what really applying gives, and undo takes it back"
     REQUIRE(Undo(files, files, testing::kJournals));
     REQUIRE(FirstDifference(TreeOf(files, kJournals), before) == kSame);
   }
+  if (rescue::testing::IsSampling()) return;
   CHECK(edits_done > 1'000);
 }
 

@@ -225,7 +225,7 @@ TEST_CASE("Refuses aliases without an end, deep nesting and size before it build
   CHECK(Refusal(std::string(kMaxManifestBytes + 1, ' ')).find("1 MiB") != std::string::npos);
 }
 
-TEST_CASE("A manifest cut at any length is read or refused, never worse") {
+TEST_CASE("A manifest cut at any length is read or refused, never worse", "[exhaustive]") {
   int read = 0;
   rescue::testing::ForEveryTruncation(AsBytes(kConstellationManifest), [&](ByteView text) {
     if (ParseManifest(AsText(text), "etcd.yaml")) ++read;
@@ -233,7 +233,7 @@ TEST_CASE("A manifest cut at any length is read or refused, never worse") {
   CHECK(read > 0);
 }
 
-TEST_CASE("A damaged manifest is read or refused, never worse") {
+TEST_CASE("A damaged manifest is read or refused, never worse", "[exhaustive]") {
   int read = 0;
   int refused = 0;
   rescue::testing::ForRandomMutations(

@@ -75,7 +75,7 @@ struct Outcomes {
   }
 };
 
-TEST_CASE("CutAtEveryLengthALogKeepsItsWholeRecords") {
+TEST_CASE("CutAtEveryLengthALogKeepsItsWholeRecords", "[exhaustive]") {
   const Bytes segment = SegmentOf("e3614-learner");
   const auto records = SplitRecords(segment);
   const Log whole = *ReadSegment(segment);
@@ -100,7 +100,7 @@ TEST_CASE("CutAtEveryLengthALogKeepsItsWholeRecords") {
   });
 }
 
-TEST_CASE("DamagedLogsAreReadWithoutHarm") {
+TEST_CASE("DamagedLogsAreReadWithoutHarm", "[exhaustive]") {
   const Bytes segment = ShortSample("e3614-learner");
   Outcomes outcomes;
   int number = 0;
@@ -113,6 +113,7 @@ TEST_CASE("DamagedLogsAreReadWithoutHarm") {
     if (!EntriesAreReadable(damaged, *log)) FAIL("mutation " << number);
     if (number % 4 == 0 && !CanBeContinued(damaged, *log)) FAIL("mutation " << number);
   });
+  if (rescue::testing::IsSampling()) return;
   CHECK(outcomes.refused > 0);
   CHECK(outcomes.clean > 0);
   CHECK(outcomes.torn > 0);
@@ -120,7 +121,7 @@ TEST_CASE("DamagedLogsAreReadWithoutHarm") {
   CHECK(outcomes.damaged > 5000);
 }
 
-TEST_CASE("DamagedLogsWithRightChecksumsAreReadWithoutHarm") {
+TEST_CASE("DamagedLogsWithRightChecksumsAreReadWithoutHarm", "[exhaustive]") {
   const Bytes segment = ShortSample("e371-learner");
   Outcomes outcomes;
   int number = 0;
@@ -136,6 +137,7 @@ TEST_CASE("DamagedLogsWithRightChecksumsAreReadWithoutHarm") {
         if (number % 4 == 0 && !CanBeContinued(damaged, *log)) FAIL("mutation " << number);
       },
       RecomputeChecksums);
+  if (rescue::testing::IsSampling()) return;
   CHECK(outcomes.clean > 1000);
   CHECK(outcomes.damaged > 1000);
 }

@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/secret/tpm_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::secret {
 namespace {
@@ -345,7 +346,7 @@ TEST_CASE("AnyDamagedByteOfABlobIsNoticedBeforeTheTpmSeesIt") {
   }
 }
 
-TEST_CASE("ATamperedBlobNeverGivesASecretThatWasNotSealed") {
+TEST_CASE("ATamperedBlobNeverGivesASecretThatWasNotSealed", "[exhaustive]") {
   // Somebody who can write the blob makes its checksum right. Then the TPM must refuse, except
   // where the byte only serves messages.
   const Machine machine;
@@ -353,7 +354,9 @@ TEST_CASE("ATamperedBlobNeverGivesASecretThatWasNotSealed") {
   const auto original = *DecodeBlob(blob);
   const Tpm tpm = OpenTpm(machine.process);
   std::map<std::string, int> outcomes;
+  rescue::testing::Sample sample(23);
   for (std::size_t at = 0; at + sizeof(PolicyDigest) < blob.size(); ++at) {
+    if (sample.SkipsNext()) continue;
     INFO(at);
     const Bytes changed = Flipped(blob, at, /*repair=*/true);
     const auto secret = UnsealSecret(tpm, changed, machine.Booted());
@@ -370,12 +373,13 @@ TEST_CASE("ATamperedBlobNeverGivesASecretThatWasNotSealed") {
     read.label = original.label;
     CHECK(read == original);
   }
-  CHECK(outcomes["bad-tpm-blob"] > 200);
   CHECK(outcomes["tpm-error"] == 0);
+  if (rescue::testing::IsSampling()) return;
+  CHECK(outcomes["bad-tpm-blob"] > 200);
   CHECK(outcomes["unsealed"] == 32 + 34);
 }
 
-TEST_CASE("AHundredRoundsLeaveNothingBehindInTheTpm") {
+TEST_CASE("AHundredRoundsLeaveNothingBehindInTheTpm", "[exhaustive]") {
   // Straight to the TPM: no resource manager cleans up after us.
   const Machine machine;
   const Tpm tpm = OpenTpm(machine.process);
@@ -393,7 +397,9 @@ TEST_CASE("AHundredRoundsLeaveNothingBehindInTheTpm") {
   SealOptions options = machine.PlanOptions();
   options.pin = Pin(kPin);
   const Signer other;
+  rescue::testing::Sample sample(11);
   for (int round = 0; round < 100; ++round) {
+    if (sample.SkipsNext()) continue;
     INFO(round);
     const auto blob = SealSecret(tpm, SomeMaster(), options);
     REQUIRE(blob);

@@ -14,6 +14,7 @@
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/sample.h"
 
 namespace rescue::session {
 namespace {
@@ -74,8 +75,9 @@ TEST_CASE("PutsThatEtcdRefusedDoNotMakeARescueLarger") {
   CHECK(etcd::MakePlan(*unpacked.Files(), findings, options).value().edits.size() == 1);
 }
 
-TEST_CASE("ApplyWritesLittleAndUndoGivesBackEveryByte") {
-  const std::string name = GENERATE("3423-learner", "3516-leader", "3614-snap", "371-learner");
+TEST_CASE("ApplyWritesLittleAndUndoGivesBackEveryByte", "[exhaustive]") {
+  const std::string name =
+      GENERATE_SAMPLE("3423-learner", "3516-leader", "3614-snap", "371-learner");
   INFO(name);
   const Unpacked unpacked(name);
   const Tree before = TreeOf(unpacked);

@@ -2,11 +2,13 @@
 // is corrupt.
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
+#include <catch2/generators/catch_generators_range.hpp>
 #include <filesystem>
 
 #include "rescue/base/proto.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/survivor_damage_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::session::from_member_test {
 namespace {
@@ -73,9 +75,9 @@ struct TwoCopies {
   Outcome outcome;
 };
 
-TEST_CASE("TheWalOfACorruptMemberIsReplayedOnAnOlderMembersDatabase") {
-  TwoCopies copies(GENERATE("3423-leader-snap", "3516-leader", "371-leader-snap"));
-  copies.request.change.backup.from += GENERATE("", "/member", "/member/snap/db");
+TEST_CASE("TheWalOfACorruptMemberIsReplayedOnAnOlderMembersDatabase", "[exhaustive]") {
+  TwoCopies copies(GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "371-leader-snap"));
+  copies.request.change.backup.from += GENERATE_SAMPLE("", "/member", "/member/snap/db");
   INFO(copies.request.change.backup.from);
   copies.WriteWal(copies.applied() - 5, copies.newest());
   damage::BreakLeaf("key")(*copies.newer.Files());

@@ -10,6 +10,7 @@
 #include "rescue/bolt/transaction.h"
 #include "rescue/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
+#include "tests/support/sample.h"
 
 namespace rescue::session {
 namespace {
@@ -81,10 +82,11 @@ struct Variant {
 
 }  // namespace
 
-TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
-  const Variant variant = GENERATE(Variant{"3423-leader-snap"}, Variant{"3530-learner", true},
-                                   Variant{"3516-leader", false, false, 1000},
-                                   Variant{"3614-snap", false, true}, Variant{"371-learner"});
+TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted", "[exhaustive]") {
+  const Variant variant =
+      GENERATE_SAMPLE(Variant{"3423-leader-snap"}, Variant{"3530-learner", true},
+                      Variant{"3516-leader", false, false, 1000}, Variant{"3614-snap", false, true},
+                      Variant{"371-learner"});
   CAPTURE(variant.survivor);
   auto survivor = std::make_unique<Unpacked>(variant.survivor);
   const Tree before = testing::TreeOf(*survivor->Files());
@@ -98,7 +100,10 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
   const auto plan = etcd::MakePlan(*survivor->Files(), findings, options).value();
   int undone = 0;
   int finished = 0;
-  for (std::uint64_t at = 0; Die(*survivor, plan.edits, at); ++at) {
+  rescue::testing::Sample sample(3);
+  for (std::uint64_t at = 0;; ++at) {
+    if (sample.SkipsNext()) continue;
+    if (!Die(*survivor, plan.edits, at)) break;
     const auto files = survivor->Files();
     if (!Exists(*files, etcd::kGuardPath).value()) {
       (void)testing::RunOn(*survivor, kUndo, kInPlace);
@@ -127,6 +132,7 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted") {
     ++finished;
     survivor = std::make_unique<Unpacked>(variant.survivor);
   }
+  if (rescue::testing::IsSampling()) return;
   CHECK(undone >= 3);
   CHECK(finished >= 1);
 }

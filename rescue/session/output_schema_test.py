@@ -12,6 +12,10 @@ import tempfile
 import jsonschema
 
 REPOSITORY = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..")
+sys.path.insert(0, os.path.join(REPOSITORY, "tests", "lib"))
+
+from etcdlab import sample  # noqa: E402
+
 NEW = ["--name", "cp-0", "--peer-url", "http://127.0.0.1:2380"]
 COMMANDS = [
     ["diagnose"], ["inspect"], ["plan"], ["verify"], ["hash"], ["status"], ["members"], ["keys", "--values", "--limit", "5"], ["keys", "--limit", "5"],
@@ -37,7 +41,7 @@ def strict(schema):
 
 
 def documents(program):
-    for survivor in ("3516-leader", "3614-learner", "371-leader-snap"):
+    for survivor in sample.take(["3516-leader", "3614-learner", "371-leader-snap"], 1):
         with tempfile.TemporaryDirectory() as work:
             subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/{survivor}.tar.xz", "-C", work], check=True)
             for words in [*([*command, "etcd"] for command in COMMANDS), ["initialize", "new", "--from", "snapshot.db", *NEW],

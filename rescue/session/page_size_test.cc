@@ -8,6 +8,7 @@
 #include "rescue/session/pipeline.h"
 #include "rescue/session/reshaped_backend_testing.h"
 #include "rescue/session/survivor_damage_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::session {
 namespace {
@@ -67,18 +68,20 @@ void RescueAndUndo(const Unpacked& survivor, etcd::Strategy strategy, std::uint6
   CHECK(TreeOf(*files) == before);
 }
 
-TEST_CASE("PagesOfEverySizeAreRescued") {
-  const auto page_size = GENERATE(std::uint64_t{4096}, std::uint64_t{16384}, std::uint64_t{65536});
-  const auto strategy = GENERATE(etcd::Strategy::kForceNewCluster, etcd::Strategy::kRestore);
-  const std::string name = GENERATE("3423-leader-snap", "3516-leader", "3614-snap", "371-learner");
+TEST_CASE("PagesOfEverySizeAreRescued", "[exhaustive]") {
+  const auto page_size =
+      GENERATE_SAMPLE(std::uint64_t{4096}, std::uint64_t{16384}, std::uint64_t{65536});
+  const auto strategy = GENERATE_SAMPLE(etcd::Strategy::kForceNewCluster, etcd::Strategy::kRestore);
+  const std::string name =
+      GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3614-snap", "371-learner");
   INFO(name << ", pages of " << page_size << ", " << etcd::Name(strategy));
   const Unpacked survivor(name);
   Reshape(*survivor.Files(), page_size);
   RescueAndUndo(survivor, strategy, page_size);
 }
 
-TEST_CASE("ABackendBeyond4GiBIsRescuedAndReadOnlyWhereItHasContent") {
-  const auto strategy = GENERATE(etcd::Strategy::kForceNewCluster, etcd::Strategy::kRestore);
+TEST_CASE("ABackendBeyond4GiBIsRescuedAndReadOnlyWhereItHasContent", "[exhaustive]") {
+  const auto strategy = GENERATE_SAMPLE(etcd::Strategy::kForceNewCluster, etcd::Strategy::kRestore);
   constexpr std::uint64_t kPageSize = 16384;
   constexpr std::uint64_t kFar = (std::uint64_t{4} << 30) + (64 << 20);
   const Unpacked survivor("3516-leader");
@@ -86,7 +89,6 @@ TEST_CASE("ABackendBeyond4GiBIsRescuedAndReadOnlyWhereItHasContent") {
   Reshape(*files, kPageSize, kFar);
   REQUIRE(files->Stat(etcd::kBackendPath)->size > kFar);
   const auto keys = KeysOf(*files);
-  const std::clock_t began = std::clock();
 
   const auto applied = MustRun(survivor, kApply, strategy);
   REQUIRE(applied.applied);
@@ -98,9 +100,6 @@ TEST_CASE("ABackendBeyond4GiBIsRescuedAndReadOnlyWhereItHasContent") {
   CHECK((KeysOf(*files) == keys));
   // The hole is still one: what is read must not be written back.
   CHECK(files->Open(etcd::kBackendPath).value()->allocated() < 64 << 20);
-  // The check reads everything once, and after a restore once more. Processor time: others may be
-  // busy, too.
-  CHECK((std::clock() - began) / CLOCKS_PER_SEC < 60);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "rescue/node/manifest_fixture.h"
 #include "rescue/session/pipeline.h"
 #include "rescue/session/survivor_damage_testing.h"
+#include "tests/support/sample.h"
 
 namespace rescue::session {
 namespace {
@@ -82,8 +83,8 @@ TEST_CASE("UndoWithoutTheLogSaysWhatIsMissing") {
   MustRun(survivor, kUndo, kRestore, far.string());
 }
 
-TEST_CASE("TheLogMayLieElsewhere") {
-  const auto strategy = GENERATE(kForce, kRestore);
+TEST_CASE("TheLogMayLieElsewhere", "[exhaustive]") {
+  const auto strategy = GENERATE_SAMPLE(kForce, kRestore);
   const Survivor survivor(strategy == kForce ? "3423-leader-snap" : "3614-snap");
   survivor.MoveLog();
   std::string named;
@@ -401,8 +402,8 @@ void Dress(const fs::path& data) {
   }
 }
 
-TEST_CASE("NewFilesLookLikeThoseThatTheyReplace") {
-  const auto strategy = GENERATE(kForce, kRestore);
+TEST_CASE("NewFilesLookLikeThoseThatTheyReplace", "[exhaustive]") {
+  const auto strategy = GENERATE_SAMPLE(kForce, kRestore);
   const bool elsewhere = GENERATE(false, true);
   const Survivor survivor(elsewhere ? "3423-leader-snap" : "3614-snap");
   Dress(survivor.Top() / "etcd");

@@ -137,8 +137,13 @@ std::unique_ptr<ReadableFile> MemoryFile(std::shared_ptr<const Bytes> content) {
   return std::make_unique<MemoryReadableFile>(std::move(content));
 }
 
+// A prime, so that a sample meets every alignment.
+constexpr std::uint64_t kSampledOneIn = 23;
+
 void ForEveryTruncation(ByteView sample, const std::function<void(ByteView)>& decode) {
+  Sample lengths(kSampledOneIn);
   for (std::size_t length = 0; length <= sample.size(); ++length) {
+    if (lengths.SkipsNext()) continue;
     // A copy of exactly this length, so that the sanitizer sees any read past its end.
     const Bytes prefix(sample.begin(), sample.begin() + static_cast<std::ptrdiff_t>(length));
     decode(prefix);
@@ -149,10 +154,12 @@ void ForRandomMutations(ByteView sample, std::uint32_t seed, int count,
                         const std::function<void(ByteView)>& decode,
                         const std::function<void(Bytes&)>& repair) {
   std::mt19937 random(seed);
+  Sample mutations(kSampledOneIn);
   for (int i = 0; i < count; ++i) {
     Bytes damaged = ToBytes(sample);
     const std::size_t changes = 1 + Below(random, 4);
     for (std::size_t change = 0; change < changes; ++change) Mutate(damaged, random);
+    if (mutations.SkipsNext()) continue;
     if (repair) repair(damaged);
     decode(damaged);
   }

@@ -7,6 +7,7 @@
 #include "rescue/base/base.h"
 #include "rescue/base/file.h"
 #include "rescue/base/real_file_system.h"
+#include "tests/support/sample.h"
 
 namespace rescue::testing {
 
@@ -69,7 +70,8 @@ class CountedFile final : public ReadableFile {
   mutable std::uint64_t bytes_ = 0;
 };
 
-// Calls `decode` with every prefix of `sample`, shortest first.
+// Calls `decode` with every prefix of `sample`, shortest first. A test that is sampling
+// (sample.h) gets one in 23 from this function and the next.
 void ForEveryTruncation(ByteView sample, const std::function<void(ByteView)>& decode);
 // Calls `decode` with `count` damaged copies of `sample`: bits flipped, bytes overwritten, pieces
 // repeated, zeroed, removed or swapped; the same seed gives the same copies. `repair`, when given,

@@ -6,10 +6,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <catch2/catch_get_random_seed.hpp>
 #include <catch2/catch_session.hpp>
+#include <catch2/catch_test_case_info.hpp>
 #include <catch2/reporters/catch_reporter_event_listener.hpp>
 #include <catch2/reporters/catch_reporter_registrars.hpp>
 #include <fstream>
+
+#include "tests/support/sample.h"
 
 namespace {
 
@@ -24,6 +28,15 @@ class CountingListener final : public Catch::EventListenerBase {
   void testRunEnded(const Catch::TestRunStats& stats) override { counts = stats.totals.testCases; }
 };
 
+class SamplingListener final : public Catch::EventListenerBase {
+ public:
+  using EventListenerBase::EventListenerBase;
+  void testCaseStarting(const Catch::TestCaseInfo& test) override {
+    const bool is_exhaustive = test.tagsAsString().contains("[exhaustive]");
+    rescue::testing::BeginTestCase(test.name, is_exhaustive, Catch::getSeed());
+  }
+};
+
 // Reading /proc/net/tcp scans the machine's whole table of connections, which takes 10 ms. A
 // network namespace can give its children a small table of their own (Linux 6.1).
 void UseSmallConnectionTable() {
@@ -34,6 +47,7 @@ void UseSmallConnectionTable() {
 }  // namespace
 
 CATCH_REGISTER_LISTENER(CountingListener)
+CATCH_REGISTER_LISTENER(SamplingListener)
 
 int main(int argc, char** argv) {
   ifreq loopback{{"lo"}, {}};
@@ -45,7 +59,11 @@ int main(int argc, char** argv) {
     if (::ioctl(any, SIOCSIFFLAGS, &loopback) != 0) return 1;
     ::close(any);
   }
-  const int status = Catch::Session().run(argc, argv);
+  Catch::Session session;
+  if (const char* const seed = std::getenv("ETCD_RESCUE_SEED")) {
+    session.configData().rngSeed = static_cast<std::uint32_t>(std::strtoull(seed, nullptr, 10));
+  }
+  const int status = session.run(argc, argv);
   // A file in which one case was skipped has not passed.
   return counts.failed == 0 && counts.skipped > 0 ? kSkipped : status;
 }

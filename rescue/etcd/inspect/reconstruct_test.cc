@@ -14,6 +14,7 @@
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
+#include "tests/support/sample.h"
 
 namespace rescue::etcd {
 namespace {
@@ -107,11 +108,13 @@ Outcome Damage(const Unpacked& survivor, std::uint64_t at, const Bytes& with) {
   return outcome;
 }
 
-TEST_CASE("WhatDamageTookIsInTheLog") {
+TEST_CASE("WhatDamageTookIsInTheLog", "[exhaustive]") {
+  rescue::testing::Sample sample(23);
   for (const char* name : {"3423-leader-snap", "3530-learner", "371-leader-snap"}) {
     const Unpacked survivor(name);
     for (const std::uint64_t page : LeavesOf(survivor)) {
       for (std::uint64_t at = page * kPage; at < (page + 1) * kPage; at += 512) {
+        if (sample.SkipsNext()) continue;
         INFO(name << ", page " << page << ", sector " << at % kPage / 512);
         const Outcome outcome = Damage(survivor, at, Bytes(512));
         CHECK(outcome.wrong == 0);

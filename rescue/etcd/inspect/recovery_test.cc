@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
+#include <catch2/generators/catch_generators_range.hpp>
 
 #include "rescue/bolt/meta.h"
 #include "rescue/bolt/page.h"
@@ -10,6 +11,7 @@
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/sample.h"
 
 namespace rescue::etcd {
 namespace {
@@ -87,13 +89,15 @@ void CheckRescuedWithoutLoss(const TwoCommits& member, const FileView& torn,
   CHECK((result == expected));
 }
 
-TEST_CASE("ATornLastCommitFallsBackToThePreviousOne") {
+TEST_CASE("ATornLastCommitFallsBackToThePreviousOne", "[exhaustive]") {
   const TwoCommits member(
-      GENERATE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
+      GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
   std::vector<std::uint64_t> written = member.KeyLeaves(member.newest);
   for (const std::uint64_t shared : member.KeyLeaves(member.previous)) std::erase(written, shared);
   written.push_back(member.newest.root_page);
+  rescue::testing::Sample sample(written.size());
   for (const std::uint64_t page : written) {
+    if (sample.SkipsNext()) continue;
     CAPTURE(page);
     const auto torn = member.WithZeroed({page});
     const Findings findings = Inspect(*torn).value();
@@ -103,9 +107,9 @@ TEST_CASE("ATornLastCommitFallsBackToThePreviousOne") {
   }
 }
 
-TEST_CASE("WithoutBothRootPagesTheLeavesAreScanned") {
+TEST_CASE("WithoutBothRootPagesTheLeavesAreScanned", "[exhaustive]") {
   const TwoCommits member(
-      GENERATE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
+      GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3614-snap", "371-leader-snap"));
   const auto torn = member.WithZeroed({member.newest.root_page, member.previous.root_page});
   const Findings findings = Inspect(*torn).value();
   CHECK(findings.recovery.method == Recovery::Method::kPageScan);

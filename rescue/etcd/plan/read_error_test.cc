@@ -12,6 +12,7 @@
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/sample.h"
 
 namespace rescue::etcd {
 namespace {
@@ -44,11 +45,11 @@ Result<RehearsedPlan> PlanAll(const FileView& data, const PlanOptions& options) 
   return Rehearse(data, findings, std::move(plan));
 }
 
-TEST_CASE("NoPlanIsMadeOfWhatAReadErrorHasCutShort") {
-  const std::string name =
-      GENERATE("3423-leader-snap", "3516-leader", "3614-leader", "3614-snap", "371-leader-snap",
-               "3423-learner", "3530-learner", "3614-learner", "371-learner");
-  const auto options = GENERATE(PlanOptions{}, NamedRestore());
+TEST_CASE("NoPlanIsMadeOfWhatAReadErrorHasCutShort", "[exhaustive]") {
+  const std::string name = GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3614-leader",
+                                           "3614-snap", "371-leader-snap", "3423-learner",
+                                           "3530-learner", "3614-learner", "371-learner");
+  const auto options = GENERATE_SAMPLE(PlanOptions{}, NamedRestore());
   const ReadSurvivor survivor(name);
   FaultScript counted;
   const auto planned = PlanAll(FaultFileSystem(*survivor.data, counted), options);

@@ -11,6 +11,7 @@
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/sample.h"
 #include "tests/support/tree_snapshot.h"
 
 namespace rescue::etcd {
@@ -248,10 +249,10 @@ TEST_CASE("WithoutRoomThereIsAGuardFromTheFirstChangeThatEtcdCouldSee") {
   CHECK(guarded);
 }
 
-TEST_CASE("PeerUrlsCanChangeUnderBothStrategies") {
+TEST_CASE("PeerUrlsCanChangeUnderBothStrategies", "[exhaustive]") {
   const std::string name =
-      GENERATE("3423-learner", "3516-leader", "3614-leader", "371-leader-snap");
-  const Strategy strategy = GENERATE(Strategy::kForceNewCluster, Strategy::kRestore);
+      GENERATE_SAMPLE("3423-learner", "3516-leader", "3614-leader", "371-leader-snap");
+  const Strategy strategy = GENERATE_SAMPLE(Strategy::kForceNewCluster, Strategy::kRestore);
   INFO(name << " " << Name(strategy));
   const Survivor survivor(name);
   PlanOptions options;

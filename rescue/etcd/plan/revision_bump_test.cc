@@ -9,6 +9,7 @@
 #include "rescue/etcd/plan/wal_tail.h"
 #include "rescue/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/sample.h"
 
 namespace rescue::etcd {
 namespace {
@@ -44,10 +45,10 @@ Raised Rehearsed(const FileView& files, const Findings& findings, const PlanOpti
   return {rehearsed->plan(), std::move(overlay), rehearsed->after()};
 }
 
-TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain") {
-  const std::string name =
-      GENERATE("3423-leader-snap", "3423-learner", "3516-leader", "3614-leader", "371-leader-snap");
-  const Strategy strategy = GENERATE(Strategy::kForceNewCluster, Strategy::kRestore);
+TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain", "[exhaustive]") {
+  const std::string name = GENERATE_SAMPLE("3423-leader-snap", "3423-learner", "3516-leader",
+                                           "3614-leader", "371-leader-snap");
+  const Strategy strategy = GENERATE_SAMPLE(Strategy::kForceNewCluster, Strategy::kRestore);
   INFO(name << " " << Name(strategy));
   const Unraised survivor(name);
   const std::uint64_t latest = survivor.findings.backend->latest.main;
@@ -110,9 +111,9 @@ TEST_CASE("ALogSaysWhetherItsRevisionsWereRaisedSinceTheBackend") {
 }
 
 // An apply was killed, and something starts etcd again before anybody looks.
-TEST_CASE("EveryStepOfARaiseIsOneThatAnEtcdCanStartFromAndAnApplyGoesOnFrom") {
+TEST_CASE("EveryStepOfARaiseIsOneThatAnEtcdCanStartFromAndAnApplyGoesOnFrom", "[exhaustive]") {
   const std::string name =
-      GENERATE("3423-leader-snap", "3516-leader", "3614-leader", "371-learner");
+      GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3614-leader", "371-learner");
   INFO(name);
   const Unraised survivor(name);
   const std::uint64_t latest = survivor.findings.backend->latest.main;
@@ -150,10 +151,10 @@ TEST_CASE("EveryStepOfARaiseIsOneThatAnEtcdCanStartFromAndAnApplyGoesOnFrom") {
   }
 }
 
-TEST_CASE("ABumpRaisesTheRevisionUnderBothStrategies") {
-  const std::string name =
-      GENERATE("3423-leader-snap", "3423-learner", "3516-leader", "3614-leader", "371-leader-snap");
-  const Strategy strategy = GENERATE(Strategy::kForceNewCluster, Strategy::kRestore);
+TEST_CASE("ABumpRaisesTheRevisionUnderBothStrategies", "[exhaustive]") {
+  const std::string name = GENERATE_SAMPLE("3423-leader-snap", "3423-learner", "3516-leader",
+                                           "3614-leader", "371-leader-snap");
+  const Strategy strategy = GENERATE_SAMPLE(Strategy::kForceNewCluster, Strategy::kRestore);
   INFO(name << " " << Name(strategy));
   const Unraised survivor(name);
   PlanOptions options;
