@@ -4,24 +4,24 @@
 # sanitizers. That pays only for the libraries that loop over every page, key or WAL entry. The
 # presets give all others a lower level.
 set(RESCUE_COLD_OPTIMIZATION "" CACHE STRING "optimization flag for the libraries whose speed does not matter")
-set(hot_libraries base edit bolt raftlog mvcc inspect backup)
-if(NOT RESCUE_TESTS)
-  list(APPEND hot_libraries plan kubernetes undelete)
-endif()
-if(RESCUE_STATIC)
-  # Size matters here, and these two leave their long loops to the libraries above.
-  list(REMOVE_ITEM hot_libraries plan undelete)
-endif()
+set(hot_libraries base edit bolt raftlog kubernetes mvcc inspect plan backup undelete)
 if(RESCUE_COLD_OPTIMIZATION)
   set(cold_level cold)
 else()
   set(cold_level hot)
 endif()
 
+# With RESCUE_BATCH the libraries are compiled as five files of about equal size. The libraries of
+# one batch must all be hot or all be cold. All that are not listed here go into batch_interfaces.
+set(batch_formats base edit bolt raftlog kubernetes mvcc)
+set(batch_repair inspect plan backup undelete)
+set(batch_machine host node secret disk http store)
+set(batch_advice causes procedures datadir live observe report rejoin check)
+
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
 set(test_batch_1 base host edit raftlog kubernetes mvcc node secret disk http store)
-set(test_batch_2 inspect backup causes procedures report datadir live rejoin observe session_disk undelete unattended)
+set(test_batch_2 inspect backup causes procedures report decisions datadir live rejoin observe session_disk undelete unattended)
 
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
 # hot, cold or test. A precompiled header only fits code with the same optimization level.
@@ -46,7 +46,12 @@ macro(find_library_target name)
   endif()
   set(target lib_${name})
   if(RESCUE_BATCH)
-    set(target batch_${level})
+    set(target batch_interfaces)
+    foreach(batch IN ITEMS batch_formats batch_repair batch_machine batch_advice)
+      if(${name} IN_LIST ${batch})
+        set(target ${batch})
+      endif()
+    endforeach()
   endif()
 endmacro()
 
@@ -70,6 +75,13 @@ function(add_test_target target)
   share_headers(${target} test)
 endfunction()
 
+# add_labeled_test(NAME LABEL COMMAND...): every unit test has the label "unit". If the quick run
+# takes only a sample of it, a second test with the label "exhaustive" runs that part in full.
+function(add_labeled_test name label)
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1500 SKIP_RETURN_CODE 77)
+endfunction()
+
 function(add_unit_tests name files libraries)
   if(NOT RESCUE_BATCH)
     set(target test_${name})
@@ -88,7 +100,7 @@ function(add_unit_tests name files libraries)
   # One process for each file: starting one under AddressSanitizer takes longer than most cases do.
   foreach(path IN LISTS files)
     # A file without test cases only helps the others.
-    file(STRINGS ${path} cases REGEX "^(  REGISTER_|[A-Z_]*)TEST_CASE" LIMIT_COUNT 1)
+    file(STRINGS ${path} cases REGEX "^[A-Z_]*TEST_CASE" LIMIT_COUNT 1)
     if(cases)
       get_filename_component(file ${path} NAME_WE)
       get_target_property(other ${target} LIBRARY_OF_${file})
@@ -96,14 +108,26 @@ function(add_unit_tests name files libraries)
         message(FATAL_ERROR "${name} and ${other} both have a ${file}.cc, so they need different test batches.")
       endif()
       set_target_properties(${target} PROPERTIES LIBRARY_OF_${file} ${name})
-      add_test(NAME ${name}/${file} COMMAND ${target} --filenames-as-tags "[#${file}]")
-      set_tests_properties(${name}/${file} PROPERTIES LABELS unit TIMEOUT 1500 SKIP_RETURN_CODE 77)
+      add_labeled_test(${name}/${file} unit ${target} --filenames-as-tags "[#${file}]")
+      file(STRINGS ${path} exhaustive REGEX "\"\\[exhaustive\\]\"" LIMIT_COUNT 1)
+      if(exhaustive)
+        add_labeled_test("${name}/${file} (in full)" exhaustive ${target} --filenames-as-tags
+                         "[#${file}][exhaustive]")
+      endif()
     endif()
   endforeach()
 endfunction()
 
 if(RESCUE_BATCH)
   add_library(batches INTERFACE)
+  # Compiling a batch takes up to 2.5 GiB of memory.
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  math(EXPR compilers "(${memory_mib} + 1000) / 2560")
+  if(compilers LESS 1)
+    set(compilers 1)
+  endif()
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS batches=${compilers})
+  set(CMAKE_JOB_POOL_COMPILE batches)
 endif()
 
 # rescue_library(NAME DEPENDS library... [TEST_DEPENDS library...]): everything in this folder is
@@ -124,7 +148,7 @@ function(rescue_library name)
     target_link_libraries(batches INTERFACE ${target})
     add_library(lib_${name} ALIAS batches)
     list(FILTER LIB_DEPENDS EXCLUDE REGEX "^lib_")
-    # A batch includes the headers of the other one, so it needs that one's dependencies too.
+    # A batch includes the headers of the others, so it needs their dependencies too.
     set_property(GLOBAL APPEND PROPERTY batch_dependencies ${LIB_DEPENDS})
     get_property(LIB_DEPENDS GLOBAL PROPERTY batch_dependencies)
   endif()

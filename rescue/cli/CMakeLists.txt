@@ -9,28 +9,26 @@ set(make_documents ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/make-documents $<TARGET
 install(TARGETS etcd-rescue RUNTIME DESTINATION bin)
 if(RESCUE_TESTS)
   set(alone /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py)
-  add_test(NAME "cli: every command is in the manual page" COMMAND ${make_documents})
-  set_tests_properties("cli: every command is in the manual page" PROPERTIES LABELS unit TIMEOUT 300)
   # Debian's own Python: that one has jsonschema (python3-jsonschema).
-  add_test(NAME "cli: the job's schema and run --check say the same"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/rescue/unattended/job_schema_test.py $<TARGET_FILE:etcd-rescue>
-                   $<TARGET_FILE:check-jobs>)
-  set_tests_properties("cli: the job's schema and run --check say the same" PROPERTIES LABELS unit TIMEOUT 600)
-  add_test(NAME "cli: what --json prints is in the schema"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/rescue/session/output_schema_test.py $<TARGET_FILE:etcd-rescue>)
-  set_tests_properties("cli: what --json prints is in the schema" PROPERTIES LABELS unit TIMEOUT 600)
-  add_test(NAME "cli: what README, manual and guides name is there"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py $<TARGET_FILE:etcd-rescue>)
-  set_tests_properties("cli: what README, manual and guides name is there" PROPERTIES LABELS unit TIMEOUT 300)
-  add_test(NAME "cli: the README's installation steps work"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)
-  set_tests_properties("cli: the README's installation steps work" PROPERTIES LABELS unit TIMEOUT 300)
-  add_test(NAME "cli: what was released keeps working"
-           COMMAND ${alone} /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/released/check $<TARGET_FILE:etcd-rescue>)
-  set_tests_properties("cli: what was released keeps working" PROPERTIES LABELS unit TIMEOUT 1500)
+  set(python ${alone} /usr/bin/python3)
+  set(program $<TARGET_FILE:etcd-rescue>)
+  add_labeled_test("cli: every command is in the manual page" unit ${make_documents})
+  add_labeled_test("cli: what README, manual and guides name is there" unit
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py ${program})
+  add_labeled_test("cli: the README's installation steps work" unit
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)
+  set(job_schema "cli: the job's schema and run --check say the same")
+  add_labeled_test(${job_schema} unit ${python} ${PROJECT_SOURCE_DIR}/rescue/unattended/job_schema_test.py
+                   ${program} $<TARGET_FILE:check-jobs>)
+  set(output_schema "cli: what --json prints is in the schema")
+  set(check_output ${python} ${PROJECT_SOURCE_DIR}/rescue/session/output_schema_test.py ${program})
+  add_labeled_test(${output_schema} unit ${check_output})
+  add_labeled_test("${output_schema} (in full)" exhaustive ${check_output})
+  set(released "cli: what was released keeps working")
+  # CI checks all releases with the program as it is shipped (tests/run).
+  add_labeled_test(${released} unit ${python} ${PROJECT_SOURCE_DIR}/tests/released/check ${program})
   # These start the program hundreds of times, and each search for leaks at its end takes as long as a whole inspection.
-  set_tests_properties("cli: the job's schema and run --check say the same" "cli: what --json prints is in the schema"
-                       "cli: what was released keeps working"
+  set_tests_properties(${job_schema} ${output_schema} "${output_schema} (in full)" ${released}
                        PROPERTIES ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=path_list_append:detect_leaks=0")
 elseif(NOT CMAKE_CROSSCOMPILING)
   add_custom_command(TARGET etcd-rescue POST_BUILD COMMAND ${make_documents} VERBATIM)

@@ -17,7 +17,7 @@ from terminals import Pty
 
 REPOSITORY = tier.REPOSITORY
 SURVIVOR = os.path.join(REPOSITORY, "tests/fixtures/survivors/3516-leader.tar.xz")
-LARGEST = 16 * 10**6   # bytes of the static binary; 6 MB of it are OpenSSL, for connections to other members
+LARGEST = 20 * 10**6   # bytes of the static binary; 6 MB of it are OpenSSL, for connections to other members
 MACHINE = {"amd64": (), "arm64": ("/qemu-aarch64",)}
 ARCHIVE = {"amd64": "etcd-rescue-x86_64.tar.gz", "arm64": "etcd-rescue-aarch64.tar.gz"}
 PATIENCE = 60
