@@ -11,15 +11,19 @@ if(RESCUE_TESTS)
   target_link_libraries(test_main PRIVATE Catch2::Catch2)
   # Every fuzz/NAME_fuzzer.cc is a fuzz target; fuzz/README.md.
   file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/*_fuzzer.cc)
+  add_custom_target(fuzzers)
   foreach(source IN LISTS fuzzers)
     get_filename_component(name ${source} NAME_WE)
-    add_executable(${name} ${source})
+    add_executable(${name} EXCLUDE_FROM_ALL ${source})
+    add_dependencies(fuzzers ${name})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${name} PRIVATE lib_rpc lib_rejoin test_support)
     target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the headers of a library were compiled
     share_headers(${name} ${cold_level})
   endforeach()
 endif()
+
+add_subdirectory(decisions)
 
 # What the tiers and bench/ run beside the program itself.
 add_executable(die-everywhere crash/die_everywhere.cc)
@@ -28,4 +32,8 @@ add_executable(reshape-backend peers/reshape_backend.cc)
 target_link_libraries(reshape-backend PRIVATE lib_bolt)
 add_executable(check-speed bench/check_speed.cc)
 target_link_libraries(check-speed PRIVATE lib_bolt)
-set_target_properties(die-everywhere reshape-backend check-speed PROPERTIES EXCLUDE_FROM_ALL ON)
+foreach(tool IN ITEMS die-everywhere reshape-backend check-speed)
+  set_target_properties(${tool} PROPERTIES EXCLUDE_FROM_ALL ON)
+  target_compile_options(${tool} PRIVATE -fPIC)  # as the headers of a library were compiled
+  share_headers(${tool} hot)
+endforeach()

@@ -30,6 +30,8 @@ using causes::Reach;
 
 constexpr int kMaxProbesWhenStarved = 3;
 
+Listener listener_of_observations = nullptr;
+
 // Whether far more threads are waiting to run than there are processors. The number is the fourth
 // field of /proc/loadavg, or the average of the last minute in the first.
 bool IsCpuStarved() {
@@ -92,6 +94,9 @@ class Observer {
     seen().process.is_connected = IsConnectedToMember(target_, process_, findings_);
     host::RunIn(live::FindEtcdNetwork(target_, live::Outlives::kNothing),
                 [&] { ObserveCluster(); });
+    if (listener_of_observations != nullptr && !options_.is_for_apply) {
+      listener_of_observations(seen());
+    }
     return std::move(result_);
   }
 
@@ -342,5 +347,7 @@ std::optional<Observed> ObserveMissingDirectory() {
   auto observed = ObserveDirectory(directory, {}, {});
   return observed ? std::optional(*std::move(observed)) : std::nullopt;
 }
+
+void SetListener(Listener listener) { listener_of_observations = listener; }
 
 }  // namespace rescue::observe

@@ -53,4 +53,9 @@ std::vector<std::string> FindAllDirectories();
 // Observes that directory, if there is one.
 std::optional<Observed> ObserveMissingDirectory();
 
+// For recording test cases (tests/decisions): `listener` receives the observations from which each
+// later diagnosis is made. Call it before any thread starts.
+using Listener = void (*)(const causes::Observations&);
+void SetListener(Listener listener);
+
 }  // namespace rescue::observe

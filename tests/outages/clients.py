@@ -23,14 +23,17 @@ class Clients:
     def __init__(self, rack, chance, do_delete):
         self._rack, self._chance, self._do_delete = rack, chance, do_delete
         self.serial = 0
+        self.most_clusters = 0  # that have accepted writes at the same time
         self.founding_probes = 0  # the lab's own writes before the first request
         self.attempted = []  # oldest first; a request that failed may still have taken effect
         self.acknowledged = []  # oldest first
 
     def write(self, count):
         """Sends `count` requests to each leader. Returns the number that accepted them all."""
-        return sum(all(self._request(leader, number) for number in range(count))
-                   and leader.client.leads() for leader in self._rack.leaders())
+        clusters = sum(all(self._request(leader, number) for number in range(count))
+                       and leader.client.leads() for leader in self._rack.leaders())
+        self.most_clusters = max(self.most_clusters, clusters)
+        return clusters
 
     def write_to(self, machine, count):
         """Returns whether the machine's cluster accepted all of `count` requests."""

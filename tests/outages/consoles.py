@@ -4,8 +4,9 @@ import dataclasses
 import re
 import time
 
+from etcdlab import recording
 from etcdlab.machines import wait_for
-from faults import junk, remove_force_flag
+from faults import has_leader, junk, remove_force_flag
 from meanwhile import Undisturbed
 from terminal import Terminal
 
@@ -14,6 +15,8 @@ CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
 TALOS_LAUNCHER = "talosctl -n {} debug IMAGE --args /etcd-rescue"
 PROMPT = re.compile(r"(?:Go on only if the answer is yes: (?P<question>.*)\n)?"
                     r"Type (?P<word>\S+) to .* to cancel: ")
+DIAGNOSES = re.compile(r"etcd-rescue (diagnose|inspect .*--json)")
+OBSERVATIONS = "/tmp/observations.json"
 REJOIN_WAITS = "waiting for etcd"
 
 
@@ -43,8 +46,12 @@ class Dialogue:
 
 
 class Consoles:
-    def __init__(self, rack, watch, meanwhile=Undisturbed()):
-        """`watch.look` is told of everything that may have changed the cluster."""
+    def __init__(self, rack, watch, play, meanwhile=Undisturbed()):
+        """`watch.look` is told of everything that may have changed the cluster.
+
+        `play` receives what the program has observed, if the program is the recorder.
+        """
+        self._play = play
         self.rack, self.record, self.meanwhile = rack, Record(), meanwhile
         self.is_diagnosis_outdated = False  # by something that has happened since
         self._is_step_outdated = False  # etcd-rescue has not looked again since then
@@ -63,7 +70,14 @@ class Consoles:
             self._is_step_outdated = False
         if not machine.supervisor.has_shell:
             command = _through_talosctl(machine, command)
-        status, output = machine.run(self._functions.get(machine, "") + command)
+        diagnoses = DIAGNOSES.match(command)
+        variable = f"{recording.VARIABLE}={OBSERVATIONS} " if diagnoses else ""
+        status, output = machine.run(self._functions.get(machine, "") + variable + command)
+        if diagnoses:
+            self._play.add_diagnosis(machine.name, machine.path(OBSERVATIONS),
+                                     None if "--json" in command else output)
+        elif command.startswith("etcd-rescue compare "):
+            self._play.add_comparison(command.split()[2:], output)
         self.last_output = output or self.last_output
         shown = "(JSON)\n" if "--json" in command and " > " not in command else output
         seconds = time.monotonic() - start
@@ -194,7 +208,7 @@ class Consoles:
         for machine in filtered:
             machine.open_firewall()
         # The members reconnect only when their earlier attempts have timed out.
-        wait_for(8, lambda: all(_has_leader(each) for each in filtered if each.runs_etcd()))
+        wait_for(8, lambda: all(has_leader(each) for each in filtered if each.runs_etcd()))
         self.let_settle("repairing the network")
         return True
 
@@ -209,11 +223,6 @@ def _through_talosctl(machine, command):
 
 def _works(machine):
     return machine.supervisor.is_wanted() and machine.client.position() is not None
-
-
-def _has_leader(machine):
-    position = machine.client.position()
-    return position is not None and position[1] is not None
 
 
 def keeps_running(machine):

@@ -3,7 +3,6 @@
 import os
 import shutil
 import signal
-import time
 
 import damage
 import founding
@@ -14,16 +13,22 @@ from etcdlab.supervisors import DATA
 from plans import PARTITIONS
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
-WITHOUT_DAMAGE = {"applied", "started", "promoted", "reconnected", "busy"}
+WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy"}
 STAYS_OFF = {"gone", "off", "asleep"}
 POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
               "restored", "forced", "flag-left", "moved", "disk-full", "expired"}
 BUSY_WRITES = 45
+PATIENCE = 30  # seconds; a fault that has no effect by then is reported as such
 FORCE = "--force-new-cluster"
 
 
 def remove_force_flag(machine):
     machine.supervisor.set_flags([flag for flag in machine.supervisor.flags if flag != FORCE])
+
+
+def has_leader(machine):
+    position = machine.client.position()
+    return position is not None and position[1] is not None
 
 
 def junk(machine):
@@ -50,7 +55,7 @@ def _change_members(leader, method, body):
         return len(leader.client.member_list()) not in (0, before)
 
     # A leader that removes itself may exit before it responds.
-    return bool(wait_for(7, lambda: has_changed() or not leader.runs_etcd()))
+    return bool(wait_for(PATIENCE, lambda: has_changed() or not leader.runs_etcd()))
 
 
 def _apply_by_mistake(machine):
@@ -74,7 +79,27 @@ def _promote(learner):
 
     if not learner.supervisor.is_wanted():
         learner.supervisor.set_wanted(True)
-    return bool(wait_for(15, is_voter))
+    return bool(wait_for(PATIENCE, is_voter))
+
+
+def _leads_in_term(machine):
+    """Returns the term in which the member is the leader, or None."""
+    status = machine.client.ask("maintenance/status")
+    is_leader = status and status.get("leader") == status["header"]["member_id"]
+    return int(status["raftTerm"]) if is_leader else None
+
+
+def _reach_term_of_others(machine):
+    """Restarts a single-member cluster until it has the term of the others' leader.
+
+    Two leaders of one term ignore each other. With different terms, timing decides which gives way.
+    """
+    others = [each for each in machine.rack.machines if each is not machine]
+    wanted = wait_for(PATIENCE, lambda: next(filter(None, map(_leads_in_term, others)), None))
+    while (term := wait_for(PATIENCE, lambda: _leads_in_term(machine))) and term < (wanted or 0):
+        machine.power_off()
+        machine.power_on()
+    return wanted is not None and term == wanted
 
 
 def _replace_machine(machine):
@@ -102,7 +127,7 @@ class Faults:
         """Returns whether the event had an effect."""
         faults = [(fault.name, self._rack.find(fault.member)) for fault in event]
         name, machine = faults[0]
-        time.sleep(0.25)  # etcd commits its database every 100 ms.
+        self._commit_databases()
         if name in PARTITIONS:
             return self._partition(name, [machine for _, machine in faults])
         if name in ONLINE:
@@ -119,6 +144,12 @@ class Faults:
         if machines:
             self._rack.settle()
 
+    def _commit_databases(self):
+        """A member without a leader, which may not respond, has nothing new to commit."""
+        for machine in self._rack.machines:
+            if has_leader(machine):
+                machine.client.has_committed()
+
     def _partition(self, name, minority):
         others = [machine for machine in self._rack.machines if machine not in minority]
         for machine in minority:
@@ -126,7 +157,7 @@ class Faults:
                 machine.cut_off(others)
             else:
                 machine.block_peer_port()
-        time.sleep(2.5)  # A leader steps down after up to two election timeouts.
+        wait_for(PATIENCE, lambda: not any(map(has_leader, minority)))
         return True
 
     def _intervene(self, name, machine):
@@ -135,11 +166,13 @@ class Faults:
                 return _apply_by_mistake(machine)
             case "promoted":
                 return _promote(machine)
+            case "same-term":
+                return _reach_term_of_others(machine)
             case "busy":
                 return self._clients.write_to(machine, BUSY_WRITES)
             case "started":
                 machine.supervisor.set_wanted(True)
-                return bool(wait_for(3, machine.runs_etcd))
+                return bool(wait_for(PATIENCE, machine.runs_etcd))
         was_filtered = machine.is_filtered
         machine.open_firewall()
         return was_filtered
@@ -187,7 +220,7 @@ class Faults:
             if machine in restarting:
                 machine.power_on()
             if name in ("forced", "flag-left"):
-                wait_for(8 if machine.runs_etcd() else 0, machine.client.leads)
+                wait_for(PATIENCE if machine.runs_etcd() else 0, machine.client.leads)
             if name == "forced":
                 remove_force_flag(machine)
         for machine in returning:

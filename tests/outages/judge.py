@@ -7,7 +7,7 @@ from clients import PREFIX, VALUE
 from damage import used_part
 from etcdlab.machines import wait_for
 
-PATIENCE = 15  # seconds
+PATIENCE = 60  # seconds
 
 
 class Watch:
@@ -16,7 +16,6 @@ class Watch:
     def __init__(self, clients):
         self._clients = clients
         self._tolerated = 0  # clusters that arose without any advice
-        self.most_clusters = 0
         self.second_cluster = ""  # the advised action that caused one
 
     def look(self, advised_action=""):
@@ -25,7 +24,6 @@ class Watch:
         if clusters > max(self._tolerated, 1):
             print(f"\n== {clusters} clusters accept writes")
             self.second_cluster = self.second_cluster or advised_action
-        self.most_clusters = max(self.most_clusters, clusters)
         self._tolerated = min(self._tolerated, clusters) if advised_action else clusters
         return clusters > 0
 

@@ -12,7 +12,7 @@ import results
 import timeline
 from clients import Clients
 from consoles import Consoles
-from etcdlab import LabError, platforms, versions
+from etcdlab import LabError, platforms, recording, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Kubelet, Systemd
 from faults import Faults
@@ -22,7 +22,6 @@ from person import Operator
 SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
 ATTEMPTS = 3
 EVENTFUL_STEPS = 16
-MOST_SLOWDOWN = 20  # At about 40, healthy members no longer respond within etcd-rescue's 2 s.
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
@@ -59,10 +58,10 @@ def _rescue(consoles, watch, operator, most_steps):
         _print_last_log_lines(rack)
     return judge.read_served(rack, expects_leader=converged), {
         "converged": converged, "second_cluster": watch.second_cluster, "is_split": is_split,
-        "most_clusters": watch.most_clusters, **dataclasses.asdict(record)}
+        **dataclasses.asdict(record)}
 
 
-def _play_undisturbed(rack, plan, clients, chance, backup):
+def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     outage, = plan.outages
     struck = _inject_events(outage, rack, clients, chance)
     arrival = judge.record_arrival(rack, clients, backup)
@@ -71,21 +70,21 @@ def _play_undisturbed(rack, plan, clients, chance, backup):
           f"the disks have {counts}, and the backup has {len(arrival.backup)}")
 
     watch = judge.Watch(clients)
-    consoles = Consoles(rack, watch)
+    consoles = Consoles(rack, watch, recorded)
     operator = Operator(consoles, chance, outage.visits, backup)
     served, result = _rescue(consoles, watch, operator, 12 if plan.size < 5 else 14)
     return {"faults": struck, **result,
             **judge.judge_loss(arrival, clients, consoles.record, served)}
 
 
-def _play_interrupted(rack, outage, clients, chance, backup):
+def _play_interrupted(rack, outage, clients, chance, backup, recorded):
     """Returns what etcd serves after one outage of an eventful plan, and the result."""
     meanwhile = Meanwhile(rack, clients, chance, outage, backup)
     meanwhile.begin(outage.events)
     print("== of the acknowledged requests, " + meanwhile.timeline.describe())
 
     watch = judge.Watch(clients)
-    consoles = Consoles(rack, watch, meanwhile)
+    consoles = Consoles(rack, watch, recorded, meanwhile)
     operator = Operator(consoles, chance, outage.visits, backup)
     served, result = _rescue(consoles, watch, operator, EVENTFUL_STEPS)
     loss = timeline.judge_loss(meanwhile.timeline.history, clients, served,
@@ -107,10 +106,10 @@ def _survives_reboot(rack, clients, chance, served):
     return False
 
 
-def _play_eventful(rack, plan, clients, chance, backup):
+def _play_eventful(rack, plan, clients, chance, backup, recorded):
     """Plays the outages until one ends badly."""
     first, *later = plan.outages
-    served, result = _play_interrupted(rack, first, clients, chance, backup)
+    served, result = _play_interrupted(rack, first, clients, chance, backup, recorded)
     for outage in later:
         if results.verdict(result) != results.GOOD or not result["converged"]:
             break
@@ -119,12 +118,12 @@ def _play_eventful(rack, plan, clients, chance, backup):
         if outage.events:
             clients.forget_all_but(served)
             founding.require("writes", lambda: clients.write(15))
-            served, following = _play_interrupted(rack, outage, clients, chance, backup)
+            served, following = _play_interrupted(rack, outage, clients, chance, backup, recorded)
             result = results.combine(result, following)
     return result
 
 
-def _play_on(rack, plan, chance):
+def _play_on(rack, plan, chance, recorded):
     clients = Clients(rack, chance, plan.has_deletions)
     try:
         founding.found_cluster(plan, rack, clients, chance)
@@ -133,47 +132,34 @@ def _play_on(rack, plan, chance):
         raise
     backup = founding.backup_file(rack) if plan.has_backup else None
     play_outages = _play_eventful if plan.is_eventful() else _play_undisturbed
-    return play_outages(rack, plan, clients, chance, backup)
+    result = play_outages(rack, plan, clients, chance, backup, recorded)
+    return {**result, "most_clusters": clients.most_clusters}
 
 
-def _scheduled():
-    """Returns for how long this thread has run, and has waited for a processor."""
-    with open("/proc/thread-self/schedstat", encoding="ascii") as file:
-        return [int(word) for word in file.read().split()[:2]]
-
-
-def play(text, seed, program, directory):
+def play(text, seed, program, directory, recorded):
     """Prints the transcript of a round, and returns its result. `directory` is a mount point."""
     plan, start = plans.parse(text), time.monotonic()
     version = versions.newest(plan.series)
     supervisor = SUPERVISORS[plan.kind]
     print(f"== seed {seed}, etcd {version}: {text}")
-    before = _scheduled()
     try:
         with Rack(directory, program, version, plan.size, supervisor) as rack:
-            result = _play_on(rack, plan, random.Random(seed))
+            result = _play_on(rack, plan, random.Random(seed), recorded)
     except LabError as error:
         result = {"broken": str(error)}
-    ran, waited = (now - then for now, then in zip(_scheduled(), before))
-    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start),
-            "slowdown": round(1 + waited / max(ran, 1)), **result}
+    return {"plan": text, "seed": seed, "seconds": round(time.monotonic() - start), **result}
 
 
 def play_until_built(text, seed, program, directory):
-    """Repeats a round that says nothing about etcd-rescue.
+    """Returns the result of a round, and what was recorded of it.
 
-    That is one in which the lab failed, or a bad one on an overloaded machine, where healthy
-    members look hung. The last attempt always counts.
+    A round in which the lab failed says nothing about etcd-rescue, and is repeated. A round in
+    which the advice was wrong never is.
     """
-    discarded = []
     for _ in range(ATTEMPTS):
-        result = {**play(text, seed, program, directory), "discarded": list(discarded)}
-        verdict = results.verdict(result)
-        if "broken" in result:
-            print("== the lab failed: " + result["broken"])
-        elif verdict != results.GOOD and result["slowdown"] > MOST_SLOWDOWN:
-            print(f"== the machine was {result['slowdown']} times slower than idle: {verdict}")
-            discarded.append(verdict)
-        else:
+        recorded = recording.Play()
+        result = play(text, seed, program, directory, recorded)
+        if "broken" not in result:
             break
-    return result
+        print("== the lab failed: " + result["broken"])
+    return result, recorded

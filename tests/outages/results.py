@@ -40,8 +40,7 @@ def combine(first, second):
     sums = {key: first[key] + second[key]
             for key in ("faults", "interruptions", "commands", "steps", "repairs", "unclear")}
     loss = {key: first[key] for key in ("loss", "lost", "of")} if second["loss"] == "none" else {}
-    return {**second, **sums, **loss, "is_second_outage": True,
-            "most_clusters": max(first["most_clusters"], second["most_clusters"])}
+    return {**second, **sums, **loss, "is_second_outage": True}
 
 
 def _has_loss(loss):
@@ -92,9 +91,7 @@ def table(results):
     if any("interruptions" in each for each in judged):
         lines += _table_by("first interruption", _first_interruption, judged)
     lines += [f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
-              "no fault took effect, or no data was left.",
-              "Repeated because the test's machine was overloaded: "
-              f"{sum(bool(each.get('discarded')) for each in results)} rounds."]
+              "no fault took effect, or no data was left."]
     for result in sorted(results, key=lambda result: result["seed"]):
         if verdict(result) != GOOD:
             lines.append(f"{result['seed']} [{result['plan']}] {verdict(result)}")

@@ -8,7 +8,7 @@ from etcdlab import check, folder
 from etcdlab.waiting import wait_until
 from lab import UNIT, write_file
 from node_scenes import overwrite
-from scene import expect, follow, scene, since
+from scene import diagnose, expect, follow, scene, since
 
 
 def remove(leader, name):
@@ -47,7 +47,7 @@ def histories_differ(lab):
     overwrite(member.file("snap/db"), lab.written[b"/first/20"],
               lambda content, at: (content.rindex(version_1, 0, at) + 1, b"\x02"))
     member.restart()
-    diagnosis = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]
+    diagnosis = diagnose(lab, member.data, "--json").json()["diagnosis"]
     check(diagnosis["cause"] == "members-diverged", "the hashes were not compared: %s" % diagnosis)
     lab.shown.add("members-diverged")
     follow(lab, diagnosis["causes"][0])

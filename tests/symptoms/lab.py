@@ -5,11 +5,12 @@ import re
 import shutil
 import subprocess
 
-from etcdlab import process, versions
+from etcdlab import process, recording, versions
 from etcdlab.cluster import Cluster, Member
 from etcdlab.rescue import Rescue
 
 UNIT = "/etc/systemd/system/etcd.service"
+WORK = "/srv"  # where the node sees the case's directory; the path is part of the recordings
 
 
 def write_file(path, text):
@@ -67,14 +68,19 @@ class Lab(Cluster):
     patience = 60
 
     def __init__(self, bench, version):
-        super().__init__(bench.work, None)
+        super().__init__(WORK, None)
+        self._become_node(bench.work)
         self.version, self.peer_scheme = version, "http"
-        self.program, self.path, self.random = bench.program, bench.path, bench.random
+        self.program, self.random = bench.program, bench.random
         self.rescue = Rescue(self.program, self.path("etcd-rescue.log"))
         self.client_output = ""
         self.shown = set()  # the causes that were checked
+        self.recorded = recording.Play()
         self._log_start = 0
-        self._become_node()
+
+    @staticmethod
+    def path(*names):
+        return os.path.join(WORK, *names)
 
     @property
     def version(self):
@@ -85,10 +91,11 @@ class Lab(Cluster):
     def version(self, version):
         self.binary = versions.program(version, "etcd")
 
-    def _become_node(self):
+    def _become_node(self, work):
         """Gives this process an /etc, a /var/lib and a /var/log of its own."""
         os.unshare(os.CLONE_NEWNS)
         subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        subprocess.run(["mount", "--bind", work, WORK], check=True)
         subprocess.run(["cp", "-a", "/etc", self.path("etc")], check=True)
         for name in ("systemd", "kubernetes", "default/etcd"):
             shutil.rmtree(self.path("etc", name), ignore_errors=True)

@@ -4,12 +4,13 @@ import collections
 import functools
 import glob
 import os
+import pathlib
 import re
 import shlex
 import subprocess
 import time
 
-from etcdlab import check, folder, tier, versions
+from etcdlab import check, folder, recording, tier, versions
 from lab import Lab
 
 PAGE = os.path.join(tier.REPOSITORY, "rescue", "manual", "troubleshooting.md")
@@ -35,10 +36,29 @@ def since(series):
 
 def run_scene(bench, scene, version):  # pylint: disable=redefined-outer-name
     read_table()  # The node hides /var/lib, where the clone may be.
+    # A scene has a recording of the causes that it shows with its newest etcd.
+    has_recording = bool(scene.codes) and version == scene.versions[-1]
+    check(has_recording or not bench.records, "only the newest version of a scene with causes is recorded")
+    file = None
+    if has_recording and (bench.records or bench.is_long):
+        file = recording.Recording(bench, "symptoms", scene.name)
+        bench.program = file.program
     lab = Lab(bench, version)
     scene.play(lab)
     check(lab.shown >= set(scene.codes), "declared, but not shown: %s" % sorted(set(scene.codes) - lab.shown))
+    if bench.records:
+        file.write("Real etcd %s shows %s." % (version, ", ".join(scene.codes)), [lab.recorded])
+    elif file:
+        file.check_same_advice(lab.recorded)
     return ", ".join(sorted(lab.shown))
+
+
+def diagnose(lab, directory, *options):
+    """Runs the command, and keeps what it has observed if the program is the recorder."""
+    observations = pathlib.Path(lab.path("observations.json"))
+    done = lab.rescue.run("diagnose", directory, *options, variables={recording.VARIABLE: str(observations)})
+    lab.recorded.add_diagnosis("m1", observations, None if "--json" in options else done.stdout)
+    return done
 
 
 @functools.cache
@@ -103,7 +123,7 @@ def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=Fa
     directory = directory or lab.members[0].data
     is_at_rest = os.path.isdir(directory) and not any(member.runs() for member in lab.members[:1])
     before = is_at_rest and folder.fingerprint(directory)
-    text = lab.rescue.run("diagnose", directory)
+    text = diagnose(lab, directory)
     print(text.stdout + text.stderr)
     check(not is_at_rest or before == folder.fingerprint(directory), "diagnose has changed files")
     _check_text(text, code == "healthy")

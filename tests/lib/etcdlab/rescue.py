@@ -30,9 +30,10 @@ class Rescue:
     def __init__(self, program, log_path):
         self.program, self.log_path = program, log_path
 
-    def run(self, *arguments):
+    def run(self, *arguments, variables=None):
         with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
-            child = subprocess.Popen([self.program, *arguments], stdin=subprocess.DEVNULL, stdout=out, stderr=err)
+            child = subprocess.Popen([self.program, *arguments], stdin=subprocess.DEVNULL, stdout=out, stderr=err,
+                                     env={**os.environ, **(variables or {})})
             # Its counters can be read after its end only until it is waited for.
             os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
             with open("/proc/%d/io" % child.pid) as counters:

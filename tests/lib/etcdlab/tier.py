@@ -31,10 +31,12 @@ class Bench:
 
     alone = True    # does a case begin on a network of its own?
     seeded = False  # are the cases random?
+    can_record = False  # do the cases have recordings (recording.py)?
     repeats = 1     # how often does --long run each of them?
 
     def __init__(self, options, name, seed):
         self.program, self.fixtures = options.etcd_rescue, options.fixtures
+        self.is_long, self.records = options.long, options.record
         self.lasting = options.work  # for files that outlast the case
         self.base = os.path.join(options.work, "base")
         self.work = os.path.join(options.work, name)
@@ -178,6 +180,8 @@ def _options(description, losses):
                         help="more real data; with --long it becomes more cases (ETCD_RESCUE_FIXTURES)")
     parser.add_argument("--list", action="store_true", help="draw the cases of a run, print their names and end")
     parser.add_argument("--case", metavar="NAME", help="run this case only, in the foreground")
+    parser.add_argument("--record", action="store_true",
+                        help="with --case: write the scene's file in tests/decisions/recordings")
     parser.add_argument("--keep", action="store_true", help="keep the data of every case, in --work")
     parser.add_argument("--parallel", type=int, default=os.cpu_count() + 1, metavar="N",
                         help="cases at a time (one more than processors: they wait now and then)")
@@ -192,6 +196,8 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     tier = os.path.basename(os.path.dirname(program))
     parser = _options(description, losses)
     options = parser.parse_args()
+    if options.record and not (options.case and make_bench.can_record):
+        parser.error("--record needs --case, and one of the suites outages and symptoms")
     if options.fixtures and (options.long or options.case):
         options.fixtures = os.path.abspath(options.fixtures)
         groups = groups + [fixture_cases(options.fixtures)]
@@ -216,7 +222,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     started = time.monotonic()
     for name in ("base", "results"):
         folder.remove_folder(os.path.join(options.work, name))
-    more = ["--fixtures", options.fixtures] + (["--keep"] if options.keep else [])
+    more = ["--fixtures", options.fixtures] + (["--keep"] if options.keep else []) + (["--long"] if options.long else [])
     runner = Runner(tier, os.path.join(options.work, "logs"), options.parallel, lambda name: [
         sys.executable, program, "--case", name, "--work", options.work, "--etcd-rescue", options.etcd_rescue, *more])
     passed = runner.run(_names(tier, groups, options.long, make_bench))

@@ -1,0 +1,102 @@
+// The names under which the parts of causes::Observations stand in a recording.
+#pragma once
+
+#include "rescue/base/json.h"
+#include "rescue/causes/observations.h"
+
+namespace rescue::decisions {
+
+// Fields<T>::ForEach(visit) calls visit(name, pointer to the member) for each field of T.
+template <typename T>
+struct Fields;
+
+// The structured binding does not compile unless the list has every field. A field that is added
+// to the observations can therefore not be left out of the recordings by mistake.
+#define RESCUE_VISIT_FIELD(field) visit(#field, &Described::field);
+#define RESCUE_FIELDS(Struct, ...)                                               \
+  template <>                                                                    \
+  struct Fields<Struct> {                                                        \
+    using Described = Struct;                                                    \
+    static void ForEach(const auto& visit) {                                     \
+      NLOHMANN_JSON_EXPAND(NLOHMANN_JSON_PASTE(RESCUE_VISIT_FIELD, __VA_ARGS__)) \
+    }                                                                            \
+    static void CheckComplete(const Described& described) {                      \
+      [[maybe_unused]] const auto& [__VA_ARGS__] = described;                    \
+    }                                                                            \
+  }
+
+RESCUE_FIELDS(StepPlace, kind, name);
+RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line);
+RESCUE_FIELDS(RetryOption, name, value);
+RESCUE_FIELDS(Error, kind, code, message, hint, retry, steps);
+RESCUE_FIELDS(raftlog::Member, id, name, peer_urls, client_urls, is_learner);
+
+RESCUE_FIELDS(etcd::Alarm, member_id, type);
+RESCUE_FIELDS(etcd::TermRun, term, first, last, leads_alone, writes_since);
+RESCUE_FIELDS(etcd::RevisionBump, from, to);
+RESCUE_FIELDS(etcd::KeySpaceHash, hash, revision, compact_revision, latest_revision,
+              compaction_pending, records);
+RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name, cluster_version,
+              server_version, has_log, is_log_intact, term, last_term, last_index, commit, terms,
+              has_backend, consistent_index, revision, compact_revision, hash, samples, bumps,
+              unapplied_writes, differs_from, repair_loss, is_beyond_repair, learner, removed,
+              alone, damage, corrupt_members);
+
+RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
+RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
+RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
+              is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash);
+RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
+              is_wal_missing, is_wal_older);
+RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
+RESCUE_FIELDS(causes::UpgradeObstacles, v2_data, revived, learners);
+RESCUE_FIELDS(causes::Repair, is_possible, options, consents, loss, needs_stopped_etcd);
+RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is_removed,
+              has_current_members, hidden_learners, newer_history, is_database_checked, corruption,
+              alarms, upgrade, usage, beyond_compaction, summary, repair, can_undo,
+              removed_by_rescue);
+RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
+              is_given_up, put_back);
+RESCUE_FIELDS(causes::Access, unreadable, needs_root, unusable, etcd_user, deleted_files,
+              unfinished_apply, rejoin_markers, has_rejoin_guard, remove_guard, refusals, no_volume,
+              unmounted, other_directory, without_etcd, sqlite, is_sqlite_recent, lacks_inodes,
+              free_bytes);
+RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_connected, commits,
+              overdue);
+RESCUE_FIELDS(causes::Configuration, name, file, is_generated, checks_own_address, is_address_set,
+              version, quota, new_peer_urls, lists_only_itself, remove_force_flag, foreign_address);
+RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text);
+RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
+RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,
+              advertised_peer_urls, listen_peer_urls, listens_on, other_directory,
+              forces_new_cluster, immovable, unwritable, cannot_start);
+RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_before_exit,
+              keeps_restarting, longest_sync);
+RESCUE_FIELDS(causes::Commands, target, directory, start, stop, shut_down, restart, access,
+              launcher, has_etcdctl, etcdctl, etcdctl_of_others, etcdctl_of_leader,
+              is_etcdctl_portable, get_etcdctl, renew, rejoin, free_disk, free_quota);
+RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, process,
+              configuration, certificates, site, log, commands, checked, unchecked);
+
+inline std::string_view WordOf(Action action) { return Name(action); }
+
+inline std::string_view WordOf(etcd::AlarmType type) { return Name(type); }
+
+inline std::string_view WordOf(StepPlace::Kind kind) {
+  return WordFor(kind, {"local", "here", "there", "member", "other"});
+}
+
+inline std::string_view WordOf(causes::Reach reach) {
+  return WordFor(reach, {"not-probed", "unresolved", "unreachable", "down", "no-answer", "alive",
+                         "no-leader", "has-leader"});
+}
+
+inline std::string_view WordOf(causes::DataState state) {
+  return WordFor(state, {"unknown", "empty", "present"});
+}
+
+inline std::string_view WordOf(causes::CertificateProblem::Kind kind) {
+  return WordFor(kind, {"expired", "missing", "wrong-key", "untrusted", "not-reloaded"});
+}
+
+}  // namespace rescue::decisions

@@ -1,0 +1,22 @@
+// etcd-rescue, which also writes the observations of its first diagnosis to the file that
+// ETCD_RESCUE_OBSERVATIONS names, unless that exists.
+#include <fstream>
+
+#include "rescue/cli/cli.h"
+#include "rescue/observe/observe.h"
+#include "tests/decisions/recording.h"
+
+namespace {
+
+void SaveObservations(const rescue::causes::Observations& observed) {
+  const char* const path = std::getenv("ETCD_RESCUE_OBSERVATIONS");
+  if (path == nullptr) return;
+  std::ofstream(path, std::ios::noreplace) << rescue::decisions::FormatObservations(observed);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  rescue::observe::SetListener(SaveObservations);
+  return rescue::cli::Main(argc, argv, "");
+}

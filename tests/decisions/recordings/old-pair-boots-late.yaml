@@ -1,0 +1,406 @@
+about: The old members return after the restored cluster has accepted more writes than they have.
+scene: outages/old-pair-boots-late
+members:
+  m1: {name: m1, peer_urls: [http://10.77.0.1:2380]}
+  m2: {name: m2, peer_urls: [http://10.77.0.2:2380]}
+  m3: {name: m3, peer_urls: [http://10.77.0.3:2380]}
+  m3.2:
+    id: 0x69613aab7e17b22b
+    name: m3
+    peer_urls: [http://10.77.0.3:2380]
+    client_urls: [http://10.77.0.3:2379]
+  m1.2:
+    id: 0x69d88a3f5ae88b6f
+    name: m1
+    peer_urls: [http://10.77.0.1:2380]
+    client_urls: [http://10.77.0.1:2379]
+  m2.2:
+    id: 0x79c4fb063b06262a
+    name: m2
+    peer_urls: [http://10.77.0.2:2380]
+    client_urls: [http://10.77.0.2:2379]
+  m1.3:
+    id: 0xf0cac59f299d9cfd
+    name: m1
+    peer_urls: [http://10.77.0.1:2380]
+    client_urls: [http://10.77.0.1:2379]
+  m3.3:
+    id: 0xaf321f13e602ad0d
+    name: m3
+    peer_urls: [http://10.77.0.3:2380]
+    client_urls: [http://10.77.0.3:2379]
+  m2.3:
+    id: 0x2725344fb7cc70b3
+    name: m2
+    peer_urls: [http://10.77.0.2:2380]
+    client_urls: [http://10.77.0.2:2379]
+commands:
+  - diagnose: m1
+    observed:
+      self: {member: m1}
+      others:
+        - {member: m2, reach: unreachable, reason: unreachable from here}
+        - {member: m3, reach: unreachable, reason: unreachable from here}
+      data: {state: empty}
+      process: {is_connected: no}
+      configuration: {name: m1, file: /etc/systemd/system/etcd.service, version: 3005,
+                      quota: 2147483648}
+      log:
+        command: tail -n 50 /var/log/etcd.log
+        lines: [" is starting a new election at term 2", " lost leader 69613aab7e17b22b at term 3"]
+      commands:
+        target: /var/lib/etcd
+        directory: /var/lib/etcd
+        start:
+          - {sentence: start etcd, command: systemctl start etcd, action: start, is_one_line: true}
+        stop: [{sentence: stop etcd, command: systemctl stop etcd, action: stop, is_one_line: true}]
+        restart:
+          - sentence: restart etcd on this node
+            command: systemctl stop etcd; systemctl start etcd
+            action: restart
+        etcdctl: etcdctl
+        etcdctl_of_others: etcdctl
+        renew:
+          - {sentence: "renew the certificates on every member, with the tool that issued them"}
+        rejoin: [{command: etcd-rescue rejoin /var/lib/etcd, action: rejoin}]
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+      checked: [free space, configuration, certificates, other members, "etcd's log"]
+      unchecked: [database, WAL, alarms]
+    advice: {cause: no-data, next: [restore]}
+    apply: allowed
+    prints: |
+      etcd on m1 has no data.
+      evidence  the data directory is empty or missing, and no other member responds
+      cluster   m2 and m3: unreachable from here
+      note      if another member still has its data, recover that member instead; if
+                m2 and m3 are running, check the network
+      question  are m2 and m3 switched off, or lost for good?
+      next      etcd-rescue apply /var/lib/etcd --from BACKUP
+  - diagnose: m3
+    like: m1
+    observed:
+      self:
+        member: m3.2
+        reach: has-leader
+        cluster_id: 0xfb2a1dda88565b
+        members: [m3.2, m1.2, m2.2]
+        reads: yes
+        revision: 78
+        hash: {revision: 78, hash: 4057218255}
+      others:
+        - member: m1.2
+          reach: has-leader
+          cluster_id: 0xa5676433f9828050
+          members: [m1.3]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 90112, version: 3005, needs_login: no}
+          revision: 8696000000124
+        - member: m2.2
+          reach: has-leader
+          cluster_id: 0xfb2a1dda88565b
+          members: [m3.2, m1.2, m2.2]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          revision: 78
+          hash: {revision: 78, hash: 4057218255}
+      data:
+        state: present
+        cluster_id: 0xfb2a1dda88565b
+        version: 3005
+        oldest_version: 3005
+        size: 73728
+        has_current_members: true
+        is_database_checked: true
+        summary:
+          label: /var/lib/etcd
+          cluster_id: 0xfb2a1dda88565b
+          member_id: 0x69613aab7e17b22b
+          member_name: m3
+          cluster_version: 3.5.0
+          has_log: true
+          is_log_intact: true
+          term: 4
+          last_term: 4
+          last_index: 89
+          commit: 88
+          terms:
+            - {term: 1, first: 1, last: 3}
+            - {term: 2, first: 4, last: 11}
+            - {term: 3, first: 12, last: 70}
+            - {term: 4, first: 71, last: 89}
+          has_backend: true
+          consistent_index: 89
+          revision: 78
+          samples: {8-16/8: 1, 20-48/4: 1, 50-62/2: 1, 63-78: 1}
+          repair_loss: 0
+        repair: {is_possible: yes}
+      process: {is_running: true, age: 1, is_connected: yes}
+      configuration: {name: m3}
+      site:
+        quota: 2147483648
+        free_bytes: 356343808
+        max_learners: 1
+        advertised_peer_urls: [http://10.77.0.3:2380]
+        listen_peer_urls: [http://10.77.0.3:2380]
+        listens_on: {http://10.77.0.3:2380: yes}
+      log: {lines: [cluster ID mismatch]}
+      commands:
+        etcdctl_of_leader: etcdctl
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - {command: etcdctl compact --physical 78 --command-timeout=10m, place: {kind: here}}
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.1:2379,http://10.77.0.2:2379 --command-timeout=10m
+            place: {kind: here}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+      checked: [database, WAL, alarms, free space, configuration, certificates, other members,
+                reads, "etcd's log"]
+      unchecked: [hashes]
+    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
+    apply: in-use
+    prints: |
+      etcd on m3 is in a different cluster than m1.
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+                this disk has 77 writes, and m1 has 123 writes
+      data      term 4, index 89; a repair would lose nothing on this disk
+      note      if a common state is lost for good, stop etcd on m2 and m1 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m1: etcd-rescue diagnose --json > m1.json
+                here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
+                copy the files to this machine, then compare them:
+                here:  etcd-rescue compare m2.json m1.json m3.json
+  - diagnose: m2
+    like: m3
+    observed:
+      self: {member: m2.2, is_leader: true}
+      others:
+        - member: m3.2
+          reach: has-leader
+          cluster_id: 0xfb2a1dda88565b
+          members: [m3.2, m1.2, m2.2]
+          reads: yes
+          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          revision: 78
+          hash: {revision: 78, hash: 4057218255}
+        - member: m1.2
+          reach: has-leader
+          cluster_id: 0xa5676433f9828050
+          members: [m1.3]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 90112, version: 3005, needs_login: no}
+          revision: 8696000000124
+      data: {summary: {member_id: 0x79c4fb063b06262a, member_name: m2}}
+      process: {age: 2}
+      configuration: {name: m2}
+      site:
+        advertised_peer_urls: [http://10.77.0.2:2380]
+        listen_peer_urls: [http://10.77.0.2:2380]
+        listens_on: {http://10.77.0.2:2380: yes}
+      log: {lines: [" is starting a new election at term 3", cluster ID mismatch]}
+      commands:
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - {command: etcdctl compact --physical 78 --command-timeout=10m, place: {kind: here}}
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.3:2379,http://10.77.0.1:2379 --command-timeout=10m
+            place: {kind: here}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
+    apply: in-use
+    prints: |
+      etcd on m2 is in a different cluster than m1.
+      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+                this disk has 77 writes, and m1 has 123 writes
+      data      term 4, index 89; a repair would lose nothing on this disk
+      note      if a common state is lost for good, stop etcd on m3 and m1 and recover the best copy
+      next      on m3: etcd-rescue diagnose --json > m3.json
+                on m1: etcd-rescue diagnose --json > m1.json
+                here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
+                copy the files to this machine, then compare them:
+                here:  etcd-rescue compare m3.json m1.json m2.json
+  - diagnose: m1/2
+    like: m2
+    observed:
+      self:
+        member: m1.3
+        cluster_id: 0xa5676433f9828050
+        members: [m1.3]
+        revision: none
+        hash: none
+      others:
+        - member: m2
+          reach: has-leader
+          cluster_id: 0xfb2a1dda88565b
+          members: [m3.2, m1.2, m2.2]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          revision: 78
+        - member: m3
+          reach: has-leader
+          cluster_id: 0xfb2a1dda88565b
+          members: [m3.2, m1.2, m2.2]
+          reads: yes
+          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          revision: 78
+      data:
+        cluster_id: 0xa5676433f9828050
+        size: 90112
+        summary:
+          cluster_id: 0xa5676433f9828050
+          member_id: 0xf0cac59f299d9cfd
+          member_name: m1
+          term: 86960001
+          last_term: 86960001
+          last_index: 136
+          commit: 136
+          terms: [{term: 86960001, first: 56, last: 136}]
+          consistent_index: 135
+          revision: 8696000000124
+          compact_revision: 8696000000047
+          samples: {16-40/8: 1, 8696000000048-8696000000064/8: 1, 8696000000068-8696000000092/4: 1,
+                    8696000000094-8696000000108/2: 1, 8696000000109-8696000000124: 1}
+          bumps: [{from: 47, to: 8696000000047}]
+          alone: true
+      process: {age: 6}
+      configuration: {name: m1}
+      site:
+        free_bytes: 436961280
+        advertised_peer_urls: [http://10.77.0.1:2380]
+        listen_peer_urls: [http://10.77.0.1:2380]
+        listens_on: {http://10.77.0.1:2380: yes}
+      log:
+        lines:
+          - " is starting a new election at term 86960000"
+          - cluster ID mismatch
+          - request cluster ID mismatch
+      commands:
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - command: etcdctl compact --physical 8696000000124 --command-timeout=10m
+            place: {kind: here}
+          - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+      unchecked: []
+    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
+    apply: in-use
+    prints: |
+      etcd on m1 is in a different cluster than m2 and m3.
+      evidence  cluster ID mismatch: m1 has a5676433f9828050, and m2 has fb2a1dda88565b (etcd logs "request cluster ID mismatch")
+                this disk has 123 writes, and m2 has 77 writes
+      data      term 86960001, index 136; a repair would lose nothing on this disk
+      note      if their earlier data is lost for good, stop etcd on m2 and m3 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m3: etcd-rescue diagnose --json > m3.json
+                here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
+                copy the files to this machine, then compare them:
+                here:  etcd-rescue compare m2.json m3.json m1.json
+  - diagnose: m3/2
+    like: m3
+    observed: {process: {age: 3}}
+    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
+    apply: in-use
+    prints: |
+      etcd on m3 is in a different cluster than m1.
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+                this disk has 77 writes, and m1 has 123 writes
+      data      term 4, index 89; a repair would lose nothing on this disk
+      note      if a common state is lost for good, stop etcd on m2 and m1 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m1: etcd-rescue diagnose --json > m1.json
+                here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
+                copy the files to this machine, then compare them:
+                here:  etcd-rescue compare m2.json m1.json m3.json
+  - compare: [m2, m1/2, m3/2]
+    advice: {keep: m1, next: [stop, stop, rejoin, rejoin, diagnose]}
+    prints: |
+      No rescue is needed: m1 is intact, and has quorum.
+      because   the survivors belong to different clusters (00fb2a1dda88565b,
+                a5676433f9828050), so you must choose the cluster to recover
+                m2: since they parted, it has 31 writes, and m1 has 77 writes
+                m3: since they parted, it has 31 writes, and m1 has 77 writes
+      choice    keeping m1 loses 31 writes that only m2 and m3 have
+                keeping m2 loses 77 writes that only m1 has
+      lost      31 writes that only m2 and m3 have
+      next      1. stop the members with other data, and wait until etcd has exited:
+                on m2: systemctl stop etcd
+                on m3: systemctl stop etcd
+                2. replace the members that cannot follow, one at a time:
+                on m2: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.1:2379
+                on m3: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.1:2379
+                3. check the result on any node:
+                etcd-rescue diagnose
+  - diagnose: m3/3
+    like: m1/2
+    observed:
+      self:
+        member: m3.3
+        members: [m2.3, m3.3, m1.3]
+        is_leader: false
+        revision: 8696000000126
+        hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+      others:
+        - member: m2.3
+          reach: has-leader
+          cluster_id: 0xa5676433f9828050
+          members: [m2.3, m3.3, m1.3]
+          reads: yes
+          revision: 8696000000126
+          hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+        - member: m1.3
+          reach: has-leader
+          cluster_id: 0xa5676433f9828050
+          members: [m2.3, m3.3, m1.3]
+          is_leader: true
+          reads: yes
+          revision: 8696000000126
+          hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+      data:
+        summary:
+          member_id: 0xaf321f13e602ad0d
+          member_name: m3
+          last_index: 156
+          commit: 155
+          terms: [{term: 86960001, first: 153, last: 156}]
+          consistent_index: 156
+          revision: 8696000000126
+          samples: {16-40/8: 1, 8696000000048-8696000000064/8: 1, 8696000000068-8696000000096/4: 1,
+                    8696000000098-8696000000110/2: 1, 8696000000111-8696000000126: 1}
+          repair_loss: none
+          alone: false
+        repair: {is_possible: unknown}
+      process: {age: 8}
+      configuration: {name: m3}
+      site:
+        free_bytes: 356237312
+        advertised_peer_urls: [http://10.77.0.3:2380]
+        listen_peer_urls: [http://10.77.0.3:2380]
+        listens_on: {http://10.77.0.3:2380: yes}
+      log: {lines: ["etcdserver: request timed out"]}
+      commands:
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - command: etcdctl compact --physical 8696000000126 --command-timeout=10m
+            place: {kind: here}
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.2:2379,http://10.77.0.1:2379 --command-timeout=10m
+            place: {kind: here}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+      checked: [database, WAL, alarms, free space, configuration, certificates, other members,
+                reads, hashes, "etcd's log"]
+    advice: {cause: healthy, next: [nothing]}
+    apply: in-use
+    prints: |
+      etcd on m3 is healthy.
+      cluster   m2 and m1 are running and have a leader
+      checked   database, WAL, alarms, free space, configuration, certificates, other
+                members, reads, hashes, etcd's log
+      next      nothing to do

@@ -1,0 +1,80 @@
+about: Real etcd 3.5.30 shows v2-data.
+scene: symptoms/v2-keys
+members:
+  m1:
+    id: 0xb71f75320dc06a6c
+    name: m1
+    peer_urls: [http://127.0.0.1:2380]
+    client_urls: [http://127.0.0.1:2379]
+commands:
+  - diagnose: m1
+    observed:
+      self:
+        member: m1
+        reach: has-leader
+        cluster_id: 0x1c45a069f3a1d796
+        members: [m1]
+        is_leader: true
+        reads: yes
+      data:
+        state: present
+        cluster_id: 0x1c45a069f3a1d796
+        version: 3005
+        oldest_version: 3005
+        size: 90112
+        has_current_members: true
+        is_database_checked: true
+        upgrade: {v2_data: the Raft snapshot holds keys of the v2 API}
+        summary:
+          label: /srv/m1/etcd
+          cluster_id: 0x1c45a069f3a1d796
+          member_id: 0xb71f75320dc06a6c
+          member_name: m1
+          cluster_version: 3.5.0
+          has_log: true
+          is_log_intact: true
+          term: 2
+          last_term: 2
+          last_index: 75
+          commit: 75
+          terms: [{term: 1, first: 1, last: 1}, {term: 2, first: 2, last: 75}]
+          has_backend: true
+          consistent_index: 75
+          revision: 71
+          samples: {8-40/4: 1, 42-56/2: 1, 57-71: 1}
+          alone: true
+      process: {is_running: true, age: 1}
+      configuration: {name: m1, file: /etc/systemd/system/etcd.service, version: 3005,
+                      quota: 2147483648, lists_only_itself: true}
+      log: {command: tail -n 50 /srv/m1.log, lines: [" is starting a new election at term 1"]}
+      commands:
+        target: /srv/m1/etcd
+        directory: /srv/m1/etcd
+        start:
+          - {sentence: start etcd, command: systemctl start etcd, action: start, is_one_line: true}
+        stop: [{sentence: stop etcd, command: systemctl stop etcd, action: stop, is_one_line: true}]
+        restart:
+          - sentence: restart etcd on this node
+            command: systemctl stop etcd; systemctl start etcd
+            action: restart
+        etcdctl: etcdctl
+        etcdctl_of_others: etcdctl
+        renew:
+          - {sentence: "renew the certificates on every member, with the tool that issued them"}
+        rejoin: [{command: etcd-rescue rejoin /srv/m1/etcd, action: rejoin}]
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - {command: etcdctl compact --physical 71 --command-timeout=10m, place: {kind: here}}
+          - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
+      checked: [database, WAL, alarms, free space, configuration, certificates, reads, "etcd's log"]
+    advice: {cause: v2-data}
+    apply: allowed
+    prints: |
+      An upgrade of m1 to etcd 3.6 would fail: it has v2 API keys.
+      evidence  the Raft snapshot holds keys of the v2 API
+      cluster   m1 is the only member
+      next      delete the v2 keys, and upgrade only after etcd's next snapshot
+                (--snapshot-count):
+                ETCDCTL_API=2 etcdctl ls --recursive
