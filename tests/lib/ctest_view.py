@@ -16,7 +16,7 @@ WHY = re.compile(r"\w+Error: |\S+: FAILED:")   # Python's, Catch2's
 
 
 def tier_of(name):
-    if name.endswith("_test"):  # "disk" is a library as well as a tier.
+    if name.removesuffix(" (in full)").endswith("_test"):  # "disk" is a library as well as a tier.
         return "unit"
     return next((tier for tier in TIERS if name.startswith(tier + "/")), "unit")
 
