@@ -1,5 +1,5 @@
 # Decisions as data; see README.md. Only the unit test is built by default.
-add_library(recordings STATIC EXCLUDE_FROM_ALL recording.cc replay.cc yaml_text.cc)
+add_library(recordings STATIC EXCLUDE_FROM_ALL condense.cc recording.cc replay.cc yaml_text.cc)
 target_link_libraries(recordings PUBLIC lib_report)
 target_compile_options(recordings PRIVATE ${RESCUE_COLD_OPTIMIZATION})
 share_headers(recordings ${cold_level})
@@ -18,5 +18,5 @@ function(add_recording_tool name)
 endfunction()
 
 add_recording_tool(etcd-rescue-recorder recorder.cc)
-add_recording_tool(condense-plays condense.cc condense_main.cc)
+add_recording_tool(condense-plays condense_main.cc)
 add_custom_target(recording-tools DEPENDS etcd-rescue-recorder condense-plays)

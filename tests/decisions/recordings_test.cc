@@ -3,6 +3,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "tests/decisions/condense.h"
 #include "tests/decisions/replay.h"
 #include "tests/support/fixtures.h"
 
@@ -93,6 +94,37 @@ TEST_CASE("AMistakeInARecordingIsNamedWithItsPlace") {
   CHECK(error_of("diagnose: m1\n  - diagnose: m1") ==
         "command 2: an earlier diagnosis is also called m1");
   CHECK_FALSE(ParseRecording("about: nothing"));
+}
+
+TEST_CASE("APlayIsCondensedAndLaterPlaysMustGiveItsAdvice") {
+  const Recording example = MustParse(AsText(rescue::testing::ReadFileBytes(
+      rescue::testing::FixturePath("../decisions/recordings/emptied-member.yaml"))));
+  Command emptied = example.commands.front();
+  emptied.observed.log.lines = {"nothing that the table of causes knows"};
+  Command again = emptied;
+  again.diagnose = "m1/2";
+  Command cut_off = emptied;
+  cut_off.diagnose = "m1/3";
+  for (causes::MemberState& other : cut_off.observed.others) {
+    other = {.member = other.member, .reach = causes::Reach::kUnreachable};
+  }
+  const auto play_of = [](std::vector<Command> commands) {
+    return Recording{.about = {}, .scene = {}, .commands = std::move(commands)};
+  };
+
+  const Recording recording =
+      Condense({play_of({emptied, again, cut_off}), play_of({emptied})}).value();
+  REQUIRE(recording.commands.size() == 2);
+  CHECK(recording.commands[0].advice == emptied.advice);
+  CHECK(recording.commands[0].observed.log.lines.empty());
+  CHECK_FALSE(recording.commands[0].depends_on_timing);
+  CHECK(recording.commands[1].like == "m1");
+  CHECK(recording.commands[1].depends_on_timing);
+
+  CHECK(CheckSameAdvice(recording, play_of({again})));
+  CHECK(CheckSameAdvice(recording, play_of({cut_off})).error().code == "advice-differs");
+  emptied.prints = "etcd on m1 is healthy.\n";
+  CHECK(Condense({play_of({emptied})}).error().code == "replay-differs");
 }
 
 }  // namespace
