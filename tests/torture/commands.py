@@ -13,8 +13,8 @@ import time
 
 from etcdlab import check, syscalls, tier
 
-PARTS = 30
-BACKUP_PARTS = 120  # restoring a backup makes many more calls than the other commands
+PARTS = 60
+BACKUP_PARTS = 240  # restoring a backup makes many more calls than the other commands
 SURVIVORS = ["3423-learner", "3614-learner", "371-learner"]
 FIXTURES = os.path.join(tier.REPOSITORY, "tests/fixtures/survivors")
 TOKEN = ["--initial-cluster-token", "torture"]
