@@ -23,6 +23,12 @@ set(batch_advice causes procedures datadir live observe report rejoin check)
 set(test_batch_1 base host edit raftlog kubernetes mvcc node secret disk http store)
 set(test_batch_2 inspect backup causes procedures report decisions datadir live rejoin observe session_disk undelete unattended)
 
+# These check a decision or a repair on every case of a model, which takes minutes under sanitizers.
+# CI runs a sample of them under sanitizers, and all of it with the libraries as they are shipped.
+set(model_checks causes/worlds_test inspect/reconstruct_test inspect/recovery_test plan/read_error_test
+                 session/cases_test session/interrupted_apply_test)
+set(model_check_helpers session/survivor_damage_test)
+
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
 # hot, cold or test. A precompiled header only fits code with the same optimization level.
 function(share_headers target kind)
@@ -80,6 +86,29 @@ endfunction()
 function(add_labeled_test name label)
   add_test(NAME ${name} COMMAND ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1500 SKIP_RETURN_CODE 77)
+  if(label STREQUAL exhaustive)
+    set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS processor:1)
+  endif()
+endfunction()
+
+function(add_model_checks name files libraries)
+  foreach(path IN LISTS files)
+    get_filename_component(file ${path} NAME_WE)
+    if(NOT ${name}/${file} IN_LIST model_checks AND NOT ${name}/${file} IN_LIST model_check_helpers)
+      continue()
+    endif()
+    if(NOT TARGET model-checks)
+      add_test_target(model-checks)
+      target_compile_options(model-checks PRIVATE -U_FORTIFY_SOURCE)  # which needs optimization
+      set_target_properties(model-checks PROPERTIES EXCLUDE_FROM_ALL ON UNITY_BUILD OFF)
+    endif()
+    target_sources(model-checks PRIVATE ${path})
+    target_link_libraries(model-checks PRIVATE lib_${name} ${libraries})
+    if(${name}/${file} IN_LIST model_checks)
+      add_labeled_test("${name}/${file} (in full)" exhaustive model-checks --filenames-as-tags
+                       "[#${file}][exhaustive]")
+    endif()
+  endforeach()
 endfunction()
 
 function(add_unit_tests name files libraries)
@@ -110,7 +139,7 @@ function(add_unit_tests name files libraries)
       set_target_properties(${target} PROPERTIES LIBRARY_OF_${file} ${name})
       add_labeled_test(${name}/${file} unit ${target} --filenames-as-tags "[#${file}]")
       file(STRINGS ${path} exhaustive REGEX "\"\\[exhaustive\\]\"" LIMIT_COUNT 1)
-      if(exhaustive)
+      if(exhaustive AND NOT ${name}/${file} IN_LIST model_checks)
         add_labeled_test("${name}/${file} (in full)" exhaustive ${target} --filenames-as-tags
                          "[#${file}][exhaustive]")
       endif()
@@ -157,6 +186,8 @@ function(rescue_library name)
 
   if(RESCUE_TESTS AND tests)
     add_unit_tests(${name} "${tests}" "${LIB_TEST_DEPENDS}")
+  elseif(RESCUE_MODEL_CHECKS)
+    add_model_checks(${name} "${tests}" "${LIB_TEST_DEPENDS}")
   endif()
 endfunction()
 

@@ -6,9 +6,12 @@ target_link_libraries(test_support PUBLIC lib_base)
 target_compile_definitions(test_support PRIVATE RESCUE_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
 share_headers(test_support hot)
 
-if(RESCUE_TESTS)
-  add_library(test_main OBJECT support/main.cc)
+if(RESCUE_TESTS OR RESCUE_MODEL_CHECKS)
+  add_library(test_main OBJECT EXCLUDE_FROM_ALL support/main.cc)
   target_link_libraries(test_main PRIVATE Catch2::Catch2)
+endif()
+
+if(RESCUE_TESTS)
   # Every fuzz/NAME_fuzzer.cc is a fuzz target; fuzz/README.md.
   file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/*_fuzzer.cc)
   add_custom_target(fuzzers)

@@ -7,11 +7,19 @@ target_compile_definitions(etcd-rescue PRIVATE ETCD_RESCUE_COMMIT="$ENV{ETCD_RES
 set(documents ${PROJECT_BINARY_DIR}/documents)
 set(make_documents ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/make-documents $<TARGET_FILE:etcd-rescue> ${documents})
 install(TARGETS etcd-rescue RUNTIME DESTINATION bin)
+
+# Debian's own Python: that one has jsonschema (python3-jsonschema).
+set(python /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py /usr/bin/python3)
+set(program $<TARGET_FILE:etcd-rescue>)
+set(output_schema "cli: what --json prints is in the schema")
+set(check_output ${python} ${PROJECT_SOURCE_DIR}/rescue/session/output_schema_test.py ${program})
+set(released "cli: what was released keeps working")
+set(check_released ${python} ${PROJECT_SOURCE_DIR}/tests/released/check ${program})
+if(RESCUE_MODEL_CHECKS)
+  add_labeled_test("${output_schema} (in full)" exhaustive ${check_output})
+  add_labeled_test("${released} (in full)" exhaustive ${check_released})
+endif()
 if(RESCUE_TESTS)
-  set(alone /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py)
-  # Debian's own Python: that one has jsonschema (python3-jsonschema).
-  set(python ${alone} /usr/bin/python3)
-  set(program $<TARGET_FILE:etcd-rescue>)
   add_labeled_test("cli: every command is in the manual page" unit ${make_documents})
   add_labeled_test("cli: what README, manual and guides name is there" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py ${program})
@@ -20,15 +28,10 @@ if(RESCUE_TESTS)
   set(job_schema "cli: the job's schema and run --check say the same")
   add_labeled_test(${job_schema} unit ${python} ${PROJECT_SOURCE_DIR}/rescue/unattended/job_schema_test.py
                    ${program} $<TARGET_FILE:check-jobs>)
-  set(output_schema "cli: what --json prints is in the schema")
-  set(check_output ${python} ${PROJECT_SOURCE_DIR}/rescue/session/output_schema_test.py ${program})
   add_labeled_test(${output_schema} unit ${check_output})
-  add_labeled_test("${output_schema} (in full)" exhaustive ${check_output})
-  set(released "cli: what was released keeps working")
-  # CI checks all releases with the program as it is shipped (tests/run).
-  add_labeled_test(${released} unit ${python} ${PROJECT_SOURCE_DIR}/tests/released/check ${program})
+  add_labeled_test(${released} unit ${check_released})
   # These start the program hundreds of times, and each search for leaks at its end takes as long as a whole inspection.
-  set_tests_properties(${job_schema} ${output_schema} "${output_schema} (in full)" ${released}
+  set_tests_properties(${job_schema} ${output_schema} ${released}
                        PROPERTIES ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=path_list_append:detect_leaks=0")
 elseif(NOT CMAKE_CROSSCOMPILING)
   add_custom_command(TARGET etcd-rescue POST_BUILD COMMAND ${make_documents} VERBATIM)
