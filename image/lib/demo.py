@@ -15,8 +15,8 @@ import vm
 from disaster import Failure
 
 MEMORY_MIB = 2048
-BOOT_PATIENCE = 180   # seconds to the agent's first line; TCG on a busy machine
-JOB_PATIENCE = 300    # and from there to power-off
+BOOT_PATIENCE = 600   # seconds to the agent's first line; TCG on a busy machine
+JOB_PATIENCE = 900    # and from there to power-off
 
 
 class Talk:

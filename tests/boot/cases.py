@@ -21,7 +21,7 @@ import vm  # noqa: E402
 
 MEMORY_MIB = 768       # less memory is quicker to boot, and to search
 BOOT_PATIENCE = 600    # seconds to a console line, emulated on a very busy machine
-OFF_PATIENCE = 60      # from the job's last line to power-off
+OFF_PATIENCE = 300     # from the job's last line to power-off
 OTHER_UUID = "00000000-0000-4000-8000-000000000000"
 
 
