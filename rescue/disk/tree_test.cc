@@ -431,7 +431,7 @@ std::vector<Hostile> HostileTables() {
   return all;
 }
 
-TEST_CASE("Hostile tables are refused by name") {
+TEST_CASE("Hostile tables are refused with a clear error") {
   const Files files;
   const std::vector<Hostile> all = HostileTables();
   CHECK(all.size() >= 60);
