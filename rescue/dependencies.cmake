@@ -77,7 +77,7 @@ if(RESCUE_STATIC)
   # Debian's static libcrypto needs these.
   set_property(TARGET OpenSSL::Crypto APPEND PROPERTY INTERFACE_LINK_LIBRARIES ZLIB::ZLIB zstd)
   # Debian has these only as shared libraries. Nothing that needs them is linked: see
-  # NeedsFullProgram in rescue/base/base.h.
+  # NeedsFullProgram in rescue/common/base/base.h.
   foreach(shared cryptsetup mount devmapper tss2)
     add_library(PkgConfig::${shared} INTERFACE IMPORTED)
   endforeach()

@@ -1,6 +1,6 @@
 #include "tui/assessment.h"
 
-#include "rescue/causes/cluster_plan.h"
+#include "rescue/advice/causes/cluster_plan.h"
 
 namespace rescue::tui {
 namespace {

@@ -3,8 +3,8 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 
-#include "rescue/host/rescue_image.h"
-#include "rescue/secret/prompt.h"
+#include "rescue/common/host/rescue_image.h"
+#include "rescue/unlock/secret/prompt.h"
 #include "tui/terminfo.h"
 #include "tui/view.h"
 

@@ -4,9 +4,9 @@
 
 #include <termios.h>
 
-#include "rescue/base/base.h"
-#include "rescue/base/secret_bytes.h"
-#include "rescue/base/unique_fd.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/secret_bytes.h"
+#include "rescue/common/base/unique_fd.h"
 #include "tui/keyboard.h"
 #include "tui/line_mode.h"
 #include "tui/terminal.h"

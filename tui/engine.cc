@@ -6,11 +6,11 @@
 #include <filesystem>
 #include <thread>
 
-#include "rescue/base/exception.h"
-#include "rescue/report/report.h"
-#include "rescue/secret/tpm_places.h"
-#include "rescue/secret/tpm_seal.h"
-#include "rescue/session/disk/choose_disk.h"
+#include "rescue/common/base/exception.h"
+#include "rescue/repair/report/report.h"
+#include "rescue/repair/session/disk/choose_disk.h"
+#include "rescue/unlock/secret/tpm_places.h"
+#include "rescue/unlock/secret/tpm_seal.h"
 
 namespace rescue::tui {
 namespace {

@@ -7,12 +7,12 @@
 
 #include <stop_token>
 
-#include "rescue/base/base.h"
-#include "rescue/session/disk/auxiliary_disk.h"
-#include "rescue/session/disk/secret_source.h"
-#include "rescue/session/open_file.h"
-#include "rescue/session/pipeline.h"
-#include "rescue/session/worker.h"
+#include "rescue/common/base/base.h"
+#include "rescue/repair/session/disk/auxiliary_disk.h"
+#include "rescue/repair/session/disk/secret_source.h"
+#include "rescue/repair/session/open_file.h"
+#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/worker.h"
 #include "tui/examine.h"
 
 namespace rescue::tui {

@@ -1,8 +1,8 @@
 #include "tui/examine.h"
 
-#include "rescue/datadir/data_dir.h"
-#include "rescue/report/next_steps.h"
-#include "rescue/session/survivors.h"
+#include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/session/survivors.h"
 
 namespace rescue::tui {
 namespace {

@@ -2,9 +2,9 @@
 // the repair that loses least is planned and rehearsed for it. Nothing is written.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/session/member_copy.h"
-#include "rescue/session/pipeline.h"
+#include "rescue/common/base/base.h"
+#include "rescue/repair/session/member_copy.h"
+#include "rescue/repair/session/pipeline.h"
 #include "tui/find_backups.h"
 
 namespace rescue::tui {

@@ -1,8 +1,8 @@
 #include "tui/find_backups.h"
 
-#include "rescue/backup/store.h"
-#include "rescue/session/disk/auxiliary_disk.h"
-#include "rescue/session/open_backups.h"
+#include "rescue/etcd/backup/store.h"
+#include "rescue/repair/session/disk/auxiliary_disk.h"
+#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::tui {
 namespace {

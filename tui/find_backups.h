@@ -1,10 +1,10 @@
 // Finds etcd snapshots and backup directories on the attached disks, which are only read.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
-#include "rescue/disk/find.h"
-#include "rescue/session/known_members.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+#include "rescue/repair/session/known_members.h"
+#include "rescue/unlock/disk/find.h"
 
 namespace rescue::tui {
 

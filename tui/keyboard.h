@@ -2,8 +2,8 @@
 // one table; and what was typed told from what was pasted. Pure; the caller reads, and knows when.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/secret_bytes.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/secret_bytes.h"
 
 namespace rescue::tui {
 

@@ -2,8 +2,8 @@
 // is sent back from here, so that a secret at the wrong question, or before one, never shows.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/secret/prompt.h"
+#include "rescue/common/base/base.h"
+#include "rescue/unlock/secret/prompt.h"
 #include "tui/keyboard.h"
 
 namespace rescue::tui {

@@ -3,7 +3,7 @@
 // record.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/line_input.h"
 #include "tui/model.h"
 

@@ -1,8 +1,8 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/proto.h"
-#include "rescue/raftlog/continuation.h"
-#include "rescue/session/pipeline.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/etcd/raftlog/continuation.h"
+#include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
 #include "tui/member_variants_testing.h"
 

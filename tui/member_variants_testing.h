@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::tui::testing {
 

@@ -4,8 +4,8 @@
 
 #include <fcntl.h>
 
-#include "rescue/base/base.h"
-#include "rescue/base/unique_fd.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/unique_fd.h"
 #include "tui/model.h"
 
 namespace rescue::tui {

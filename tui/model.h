@@ -8,9 +8,9 @@
 
 #include <deque>
 
-#include "rescue/base/base.h"
-#include "rescue/host/rescue_image.h"
-#include "rescue/secret/prompt.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/host/rescue_image.h"
+#include "rescue/unlock/secret/prompt.h"
 #include "tui/assessment.h"
 #include "tui/engine.h"
 #include "tui/keyboard.h"

@@ -1,6 +1,6 @@
 // What is shown over or instead of a screen: the running task, help, log, details and
 // the menu; and what other consoles see.
-#include "rescue/report/report.h"
+#include "rescue/repair/report/report.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

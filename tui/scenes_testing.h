@@ -2,7 +2,7 @@
 // with disks made up around them. For tests only.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tests/support/fixtures.h"
 #include "tui/model.h"
 

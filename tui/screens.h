@@ -1,7 +1,7 @@
 // The screens, and what they share. Private to this library.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/model.h"
 
 namespace rescue::tui {

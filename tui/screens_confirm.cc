@@ -1,9 +1,9 @@
 // The fourth screen: what will be written and lost, and the word that allows it.
 
-#include "rescue/procedures/steps.h"
-#include "rescue/report/answer.h"
-#include "rescue/report/compaction_text.h"
-#include "rescue/report/next_steps.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/compaction_text.h"
+#include "rescue/repair/report/next_steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

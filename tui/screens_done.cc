@@ -1,11 +1,11 @@
 // The last screen: what to do next. Saving the report and undoing the rescue are one step away.
 
-#include "rescue/base/json.h"
-#include "rescue/procedures/steps.h"
-#include "rescue/report/answer.h"
-#include "rescue/report/lines.h"
-#include "rescue/report/next_steps.h"
-#include "rescue/report/report.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/json.h"
+#include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/lines.h"
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/report.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

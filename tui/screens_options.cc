@@ -1,8 +1,8 @@
 // The side paths to a plan: another strategy or disk, a backup, and the settings of either.
 
-#include "rescue/procedures/steps.h"
-#include "rescue/session/options.h"
-#include "rescue/store/access.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/live/store_reader/access.h"
+#include "rescue/repair/session/options.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

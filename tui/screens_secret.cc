@@ -1,6 +1,6 @@
 // The Secret screen: the secret or where to read it, and the PIN of a sealed secret.
-#include "rescue/disk/key_holders.h"
-#include "rescue/secret/node_keys.h"
+#include "rescue/unlock/disk/key_holders.h"
+#include "rescue/unlock/secret/node_keys.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

@@ -1,8 +1,8 @@
 // The third screen: the members, what is wrong with them, and the one question that matters.
 
-#include "rescue/procedures/steps.h"
-#include "rescue/report/answer.h"
-#include "rescue/report/next_steps.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/next_steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

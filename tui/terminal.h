@@ -7,7 +7,7 @@
 // would keep typed secrets in buffers that nobody wipes.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/text.h"
 
 namespace rescue::tui {

@@ -8,7 +8,7 @@
 #include <curses.h>
 #include <term.h>
 
-#include "rescue/base/unique_fd.h"
+#include "rescue/common/base/unique_fd.h"
 
 namespace rescue::tui {
 namespace {

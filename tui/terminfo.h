@@ -2,7 +2,7 @@
 // words ("columns", "lines").
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::tui {
 

@@ -1,6 +1,6 @@
 #include "tui/text.h"
 
-#include "rescue/report/lines.h"
+#include "rescue/repair/report/lines.h"
 
 namespace rescue::tui {
 namespace {

@@ -2,8 +2,8 @@
 // a terminal.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/text_encoding.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::tui {
 

@@ -2,7 +2,7 @@
 // by line_mode.h line by line. Nothing here knows a terminal.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/text.h"
 
 namespace rescue::tui {

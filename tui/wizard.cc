@@ -10,8 +10,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "rescue/base/signals_wait.h"
-#include "rescue/report/answer.h"
+#include "rescue/common/base/signals_wait.h"
+#include "rescue/repair/report/answer.h"
 #include "tui/console.h"
 #include "tui/messages.h"
 

@@ -1,7 +1,7 @@
 // The wizard as a program: consoles, engine and model in one loop that never waits for any of them.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/model.h"
 
 namespace rescue::tui {
@@ -21,7 +21,7 @@ struct WizardOptions {
 // etcd-rescue.ui, the kernel option etcd-rescue.ui=line, and where a report would be saved.
 void CompleteFromMachine(WizardOptions& options);
 
-// Until the operator leaves. The exit code (ErrorKind, rescue/base/base.h).
+// Until the operator leaves. The exit code (ErrorKind, rescue/common/base/base.h).
 int RunWizard(const WizardOptions& options);
 
 }  // namespace rescue::tui

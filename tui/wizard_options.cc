@@ -3,9 +3,9 @@
 
 #include <cstdlib>
 
-#include "rescue/host/rescue_image.h"
-#include "rescue/secret/supply.h"
-#include "rescue/secret/tpm_places.h"
+#include "rescue/common/host/rescue_image.h"
+#include "rescue/unlock/secret/supply.h"
+#include "rescue/unlock/secret/tpm_places.h"
 #include "tui/wizard.h"
 
 namespace rescue::tui {

@@ -2,8 +2,8 @@
 
 #include <cctype>
 
-#include "rescue/base/step_list.h"
-#include "rescue/session/options.h"
+#include "rescue/common/base/step_list.h"
+#include "rescue/repair/session/options.h"
 
 namespace rescue::tui {
 namespace {

@@ -1,7 +1,7 @@
 // Adapts the libraries' names, sentences and steps to a small screen without a shell.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tui/text.h"
 
 namespace rescue::tui {

@@ -1,3 +1,7 @@
+add_subdirectory(bolt)
+add_subdirectory(raftlog)
+add_subdirectory(kubernetes)
 add_subdirectory(mvcc)
 add_subdirectory(inspect)
 add_subdirectory(plan)
+add_subdirectory(backup)

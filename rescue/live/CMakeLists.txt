@@ -1,1 +1,6 @@
-rescue_library(live DEPENDS lib_datadir lib_causes lib_http PkgConfig::nghttp2 TEST_DEPENDS lib_session)
+add_subdirectory(network)
+add_subdirectory(store_reader)
+add_subdirectory(cluster)
+add_subdirectory(rejoin)
+add_subdirectory(check)
+add_subdirectory(undelete)

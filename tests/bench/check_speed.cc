@@ -14,11 +14,11 @@
 #include <fstream>
 #include <random>
 
-#include "rescue/base/real_file_system.h"
-#include "rescue/bolt/check.h"
-#include "rescue/bolt/format.h"
-#include "rescue/bolt/meta.h"
-#include "rescue/bolt/node.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/etcd/bolt/check.h"
+#include "rescue/etcd/bolt/format.h"
+#include "rescue/etcd/bolt/meta.h"
+#include "rescue/etcd/bolt/node.h"
 
 namespace {
 using namespace rescue;        // NOLINT(google-build-using-namespace): a program of one file

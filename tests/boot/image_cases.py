@@ -21,7 +21,7 @@ EXPOSURE_TENTHS = 20
 SERVICES = os.path.join(REPOSITORY, "initramfs/units")
 # Anything that would take commands, or start what takes commands.
 INTERPRETERS = re.compile(r"^(?:.*sh|busybox|perl.*|python.*|awk|mawk|sed|vi|login|.*getty|su|sudo|ssh.*|systemctl|systemd-run|gdb|ed)$")
-SAMPLE = os.path.join(REPOSITORY, "rescue/bolt/page.cc")
+SAMPLE = os.path.join(REPOSITORY, "rescue/etcd/bolt/page.cc")
 
 
 # -- what is in it -----------------------------------------------------------------------------------------------

@@ -19,11 +19,11 @@
 #include <filesystem>
 #include <tuple>
 
-#include "rescue/base/checksum.h"
-#include "rescue/datadir/data_dir.h"
-#include "rescue/edit/executor.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/edit/executor.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/repair/datadir/data_dir.h"
 #include "tests/support/fault_file_system.h"
 
 namespace rescue {

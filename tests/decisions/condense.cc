@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "rescue/causes/table.h"
+#include "rescue/advice/causes/table.h"
 #include "tests/decisions/replay.h"
 
 namespace rescue::decisions {

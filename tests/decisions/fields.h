@@ -1,8 +1,8 @@
 // The names under which the parts of causes::Observations stand in a recording.
 #pragma once
 
-#include "rescue/base/json.h"
-#include "rescue/causes/observations.h"
+#include "rescue/advice/causes/observations.h"
+#include "rescue/common/base/json.h"
 
 namespace rescue::decisions {
 

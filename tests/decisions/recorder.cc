@@ -2,8 +2,8 @@
 // ETCD_RESCUE_OBSERVATIONS names, unless that exists.
 #include <fstream>
 
-#include "rescue/cli/cli.h"
-#include "rescue/observe/observe.h"
+#include "rescue/programs/toolbox/cli.h"
+#include "rescue/repair/observe/observe.h"
 #include "tests/decisions/recording.h"
 
 namespace {

@@ -2,7 +2,7 @@
 // describes the file.
 #pragma once
 
-#include "rescue/causes/observations.h"
+#include "rescue/advice/causes/observations.h"
 
 namespace rescue::decisions {
 

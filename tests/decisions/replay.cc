@@ -1,10 +1,10 @@
 #include "tests/decisions/replay.h"
 
-#include "rescue/causes/cluster_plan.h"
-#include "rescue/causes/may_apply.h"
-#include "rescue/causes/names.h"
-#include "rescue/report/cluster_plan_text.h"
-#include "rescue/report/diagnosis_text.h"
+#include "rescue/advice/causes/cluster_plan.h"
+#include "rescue/advice/causes/may_apply.h"
+#include "rescue/advice/causes/names.h"
+#include "rescue/repair/report/cluster_plan_text.h"
+#include "rescue/repair/report/diagnosis_text.h"
 
 namespace rescue::decisions {
 namespace {

@@ -1,7 +1,7 @@
 // Writes YAML with as much on a line as fits into 100 columns, which yaml-cpp's emitter cannot do.
 #pragma once
 
-#include "rescue/base/json.h"
+#include "rescue/common/base/json.h"
 
 namespace rescue::decisions {
 

@@ -1,4 +1,4 @@
-"""A client written from rescue/rpc/PROTOCOL.md alone, as anybody's would be: it looks, lets a person approve the plan, has that plan
+"""A client written from rescue/repair/rpc/PROTOCOL.md alone, as anybody's would be: it looks, lets a person approve the plan, has that plan
 carried out, and reports. It has nothing of image/rescue-client."""
 
 import base64

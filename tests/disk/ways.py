@@ -1,5 +1,5 @@
 """Cases of the disk tier: whoever does what a refusal says gets to all of etcd's data. One row for each reason of
-rescue/disk/refusals.h, as the manual lists them; the tools are the real ones (lvm2, mdadm, drbd-utils, testdisk ...).
+rescue/unlock/disk/refusals.h, as the manual lists them; the tools are the real ones (lvm2, mdadm, drbd-utils, testdisk ...).
 
 What stands for something else: `vma`, which only Proxmox has, is a function that lays the disk down; a disk with BitLocker or
 VMFS has only their marks, and what is rescued lies on the one beside it; vfat stands for all file systems that are not opened."""

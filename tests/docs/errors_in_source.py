@@ -9,20 +9,20 @@ TOKEN = re.compile(r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|(?<!\w)'(?:[^'\\\n]|
 CODE = r'"([a-z][a-z0-9-]*)"'
 # Codes that are in tables, or are put together. Each pattern must match at least once.
 TABLES = [
-    ("rescue/base/base.cc", r"\{E[A-Z]+, " + CODE),
-    ("rescue/base/base.cc", r"return " + CODE),
-    ("rescue/causes/may_rejoin.cc", r"\{" + CODE + r", facts\.site"),
-    ("rescue/disk/header.cc", r"push_back\(\s*\{" + CODE),
-    ("rescue/disk/header_check.cc", r"push_back\(\s*\{" + CODE),
-    ("rescue/disk/key_holders.cc", r'\{"[\w-]+",\s+' + CODE),
-    ("rescue/disk/refusals.h", r"\n    \{" + CODE),
+    ("rescue/common/base/base.cc", r"\{E[A-Z]+, " + CODE),
+    ("rescue/common/base/base.cc", r"return " + CODE),
+    ("rescue/advice/causes/may_rejoin.cc", r"\{" + CODE + r", facts\.site"),
+    ("rescue/unlock/disk/header.cc", r"push_back\(\s*\{" + CODE),
+    ("rescue/unlock/disk/header_check.cc", r"push_back\(\s*\{" + CODE),
+    ("rescue/unlock/disk/key_holders.cc", r'\{"[\w-]+",\s+' + CODE),
+    ("rescue/unlock/disk/refusals.h", r"\n    \{" + CODE),
     ("rescue/etcd/inspect/diagnosis.cc", r"\{\s*" + CODE + r",\s+k[A-Z]"),
     ("rescue/etcd/inspect/diagnosis.cc", r'"((?:alarm|log)-[a-z-]+)"'),
     ("rescue/etcd/plan/loss.cc", r"return " + CODE),
-    ("rescue/raftlog/log_reader.cc", r"Damage\{\s*LogEndKind::\w+,\s+" + CODE),
-    ("rescue/rpc/message.cc", r"\bBad\([^,]+,[^,]+,\s+" + CODE),
-    ("rescue/secret/tpm_seal.cc", r'"(tpm-pcr-\{\})"'),
-    ("rescue/unattended/initialize.cc", r"\{DirectoryState::\w+,\s+" + CODE),
+    ("rescue/etcd/raftlog/log_reader.cc", r"Damage\{\s*LogEndKind::\w+,\s+" + CODE),
+    ("rescue/repair/rpc/message.cc", r"\bBad\([^,]+,[^,]+,\s+" + CODE),
+    ("rescue/unlock/secret/tpm_seal.cc", r'"(tpm-pcr-\{\})"'),
+    ("rescue/repair/unattended/initialize.cc", r"\{DirectoryState::\w+,\s+" + CODE),
 ]
 
 
@@ -72,7 +72,7 @@ def find_codes(repository: str) -> dict[str, str]:
     """Returns each code with a file that reports it. A number in a code is written as N."""
     sources = read_sources(repository)
     # The codes of causes are not errors; troubleshooting.md is generated from their table.
-    sources = {name: text for name, text in sources.items() if not re.match("rescue/causes/(?!may_)", name)}
+    sources = {name: text for name, text in sources.items() if not re.match("rescue/advice/causes/(?!may_)", name)}
     headers = "".join(text for name, text in sources.items() if name.endswith(".h"))
     shared_functions = set(functions_with_code(headers))
     constant = r"\b(k\w+)(?:\[\])? =\s+" + CODE

@@ -2,7 +2,7 @@
 //
 // Promises: the chosen entry is inside the file, reading it stops at the limit, and every error has
 // a code.
-#include "rescue/backup/archive.h"
+#include "rescue/etcd/backup/archive.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/fixtures.h"
 

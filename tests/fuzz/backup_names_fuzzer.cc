@@ -3,7 +3,7 @@
 // Promises: a name that is taken says the same when it is written again; a chain's deltas follow
 // the full without a hole, none of them is needless, and what is chosen for a revision reaches it.
 
-#include "rescue/backup/chain.h"
+#include "rescue/etcd/backup/chain.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::backup {

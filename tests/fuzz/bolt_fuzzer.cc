@@ -5,11 +5,11 @@
 // (never over a page that the check saw in use), leaves the state before it visible, and gives a
 // file whose check is clean when it was before.
 
-#include "rescue/bolt/check.h"
-#include "rescue/bolt/database.h"
-#include "rescue/bolt/format.h"
-#include "rescue/bolt/meta.h"
-#include "rescue/bolt/transaction.h"
+#include "rescue/etcd/bolt/check.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/bolt/format.h"
+#include "rescue/etcd/bolt/meta.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::bolt {

@@ -5,8 +5,8 @@
 // revisions count from 0, and no key changes twice in a transaction; errors are of the named
 // kinds.
 
-#include "rescue/backup/events.h"
-#include "rescue/base/checksum.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/etcd/backup/events.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::backup {

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): libFuzzer's names
 extern "C" {

@@ -3,7 +3,7 @@
 //
 // Promises: a message is no longer than the input; errors have one of three codes; bytes after a
 // complete response do not change it.
-#include "rescue/live/grpc.h"
+#include "rescue/live/cluster/grpc.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

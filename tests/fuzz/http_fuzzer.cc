@@ -2,7 +2,7 @@
 //
 // Promises: a body never exceeds its limit; errors have one of two codes; bytes after a response
 // that states its length do not change it.
-#include "rescue/http/channel.h"
+#include "rescue/live/network/channel.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

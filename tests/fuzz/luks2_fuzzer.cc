@@ -4,8 +4,8 @@
 // the device and over nothing else, and can be opened by a key slot that is bound to the segment's
 // digest; and the copy in memory that the volume is opened from reads back as what was checked.
 
-#include "rescue/disk/header.h"
-#include "rescue/disk/luks2.h"
+#include "rescue/unlock/disk/header.h"
+#include "rescue/unlock/disk/luks2.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::disk {

@@ -4,7 +4,7 @@
 // names; every question about it has an answer.
 #include <nlohmann/json.hpp>
 
-#include "rescue/disk/luks2.h"
+#include "rescue/unlock/disk/luks2.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

@@ -3,8 +3,8 @@
 //
 // Promises: nothing is read for a size that the disk made up; what is taken lies inside of the
 // group's disks, without gaps, and nothing lies over anything else.
-#include "rescue/disk/lvm.h"
-#include "rescue/disk/tree_testing.h"
+#include "rescue/unlock/disk/lvm.h"
+#include "rescue/unlock/disk/tree_testing.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::disk {

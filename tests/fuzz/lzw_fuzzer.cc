@@ -3,7 +3,7 @@
 // Promises: what is decompressed does not depend on how much is asked for at once, nor on being
 // cloned in the middle, and is never more than the limit; errors are of the named kinds.
 
-#include "rescue/backup/stored_object.h"
+#include "rescue/etcd/backup/stored_object.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::backup {

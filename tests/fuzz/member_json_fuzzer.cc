@@ -1,7 +1,7 @@
 // A member as JSON, in the four forms that etcd writes it in.
 //
 // Promise: what a parser accepts, its writer writes so that it parses to the same.
-#include "rescue/raftlog/member.h"
+#include "rescue/etcd/raftlog/member.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

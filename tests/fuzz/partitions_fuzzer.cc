@@ -3,8 +3,8 @@
 //
 // Promises: nothing is read for a size that the disk made up; what is taken lies inside of the
 // disk, and no partition lies over another one or over the table.
-#include "rescue/disk/raid.h"
-#include "rescue/disk/tree_testing.h"
+#include "rescue/unlock/disk/raid.h"
+#include "rescue/unlock/disk/tree_testing.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::disk {

@@ -4,8 +4,8 @@
 // Promise: what a decoder accepts, its encoder writes so that it decodes to the same.
 
 #include "rescue/etcd/mvcc/raft_request.h"
-#include "rescue/raftlog/frame.h"
-#include "rescue/raftlog/raft.h"
+#include "rescue/etcd/raftlog/frame.h"
+#include "rescue/etcd/raftlog/raft.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::raftlog {

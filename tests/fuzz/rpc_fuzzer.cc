@@ -2,8 +2,8 @@
 // it came; no answer is more than one record, or quotes a secret; a call that is sent again reads
 // the same.
 
-#include "rescue/rpc/message.h"
-#include "rescue/rpc/record.h"
+#include "rescue/repair/rpc/message.h"
+#include "rescue/repair/rpc/record.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::rpc {

@@ -1,8 +1,8 @@
 // Shell commands and etcd's flags, as they appear in manifests, units and scripts.
 //
 // Promise: any text that we quote for a shell is read back as that one word.
-#include "rescue/base/command.h"
-#include "rescue/node/flags.h"
+#include "rescue/advice/node/flags.h"
+#include "rescue/common/base/command.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

@@ -2,9 +2,9 @@
 // together with the right checksum.
 //
 // Promise: what DecodeSnapFile accepts, EncodeSnapFile writes so that it reads back the same.
-#include "rescue/base/checksum.h"
-#include "rescue/base/proto.h"
-#include "rescue/raftlog/snap.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/etcd/raftlog/snap.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::raftlog {

@@ -1,7 +1,7 @@
 // The v2 store as JSON, without the .snap file around it.
 //
 // Promise: what ParseStoreJson accepts, WriteStoreJson writes so that it parses to the same.
-#include "rescue/raftlog/snap.h"
+#include "rescue/etcd/raftlog/snap.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

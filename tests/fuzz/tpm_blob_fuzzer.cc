@@ -2,8 +2,8 @@
 //
 // Promise: what DecodeBlob accepts, EncodeBlob writes to the same bytes. The mutator computes size
 // and checksum anew, and sometimes wraps the blob into text.
-#include "rescue/secret/image_key.h"
-#include "rescue/secret/tpm_places.h"
+#include "rescue/unlock/secret/image_key.h"
+#include "rescue/unlock/secret/tpm_places.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::secret {

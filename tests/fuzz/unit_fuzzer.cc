@@ -2,7 +2,7 @@
 // separated by zero bytes.
 //
 // Promise: variables that refer to each other cannot make the result grow without a limit.
-#include "rescue/node/unit.h"
+#include "rescue/advice/node/unit.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/memory_file_system.h"
 

@@ -5,9 +5,9 @@
 // calls usable can be continued, and reads back as what it was plus what was appended; entries can
 // be carried into a fresh log.
 
-#include "rescue/edit/overlay.h"
-#include "rescue/raftlog/continuation.h"
-#include "rescue/raftlog/log_fixture.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/log_fixture.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace rescue::raftlog {

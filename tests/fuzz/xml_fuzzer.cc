@@ -1,7 +1,7 @@
 // The XML in an object store's response.
 //
 // Promise: what the parser accepts can be written again, and then parses to the same tree.
-#include "rescue/store/xml.h"
+#include "rescue/live/store_reader/xml.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

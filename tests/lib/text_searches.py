@@ -21,12 +21,12 @@ FAULT = re.compile(rf"{TEXT}(?:{SEARCH}|{COMPARISON})")
 
 EXEMPT = {
     # etcd distinguishes its errors only by their text.
-    ("rescue/live/etcd_client.cc", ".message.contains("),
+    ("rescue/live/cluster/etcd_client.cc", ".message.contains("),
     # WithFields decides nothing: it renders each option name in a hint as the job's field.
-    ("rescue/unattended/job_run.cc", "hint.find("),
-    ("rescue/unattended/job_run.cc", "hint.find_first_not_of("),
+    ("rescue/repair/unattended/job_run.cc", "hint.find("),
+    ("rescue/repair/unattended/job_run.cc", "hint.find_first_not_of("),
     # A step has no list of arguments, so a data directory is inserted after the verb of its action.
-    ("rescue/procedures/local_steps.cc", ".command.starts_with("),
+    ("rescue/advice/procedures/local_steps.cc", ".command.starts_with("),
 }
 
 # The pattern is checked first, because a pattern that matches nothing would pass every file.

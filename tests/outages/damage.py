@@ -31,7 +31,7 @@ def _overwrite(file, offset, data):
 
 
 def _leaves_below(database, page):
-    """Returns the offsets of the leaf pages of a tree. rescue/bolt/FORMAT.md has the layout."""
+    """Returns the offsets of the leaf pages of a tree. rescue/etcd/bolt/FORMAT.md has the layout."""
     start = page * PAGE_SIZE
     flags, count = struct.unpack_from("<HH", database, start + 8)
     if flags != BRANCH:

@@ -59,7 +59,7 @@ def container(flags):
         place: {"Source": place, "Destination": place} for place in (flags["data-dir"], PKI)}})
 
 
-# By its name in rescue/node/kinds.cc: where the data lie, what says how etcd is started, and what else makes it that kind.
+# By its name in rescue/advice/node/kinds.cc: where the data lie, what says how etcd is started, and what else makes it that kind.
 KINDS = {
     "kubeadm": ("var/lib/etcd", {"etc/kubernetes/manifests/etcd.yaml": pod}),
     "minikube": ("var/lib/minikube/etcd", {"etc/kubernetes/manifests/etcd.yaml": pod, "var/lib/minikube/certs/x": None}),

@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <exception>
 
-#include "rescue/base/real_file_system.h"
-#include "rescue/session/reshaped_backend_testing.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/repair/session/reshaped_backend_testing.h"
 
 namespace rescue {
 namespace {

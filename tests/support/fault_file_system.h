@@ -5,8 +5,8 @@
 // until a run is over before the fault came (FaultScript::fired is false).
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
 
 namespace rescue::testing {
 

@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <random>
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
-#include "rescue/base/real_file_system.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+#include "rescue/common/base/real_file_system.h"
 #include "tests/support/sample.h"
 
 namespace rescue::testing {

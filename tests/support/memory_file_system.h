@@ -6,8 +6,8 @@
 // forgotten sync shows. Time is a counter: every change of an entry gets a new one.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
 
 namespace rescue::testing {
 

@@ -10,7 +10,7 @@
 #include <csignal>
 #include <stdexcept>
 
-#include "rescue/base/unique_fd.h"
+#include "rescue/common/base/unique_fd.h"
 
 namespace rescue::testing {
 

@@ -1,7 +1,7 @@
 // A TPM 2.0 that runs as a process (Debian's swtpm) behind a Unix socket, for unit tests.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::testing {

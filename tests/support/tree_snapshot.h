@@ -1,9 +1,9 @@
 // Everything below the root of a view as one value, for tests that compare trees.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/checksum.h"
-#include "rescue/base/file.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/file.h"
 
 namespace rescue::testing {
 

@@ -3,7 +3,7 @@
 
 #include <ranges>
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

@@ -5,7 +5,7 @@
 // hour since the start of 2026.
 #pragma once
 
-#include "rescue/raftlog/log.h"
+#include "rescue/etcd/raftlog/log.h"
 
 namespace rescue::etcd {
 

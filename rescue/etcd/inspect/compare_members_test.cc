@@ -6,7 +6,7 @@
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/base/real_file_system.h"
+#include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "tests/support/fixtures.h"
 

@@ -5,10 +5,10 @@
 // 3.4 to 3.7.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/mvcc/raft_request.h"
-#include "rescue/raftlog/member.h"
-#include "rescue/raftlog/raft.h"
+#include "rescue/etcd/raftlog/member.h"
+#include "rescue/etcd/raftlog/raft.h"
 
 namespace rescue::etcd {
 

@@ -2,7 +2,7 @@
 // compare_members.h says what is lost by keeping one copy and giving up the others.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/history_samples.h"
 #include "rescue/etcd/mvcc/keyspace.h"

@@ -2,7 +2,7 @@
 // hold on to.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {

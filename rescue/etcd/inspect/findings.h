@@ -1,17 +1,17 @@
 // What an inspection found out about one data directory: plain values, nothing of it is a decision.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/bolt/check.h"
-#include "rescue/edit/edit.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/edit/edit.h"
+#include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/inspect/affected_keys.h"
 #include "rescue/etcd/inspect/conf_change.h"
 #include "rescue/etcd/inspect/full_replay.h"
 #include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
-#include "rescue/raftlog/log.h"
-#include "rescue/raftlog/snap.h"
+#include "rescue/etcd/raftlog/log.h"
+#include "rescue/etcd/raftlog/snap.h"
 
 namespace rescue::etcd {
 

@@ -1,7 +1,7 @@
 // Replays a short WAL from entry 1, and compares every revision with the database.
 #pragma once
 
-#include "rescue/base/file.h"
+#include "rescue/common/base/file.h"
 
 namespace rescue::etcd {
 

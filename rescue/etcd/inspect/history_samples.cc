@@ -1,7 +1,7 @@
 #include "rescue/etcd/inspect/history_samples.h"
 
-#include "rescue/base/checksum.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/mvcc/key_record.h"
 

@@ -2,8 +2,8 @@
 // IDs and Raft positions do not prove that: a cluster that is bootstrapped again repeats both.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {

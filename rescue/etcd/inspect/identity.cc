@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "rescue/base/checksum.h"
+#include "rescue/common/base/checksum.h"
 #include "rescue/etcd/inspect/membership.h"
 
 namespace rescue::etcd {

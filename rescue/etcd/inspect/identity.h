@@ -2,7 +2,7 @@
 // plans of this library and of backup/.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 
 namespace rescue::etcd {

@@ -1,8 +1,8 @@
 #include <charconv>
 
-#include "rescue/base/watched_view.h"
-#include "rescue/bolt/meta.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/watched_view.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"

@@ -2,9 +2,9 @@
 
 #include <unordered_map>
 
+#include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/key_table.h"
-#include "rescue/kubernetes/object.h"
 
 namespace rescue::etcd {
 namespace {

@@ -1,7 +1,7 @@
 // Selects the records of the reconstructed key bucket, and measures the loss on that result.
 #pragma once
 
-#include "rescue/bolt/new_root.h"
+#include "rescue/etcd/bolt/new_root.h"
 #include "rescue/etcd/inspect/wal_fill.h"
 
 namespace rescue::etcd {

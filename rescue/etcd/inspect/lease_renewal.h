@@ -3,7 +3,7 @@
 // whenever it is started.
 #pragma once
 
-#include "rescue/base/file.h"
+#include "rescue/common/base/file.h"
 
 namespace rescue::etcd {
 

@@ -6,7 +6,7 @@
 // says.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {

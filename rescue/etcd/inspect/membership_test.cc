@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/real_file_system.h"
+#include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "tests/support/fixtures.h"

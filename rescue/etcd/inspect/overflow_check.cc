@@ -1,9 +1,9 @@
 #include "rescue/etcd/inspect/overflow_check.h"
 
 #include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/page_scan.h"
 #include "rescue/etcd/mvcc/replay.h"
-#include "rescue/kubernetes/object.h"
 
 namespace rescue::etcd {
 namespace {

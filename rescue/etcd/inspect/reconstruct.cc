@@ -1,6 +1,6 @@
 #include "rescue/etcd/inspect/reconstruct.h"
 
-#include "rescue/bolt/meta.h"
+#include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/key_selection.h"

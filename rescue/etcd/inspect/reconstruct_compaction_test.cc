@@ -1,13 +1,13 @@
 // Reconstructions in which a compaction matters: one that etcd rejected, or one after the WAL's end.
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/proto.h"
-#include "rescue/bolt/transaction.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/inspect/reconstruct.h"
 #include "rescue/etcd/mvcc/history_testing.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/memory_file_system.h"
 
 namespace rescue::etcd::reconstruct_compaction_test {

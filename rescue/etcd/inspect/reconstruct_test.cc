@@ -4,14 +4,14 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
-#include "rescue/base/proto.h"
-#include "rescue/bolt/page.h"
-#include "rescue/bolt/transaction.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/page.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
 #include "tests/support/sample.h"

@@ -1,7 +1,7 @@
 #include "rescue/etcd/inspect/recovery.h"
 
-#include "rescue/bolt/meta.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/overflow_check.h"

@@ -5,9 +5,9 @@
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/bolt/meta.h"
-#include "rescue/bolt/page.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/meta.h"
+#include "rescue/etcd/bolt/page.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"

@@ -1,6 +1,6 @@
 #include "rescue/etcd/inspect/root_state.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/record_check.h"
 

@@ -5,7 +5,7 @@
 // and the outcome of a request is only presumed.
 #pragma once
 
-#include "rescue/base/fact.h"
+#include "rescue/common/base/fact.h"
 #include "rescue/etcd/inspect/key_history.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/mvcc/revision_set.h"

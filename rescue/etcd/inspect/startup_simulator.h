@@ -5,7 +5,7 @@
 // raft/confchange. What etcd does with a configuration change, conf_change.h knows.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {

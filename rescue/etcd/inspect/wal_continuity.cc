@@ -5,7 +5,7 @@
 
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/backend.h"
-#include "rescue/raftlog/snap.h"
+#include "rescue/etcd/raftlog/snap.h"
 
 namespace rescue::etcd {
 namespace {

@@ -7,9 +7,9 @@
 // revisions that their senders had read must be true in the backend.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
-#include "rescue/bolt/database.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/alignment.h"
 
 namespace rescue::etcd {

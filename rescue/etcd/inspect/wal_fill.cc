@@ -1,6 +1,6 @@
 #include "rescue/etcd/inspect/wal_fill.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/older_wal.h"
 #include "rescue/etcd/inspect/segment_replay.h"

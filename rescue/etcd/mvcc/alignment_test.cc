@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 
 namespace rescue::etcd::alignment_test {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 
 namespace rescue::etcd {
 namespace {

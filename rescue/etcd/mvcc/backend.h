@@ -4,13 +4,13 @@
 // buckets meta, members, members_removed, cluster, alarm, auth, lease and key.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
-#include "rescue/bolt/database.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/etcd/mvcc/users.h"
-#include "rescue/raftlog/member.h"
-#include "rescue/raftlog/raft.h"
+#include "rescue/etcd/raftlog/member.h"
+#include "rescue/etcd/raftlog/raft.h"
 
 namespace rescue::etcd {
 

@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/commit_diff.h"
 
-#include "rescue/bolt/leaves.h"
+#include "rescue/etcd/bolt/leaves.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 
 namespace rescue::etcd {

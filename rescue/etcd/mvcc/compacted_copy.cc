@@ -1,7 +1,7 @@
 #include "rescue/etcd/mvcc/compacted_copy.h"
 
-#include "rescue/base/checksum.h"
-#include "rescue/bolt/check.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/mvcc/usual_record.h"
 
 namespace rescue::etcd {

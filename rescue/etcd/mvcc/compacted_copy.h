@@ -5,7 +5,7 @@
 // keys (key_table.h), and not with the history.
 #pragma once
 
-#include "rescue/bolt/file_writer.h"
+#include "rescue/etcd/bolt/file_writer.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
 #include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/etcd/mvcc/key_table.h"

@@ -4,7 +4,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 #include <random>
 
-#include "rescue/base/checksum.h"
+#include "rescue/common/base/checksum.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/mvcc/key_table.h"
 #include "rescue/etcd/mvcc/keyspace.h"

@@ -2,9 +2,9 @@
 // leaves, and a slow, literal model of what etcd's key index would say.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/bolt/database.h"
-#include "rescue/bolt/file_testing.h"
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/bolt/file_testing.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_record.h"
 

@@ -4,7 +4,7 @@
 #include <bit>
 #include <ranges>
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/key_merge.h"
 
-#include "rescue/kubernetes/object.h"
+#include "rescue/etcd/kubernetes/object.h"
 
 namespace rescue::etcd {
 namespace {

@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/key_prefix.h"
 
-#include "rescue/kubernetes/key.h"
+#include "rescue/etcd/kubernetes/key.h"
 
 namespace rescue::etcd {
 namespace {

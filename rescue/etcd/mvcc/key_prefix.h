@@ -5,7 +5,7 @@
 //   any other key     up to its first colon or digit
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

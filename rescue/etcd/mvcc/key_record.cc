@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/key_record.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/usual_record.h"
 
 namespace rescue::etcd {

@@ -5,8 +5,8 @@
 // in it. Sources: mvcc/revision.go, api/mvccpb/kv.proto, mvcc/kvstore.go (restore).
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/bolt/database.h"
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/bolt/database.h"
 
 namespace rescue::etcd {
 

@@ -1,7 +1,7 @@
 #include "rescue/etcd/mvcc/key_request.h"
 
-#include "rescue/base/checksum.h"
-#include "rescue/base/proto.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/proto.h"
 
 namespace rescue::etcd {
 namespace {

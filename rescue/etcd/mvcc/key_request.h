@@ -7,7 +7,7 @@
 
 #include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/etcd/mvcc/raft_request.h"
-#include "rescue/raftlog/log.h"
+#include "rescue/etcd/raftlog/log.h"
 
 namespace rescue::etcd {
 

@@ -5,7 +5,7 @@
 // keys the chance of any collision is below 10^-24.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

@@ -2,11 +2,11 @@
 // before deciding.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/checksum.h"
-#include "rescue/base/file.h"
-#include "rescue/bolt/check.h"
-#include "rescue/bolt/database.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/check.h"
+#include "rescue/etcd/bolt/database.h"
 
 namespace rescue::etcd {
 

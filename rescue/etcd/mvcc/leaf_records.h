@@ -4,7 +4,7 @@
 // their content, because each one names its revision twice: in its key and in its value.
 #pragma once
 
-#include "rescue/bolt/page.h"
+#include "rescue/etcd/bolt/page.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::etcd {

@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/online_check.h"
 
-#include "rescue/bolt/check.h"
+#include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/record_check.h"
 #include "rescue/etcd/mvcc/stable_read.h"

@@ -1,9 +1,9 @@
 // Damage in a backend that an etcd may go on writing to.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/base/file.h"
-#include "rescue/bolt/check.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/check.h"
 
 namespace rescue::etcd {
 

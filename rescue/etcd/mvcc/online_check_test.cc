@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/bolt/database.h"
+#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "tests/support/fixtures.h"
 

@@ -1,8 +1,8 @@
 #include "rescue/etcd/mvcc/raft_request.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/users.h"
-#include "rescue/raftlog/member.h"
+#include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::etcd {
 namespace {

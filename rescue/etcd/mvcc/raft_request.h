@@ -5,7 +5,7 @@
 // to 3.7).
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <protozero/pbf_writer.hpp>
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "tests/support/fixtures.h"
 

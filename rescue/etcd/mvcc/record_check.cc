@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/key_record.h"
-#include "rescue/raftlog/member.h"
+#include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::etcd {
 namespace {

@@ -6,7 +6,7 @@
 // storage/schema (members, cluster, meta); the same records in 3.4 to 3.7.
 #pragma once
 
-#include "rescue/bolt/check.h"
+#include "rescue/etcd/bolt/check.h"
 
 namespace rescue::etcd {
 

@@ -1,6 +1,6 @@
 #include "rescue/etcd/mvcc/replay.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 
 namespace rescue::etcd {
 

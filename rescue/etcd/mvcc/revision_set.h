@@ -1,7 +1,7 @@
 // A set of main revisions, stored as ranges. Every range includes both of its ends.
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 
 namespace rescue::etcd {
 

@@ -1,8 +1,8 @@
 // Private to this library: reading a backend that an etcd writes to.
 #pragma once
 
-#include "rescue/base/file.h"
-#include "rescue/bolt/database.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/database.h"
 
 namespace rescue::etcd {
 

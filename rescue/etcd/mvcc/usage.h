@@ -2,8 +2,8 @@
 // kept, and memory grows only with the number of keys (key_table.h).
 #pragma once
 
-#include "rescue/base/file.h"
-#include "rescue/bolt/check.h"
+#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
 
 namespace rescue::etcd {

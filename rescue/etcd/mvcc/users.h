@@ -3,7 +3,7 @@
 // Sources: auth/store.go, auth/range_perm_cache.go and apply_auth.go (etcd 3.4 to 3.7).
 #pragma once
 
-#include "rescue/base/fact.h"
+#include "rescue/common/base/fact.h"
 #include "rescue/etcd/mvcc/key_request.h"
 
 namespace rescue::etcd {

@@ -3,8 +3,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/base/proto.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/memory_file_system.h"
 
 namespace rescue::etcd::interpreter_test {

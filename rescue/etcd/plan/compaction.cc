@@ -2,9 +2,9 @@
 
 #include <ranges>
 
-#include "rescue/base/watched_view.h"
-#include "rescue/edit/executor.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/watched_view.h"
+#include "rescue/common/edit/executor.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/mvcc/compacted_copy.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/etcd/plan/plan_steps.h"

@@ -8,7 +8,7 @@
 //   member/before-compact/snap   is the old directory, which undo needs
 #pragma once
 
-#include "rescue/bolt/transaction.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/plan/compaction_tail.h"
 #include "rescue/etcd/plan/plan.h"
 

@@ -1,6 +1,6 @@
 #include "rescue/etcd/plan/compaction_tail.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/admission.h"
 
 namespace rescue::etcd {

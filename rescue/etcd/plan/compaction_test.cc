@@ -4,10 +4,10 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "rescue/base/proto.h"
-#include "rescue/edit/executor.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/common/edit/executor.h"
 #include "rescue/etcd/mvcc/keyspace.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
 

@@ -3,11 +3,11 @@
 #include <catch2/catch_test_macros.hpp>
 #include <format>
 
-#include "rescue/bolt/both_metas_testing.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/both_metas_testing.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::etcd {

@@ -2,7 +2,7 @@
 // because JSON readers lose digits of 64-bit numbers; indexes, terms and revisions are numbers.
 #pragma once
 
-#include "rescue/base/json.h"
+#include "rescue/common/base/json.h"
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/keyspace.h"

@@ -2,10 +2,10 @@
 // cluster. PlanRestore puts it in the place of the old one (replace_wal.cc); backup/ builds it beside.
 #pragma once
 
-#include "rescue/bolt/transaction.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/wal_tail.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 
 namespace rescue::etcd {
 

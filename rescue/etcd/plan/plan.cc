@@ -2,9 +2,9 @@
 
 #include <tuple>
 
-#include "rescue/base/step_list.h"
-#include "rescue/base/watched_view.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/step_list.h"
+#include "rescue/common/base/watched_view.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/mvcc/record_check.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/plan_steps.h"

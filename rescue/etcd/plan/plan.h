@@ -5,8 +5,8 @@
 // A RehearsedPlan cannot be made in any other way, and only it can be applied.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/edit/edit.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/edit/edit.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/startup_simulator.h"

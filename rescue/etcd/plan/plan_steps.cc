@@ -1,6 +1,6 @@
 #include "rescue/etcd/plan/plan_steps.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/compaction_tail.h"
 #include "rescue/etcd/plan/loss.h"

@@ -1,8 +1,8 @@
 // What the strategies share. Private to this library.
 #pragma once
 
-#include "rescue/base/base.h"
-#include "rescue/bolt/transaction.h"
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/plan/plan.h"
 
 namespace rescue::etcd {

@@ -3,9 +3,9 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/base/checksum.h"
-#include "rescue/base/real_file_system.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"

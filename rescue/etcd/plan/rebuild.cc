@@ -1,13 +1,13 @@
-#include "rescue/bolt/meta.h"
-#include "rescue/bolt/node.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/meta.h"
+#include "rescue/etcd/bolt/node.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/rebuild_wal.h"
 #include "rescue/etcd/plan/replayed_keys.h"
 #include "rescue/etcd/plan/strategies.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 
 namespace rescue::etcd {
 namespace {

@@ -3,12 +3,12 @@
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/base/proto.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/proto.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/plan/strategies.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::etcd {

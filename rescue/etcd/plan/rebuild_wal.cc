@@ -2,7 +2,7 @@
 
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/plan_steps.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 
 namespace rescue::etcd {
 namespace {

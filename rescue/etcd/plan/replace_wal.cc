@@ -1,4 +1,4 @@
-#include "rescue/edit/executor.h"
+#include "rescue/common/edit/executor.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/compaction.h"
 #include "rescue/etcd/plan/new_member.h"

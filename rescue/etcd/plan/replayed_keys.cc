@@ -1,6 +1,6 @@
 #include "rescue/etcd/plan/replayed_keys.h"
 
-#include "rescue/base/proto.h"
+#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/mvcc/wal_window.h"
 #include "rescue/etcd/plan/plan_steps.h"

@@ -3,7 +3,7 @@
 // writes such a key. etcd replays the rest. Private to this library.
 #pragma once
 
-#include "rescue/bolt/transaction.h"
+#include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {

@@ -3,13 +3,13 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "rescue/base/real_file_system.h"
-#include "rescue/edit/executor.h"
-#include "rescue/edit/overlay.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/common/edit/executor.h"
+#include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/plan_steps.h"
-#include "rescue/raftlog/continuation.h"
+#include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/sample.h"
 #include "tests/support/tree_snapshot.h"

@@ -4,7 +4,7 @@
 // etcd panics on the latter (membership/cluster.go, UpdateAttributes).
 #pragma once
 
-#include "rescue/base/base.h"
+#include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/tail_revisions.h"
 #include "rescue/etcd/plan/plan.h"

@@ -1,5 +1,5 @@
 """An independent look into a backend (bbolt file), without any of the product's code. Reads only.
-Layout: bbolt internal/common/{page,meta,bucket,inode}.go; summary in rescue/bolt/FORMAT.md."""
+Layout: bbolt internal/common/{page,meta,bucket,inode}.go; summary in rescue/etcd/bolt/FORMAT.md."""
 
 import json
 import mmap

@@ -1,5 +1,5 @@
 """An independent look into a member's log: what the WAL segments hold, without any of the product's code.
-Layout: etcd server/storage/wal/{encoder,decoder,wal}.go; summary in rescue/raftlog/FORMAT.md."""
+Layout: etcd server/storage/wal/{encoder,decoder,wal}.go; summary in rescue/etcd/raftlog/FORMAT.md."""
 
 import hashlib
 import os

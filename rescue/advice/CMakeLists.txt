@@ -1,0 +1,3 @@
+add_subdirectory(node)
+add_subdirectory(causes)
+add_subdirectory(procedures)

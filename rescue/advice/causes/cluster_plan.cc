@@ -1,0 +1,441 @@
+#include "rescue/advice/causes/cluster_plan.h"
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/advice/causes/cures.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+using Nodes = std::vector<const NodeReport*>;
+
+std::string NameOfNode(const NodeReport& node) { return NameOf(node.member.member); }
+
+Members MembersOf(const Nodes& nodes) {
+  Members members;
+  for (const NodeReport* node : nodes) members.push_back(node->member.member);
+  return members;
+}
+
+Nodes Select(const Nodes& nodes, const std::function<bool(const NodeReport&)>& matches) {
+  Nodes selected;
+  std::ranges::copy_if(nodes, std::back_inserter(selected),
+                       [&](const NodeReport* node) { return matches(*node); });
+  return selected;
+}
+
+// An emptied node may not know which member it was. Its report then counts for the member after
+// which the file is named. Any other such report is left out, so that the plan asks for it by name.
+std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
+  const auto is_anonymous = [](const NodeReport& it) { return it.member.member.peer_urls.empty(); };
+  std::vector<NodeReport> nodes;
+  std::ranges::remove_copy_if(reports, std::back_inserter(nodes), is_anonymous);
+  Members listed;
+  for (const NodeReport& node : nodes) listed = Joined({listed, node.member.others});
+  for (const NodeReport& report : reports) {
+    if (!is_anonymous(report) || report.member.has_data) continue;
+    const auto named = std::ranges::find(listed, report.file, [](const raftlog::Member& member) {
+      std::vector<std::string> taken;
+      return ReportFileOf(NameOf(member), taken);
+    });
+    if (named != listed.end()) nodes.emplace_back(report).member.member = *named;
+  }
+  return nodes;
+}
+
+// Whether the node's data, and not only its configuration, names other members.
+bool ListsOthers(const NodeReport& node) {
+  return std::ranges::any_of(node.member.others, [](const auto& other) { return other.id != 0; });
+}
+
+bool AreRelated(const NodeReport& a, const NodeReport& b) {
+  return (a.data.cluster_id != 0 && a.data.cluster_id == b.data.cluster_id) ||
+         FindByAddress(a.member.others, b.member.member) != nullptr ||
+         FindByAddress(b.member.others, a.member.member) != nullptr;
+}
+
+// Whether there is one report for each node, and all of them are connected by AreRelated.
+bool AreOneCluster(const Nodes& nodes) {
+  Nodes reached = {nodes.front()};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for (const NodeReport* node : nodes) {
+      if (node != reached[i] && FindByAddress({node->member.member}, reached[i]->member.member)) {
+        return false;
+      }
+      if (!std::ranges::contains(reached, node) && AreRelated(*reached[i], *node)) {
+        reached.push_back(node);
+      }
+    }
+  }
+  return reached.size() == nodes.size();
+}
+
+// The nodes that have data, or may have.
+Nodes WithData(const Nodes& nodes) {
+  return Select(nodes, [](const NodeReport& node) {
+    return node.member.has_data || node.member.is_unreadable;
+  });
+}
+
+etcd::Comparison CompareNodes(const Nodes& nodes) {
+  std::vector<etcd::Copy> copies;
+  for (const NodeReport* node : nodes) copies.push_back(CopyOf(*node));
+  return etcd::Compare(std::move(copies));
+}
+
+// Returns a node's commands, without the sentences that describe them. In the procedure of a
+// distribution, a sentence may be a condition.
+Steps On(const NodeReport& node, Steps steps) {
+  for (Step& step : steps) {
+    if (!step.command.empty() && step.action != Action::kReplaceMember) step.sentence.clear();
+    if (step.place.name.empty()) step.place = StepPlace::On(NameOfNode(node));
+  }
+  return steps;
+}
+
+class Planner {
+ public:
+  Planner(Nodes nodes, std::string_view keep)
+      : nodes_(std::move(nodes)), compared_(WithData(nodes_)), best_(nodes_.front()) {
+    plan_.comparison = CompareNodes(compared_);
+    const std::vector<std::size_t>& ranking = plan_.comparison.ranking;
+    const auto kept = std::ranges::find_if(ranking, [&](std::size_t copy) {
+      return CanBeKept(copy) && (keep.empty() || plan_.comparison.survivors[copy].label == keep);
+    });
+    if (kept == ranking.end()) return;
+    best_ = compared_[*kept];
+    plan_.kept = plan_.comparison.survivors[*kept].label;
+    for (const std::size_t copy : plan_.comparison.History(StandingOf(best_).history)) {
+      history_.push_back(compared_[copy]);
+    }
+    plan_.choices = etcd::ListChoices(plan_.comparison);
+  }
+
+  ClusterPlan Make() && {
+    const Nodes intact = FindIntactMajority();
+    const Nodes needed = intact.empty() ? Nodes{best_} : intact;
+    const Nodes ready =
+        Select(needed, [](const NodeReport& node) { return node.member.obstacle.empty(); });
+    const Members unreported = FindUnreported();
+    const Nodes with_better_copy =
+        Select(nodes_, [&](const NodeReport& node) { return HasBetterCopyAside(node); });
+    if (intact.empty() && !unreported.empty()) {
+      AskForReports(unreported);
+    } else if (!with_better_copy.empty()) {
+      AskToPutBack(*with_better_copy.front());
+    } else if (intact.empty() ? ready.empty() : !IsMajority(ready)) {
+      RemoveObstacle(**std::ranges::find_if(
+          needed, [](const NodeReport* node) { return !node->member.obstacle.empty(); }));
+    } else {
+      intact.empty() ? Recover() : Start(ready);
+      Add("check the result on any node",
+          {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
+    }
+    return std::move(plan_);
+  }
+
+ private:
+  // For a node that has data.
+  std::size_t NumberOf(const NodeReport* node) const {
+    return static_cast<std::size_t>(std::ranges::find(compared_, node) - compared_.begin());
+  }
+  const etcd::Standing& StandingOf(const NodeReport* node) const {
+    return plan_.comparison.standings[NumberOf(node)];
+  }
+
+  bool CanBeKept(std::size_t copy) const {
+    const etcd::Copy& data = plan_.comparison.survivors[copy];
+    return data.usable() && (!data.is_beyond_repair || plan_.comparison.standings[copy].base);
+  }
+
+  bool HasBetterCopyAside(const NodeReport& node) const {
+    const std::uint64_t writes = node.member.set_aside_writes;
+    if (writes == 0 || history_.empty() || &node == best_) return writes > 0;
+    return etcd::Compare({CopyOf(*best_), etcd::CopyAtRevision("", writes + 1)})
+        .HasMoreWrites(1, 0);
+  }
+
+  // The voters, as the best copy has them.
+  Members Voters() const {
+    Members voters = Joined({{best_->member.member}, best_->member.others});
+    std::erase_if(voters, [&](const raftlog::Member& member) {
+      return member.is_learner || (member.id == 0 && best_->data.alone);
+    });
+    return voters;
+  }
+
+  // A member without an ID is known only from the configuration.
+  bool IsListedByBest(const NodeReport& node) const {
+    const raftlog::Member* const listed = FindByAddress(best_->member.others, node.member.member);
+    return listed != nullptr && listed->id != 0;
+  }
+
+  bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > Voters().size(); }
+
+  // Raft keeps every acknowledged write if a majority starts, unless a disk has lost data. That
+  // shows as an entry that the best copy has committed and the majority lacks.
+  Nodes FindIntactMajority() const {
+    const Members voters = Voters();
+    Nodes intact = Select(history_, [&](const NodeReport& node) {
+      return node.member.is_intact &&
+             std::ranges::contains(voters, node.member.member.id, &raftlog::Member::id);
+    });
+    const std::uint64_t committed = std::max(best_->data.commit, best_->data.consistent_index);
+    const bool has_all = std::ranges::any_of(intact, [&](const NodeReport* node) {
+      return node == best_ || StandingOf(node).position >= committed;
+    });
+    return IsMajority(intact) && has_all ? intact : Nodes();
+  }
+
+  // A first node that has bootstrapped again lists nobody, so the other reports count then.
+  Members Absent() const {
+    Members absent = best_->member.others;
+    for (const NodeReport* node : ListsOthers(*best_) ? Nodes() : nodes_) {
+      for (const raftlog::Member& member : node->member.others) {
+        if (FindByAddress(absent, member) == nullptr) absent.push_back(member);
+      }
+    }
+    std::erase_if(absent, [&](const raftlog::Member& member) {
+      return member.name.empty() || FindByAddress(MembersOf(nodes_), member) != nullptr;
+    });
+    return absent;
+  }
+
+  Members FindUnreported() const {
+    Members up = Absent();
+    std::erase_if(up, [&](const raftlog::Member& member) {
+      return std::ranges::none_of(nodes_, [&](const NodeReport* node) {
+        return std::ranges::contains(node->member.seen_up, NameOf(member));
+      });
+    });
+    return up;
+  }
+
+  void Add(std::string heading, Steps steps) {
+    if (steps.empty()) return;
+    steps.insert(steps.begin(), Heading(std::move(heading)));
+    plan_.steps.push_back(std::move(steps));
+  }
+
+  void AskForReports(const Members& members) {
+    plan_.summary = fmt::format("{} may have better data, and {} no report.", NamesOf(members),
+                                Verb(members, "has", "have"));
+    Steps steps;
+    std::vector<std::string> files;
+    for (const raftlog::Member& member : members) steps.push_back(SaveReportOn(member, files));
+    Add("make the missing reports, then compare all of them", std::move(steps));
+  }
+
+  void RemoveObstacle(const NodeReport& node) {
+    plan_.summary = node.member.obstacle;
+    Add("repair that first, then make new reports and compare them",
+        DiagnoseOn(node.member.member));
+  }
+
+  void AskToPutBack(const NodeReport& node) {
+    plan_.summary =
+        fmt::format("{} has better data in a directory that was set aside.", NameOfNode(node));
+    Add("put that back as diagnose shows, then make new reports and compare them",
+        DiagnoseOn(node.member.member));
+  }
+
+  void Stop(const Nodes& nodes, std::string_view which) {
+    Steps steps;
+    for (const NodeReport* node : nodes) Append(steps, On(*node, node->member.stop));
+    Add(fmt::format("stop {}, and wait until etcd has exited", which), std::move(steps));
+  }
+
+  Steps Replace(const Nodes& nodes) {
+    Steps steps;
+    for (const NodeReport* node : nodes) {
+      Steps rejoin = RejoinSteps(node->member.rejoin, &best_->member.member);
+      // Without the consent, rejoin would send a member with more writes back to this plan.
+      const bool has_more = !history_.empty() && node->member.has_data &&
+                            node->member.is_repairable &&
+                            plan_.comparison.HasMoreWrites(NumberOf(node), NumberOf(best_));
+      for (Step& step : rejoin) {
+        if (!has_more || step.action != Action::kRejoin) continue;
+        step.command += " --accept-loss";
+        plan_.accepts_loss = true;
+      }
+      Append(steps, On(*node, std::move(rejoin)));
+    }
+    return steps;
+  }
+
+  void ReplaceLater(const Nodes& nodes) {
+    Steps steps = Replace(nodes);
+    for (const raftlog::Member& member : Absent()) Append(steps, DiagnoseOn(member));
+    if (steps.empty()) return;
+    steps.insert(steps.begin(), Heading("bring the other members back, one at a time"));
+    plan_.later.push_back(std::move(steps));
+  }
+
+  // The nodes whose data is outside the history that is kept.
+  Nodes Outsiders() const {
+    return Select(nodes_, [&](const NodeReport& node) {
+      return node.member.has_data && !std::ranges::contains(history_, &node) &&
+             (history_.empty() || node.data.usable());
+    });
+  }
+
+  void StateLossOfOtherCopies() {
+    if (history_.empty()) return;
+    std::ranges::move(etcd::DescribeLosses(plan_.comparison, NumberOf(best_)),
+                      std::back_inserter(plan_.lost));
+  }
+
+  void Start(const Nodes& intact) {
+    const Members members = MembersOf(intact);
+    plan_.summary =
+        fmt::format("No rescue is needed: {} {} intact, and {} quorum.", NamesOf(members),
+                    Verb(members, "is", "are"), Verb(members, "has", "have"));
+    const Nodes outsiders = Outsiders();
+    StateLossOfOtherCopies();
+    for (const NodeReport* node : intact) plan_.started.push_back(node->data.label);
+    Stop(outsiders, "the members with other data");
+    Steps starts;
+    for (const NodeReport* node : intact) {
+      if (!node->member.responds) Append(starts, On(*node, node->member.start));
+    }
+    const bool is_running = starts.empty();
+    Add("start the intact members", std::move(starts));
+    // A majority that runs already and has no leader lacks something else than members.
+    if (IsMajority(Select(intact, [](const NodeReport& node) { return node.member.responds; })) &&
+        std::ranges::none_of(intact, [](auto* node) { return node->member.serves; })) {
+      plan_.steps.push_back(Say("check the network between the members' peer ports"));
+      return;
+    }
+    // diagnose leads the way for the others, but it would send an outsider back to compare.
+    const auto is_due = [&](const NodeReport& node) {
+      return is_running || std::ranges::contains(outsiders, &node);
+    };
+    const Nodes others = Select(nodes_, [&](const NodeReport& node) {
+      return !std::ranges::contains(intact, &node) &&
+             (!node.member.is_intact || std::ranges::contains(outsiders, &node) ||
+              FindByAddress(best_->member.others, node.member.member) == nullptr);
+    });
+    Add("replace the members that cannot follow, one at a time", Replace(Select(others, is_due)));
+    ReplaceLater(Select(others, std::not_fn(is_due)));
+  }
+
+  std::string ExplainChoice() const {
+    if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
+    const Nodes rivals = Select(Outsiders(), [&](const NodeReport& node) {
+      return CanBeKept(NumberOf(&node)) && !node.data.removed &&
+             StandingOf(&node).writes == StandingOf(best_).writes &&
+             !plan_.comparison.Lost(NumberOf(best_), NumberOf(&node)).none() &&
+             !std::ranges::contains(best_->data.corrupt_members, node.data.member_id);
+    });
+    const std::string best = NameOfNode(*best_);
+    if (!rivals.empty()) {
+      return fmt::format(
+          "{} has as many writes as {}, but different ones. Follow this plan only if {} has the "
+          "data that you want to keep.",
+          best, NamesOf(MembersOf(rivals)), best);
+    }
+    return NumberOf(best_) == plan_.comparison.ranking.front()
+               ? fmt::format("{} has the best copy, and has to be recovered.", best)
+               : fmt::format("To keep the data of {}, that member has to be recovered.", best);
+  }
+
+  // Returns the node whose intact database the best copy's WAL is replayed on, or null.
+  const NodeReport* FindBase() const {
+    const auto base = history_.empty() ? std::nullopt : StandingOf(best_).base;
+    return base ? compared_[*base] : nullptr;
+  }
+
+  Steps ApplyOnBase(const NodeReport& base) const {
+    std::vector<std::string> taken;
+    std::string file = ReportFileOf(NameOfNode(base), taken);
+    file.replace(file.rfind('.'), std::string::npos, ".db");
+    const std::string best = NameOfNode(*best_);
+    return {
+        {.command = fmt::format("etcd-rescue snapshot save {} --out {}", base.member.target, file),
+         .place = StepPlace::On(NameOfNode(base))},
+        {.sentence = fmt::format("copy {} to {}", file, best)},
+        {.command = fmt::format("etcd-rescue apply {} --from {}", best_->member.target, file),
+         .place = StepPlace::On(best),
+         .action = Action::kApply}};
+  }
+
+  void Recover() {
+    const MemberReport& best = best_->member;
+    plan_.summary = ExplainChoice();
+    if (Select(nodes_, ListsOthers).empty()) {
+      plan_.summary +=
+          " No report has a list of the members. If there are others, compare their reports first.";
+    }
+    const NodeReport* const base = FindBase();
+    if (!best.loss.empty() && base == nullptr)
+      plan_.lost.push_back(fmt::format("by the repair: {}", best.loss));
+    if (best_->data.removed && !history_.empty()) {
+      plan_.lost.push_back(fmt::format("all writes after the removal of {}", NameOfNode(*best_)));
+    }
+    const std::size_t own_losses = plan_.lost.size();
+    const Nodes others = Select(nodes_, [&](const NodeReport& node) { return &node != best_; });
+    const Nodes outsiders = Outsiders();
+    StateLossOfOtherCopies();
+    plan_.question = AskWhetherOff(Absent());
+    base != nullptr ? Stop(nodes_, "all members") : Stop(others, "the other members");
+
+    std::string consents = base != nullptr ? "" : best.consents;
+    if (consents.empty() && plan_.lost.size() > own_losses) consents = "--accept-loss";
+    plan_.accepts_loss = !consents.empty();
+    Steps apply = base != nullptr ? ApplyOnBase(*base) : On(*best_, best.apply);
+    if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
+    Add("make it a single-member cluster, and follow the steps that apply prints",
+        std::move(apply));
+    // On a node that does not know the survivor, diagnose would lead to a second cluster. The steps
+    // that apply prints cover only the members that the survivor lists.
+    const auto is_stray = [&](const NodeReport& node) {
+      return std::ranges::contains(outsiders, &node) && !IsListedByBest(node) &&
+             (node.data.alone || FindByAddress(node.member.others, best.member) == nullptr);
+    };
+    Add("replace the members that have a cluster of their own", Replace(Select(others, is_stray)));
+    ReplaceLater(Select(others, std::not_fn(is_stray)));
+  }
+
+  const Nodes nodes_;
+  const Nodes compared_;  // in the order of the comparison's survivors
+  Nodes history_;         // the one that is kept, best first; empty if no data is usable
+  const NodeReport* best_;
+  ClusterPlan plan_;
+};
+
+}  // namespace
+
+etcd::Copy CopyOf(const NodeReport& report) {
+  etcd::Copy copy = report.data;
+  if (copy.label.empty()) copy.label = NameOfNode(report);
+  if (report.member.is_unreadable) copy.unreadable = "its data cannot be read";
+  copy.is_beyond_repair = !report.member.is_repairable;
+  copy.differs_from = report.member.differs_from;
+  return copy;
+}
+
+std::optional<ClusterPlan> PlanCluster(const std::vector<NodeReport>& reports,
+                                       std::string_view keep) {
+  const std::vector<NodeReport> nodes = Identify(reports);
+  Nodes all;
+  for (const NodeReport& node : nodes) all.push_back(&node);
+  if (all.empty() || !AreOneCluster(all)) return std::nullopt;
+  return Planner(std::move(all), keep).Make();
+}
+
+nlohmann::json ToJson(const ClusterPlan& plan) {
+  const auto flatten = [](const std::vector<Steps>& items) {
+    Steps steps;
+    for (const Steps& item : items) Append(steps, item);
+    return rescue::ToJson(steps);
+  };
+  nlohmann::json choices = nlohmann::json::array();
+  for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
+  return {{"summary", plan.summary},       {"kept", plan.kept},
+          {"choices", std::move(choices)}, {"lost", plan.lost},
+          {"question", plan.question},     {"accepts_loss", plan.accepts_loss},
+          {"steps", flatten(plan.steps)},  {"later", flatten(plan.later)}};
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,310 @@
+#include "rescue/advice/causes/cures.h"
+
+#include <cctype>
+
+#include "rescue/advice/causes/may_apply.h"
+#include "rescue/advice/causes/rejoin_facts.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+// A member that was added and never started has no disk to look at.
+Members WithDisks(Members members) {
+  std::erase_if(members, [](const raftlog::Member& member) { return member.name.empty(); });
+  return members;
+}
+
+// Replaces the cure by the way past a refusal.
+Cause WithRefusal(Cause cause, const Error& refusal) {
+  cause.note = Say(refusal.message);
+  cause.steps = refusal.steps;
+  // The hint of a refusal that can be overridden offers the override, which is never the next step.
+  if (cause.steps.empty()) {
+    cause.steps = refusal.retry.empty() ? Say(refusal.hint) : std::exchange(cause.note, {});
+  }
+  return cause;
+}
+
+// Nobody else is known to be running, but some members could not be asked at all.
+Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
+  cause.question = std::move(question);
+  cause.if_yes = ApplySteps(s);
+  if (s.not_asked.empty()) {
+    cause.steps = {{.command = "etcd-rescue diagnose",
+                    .place = StepPlace::Other("on another member, if there is one"),
+                    .action = Action::kDiagnose}};
+    if (s.is_copy || !s.commands.access.empty()) return cause;
+    // The others would only send the operator back here. A distribution finds its cluster itself.
+    const bool has_nothing_to_recover = !s.has_data() || s.data.repair.is_possible.is_no();
+    if (has_nothing_to_recover &&
+        std::ranges::contains(s.commands.rejoin, Action::kReplaceMember, &Step::action)) {
+      cause.note = Prefixed("only if diagnose says that another member works, ", s.commands.rejoin);
+      return cause;
+    }
+    if (!s.configuration.name.empty()) return cause;
+    Step ask = OwnCommand(s, Action::kDiagnose);
+    ask.sentence = "to ask a running member from here, add its client URL";
+    ask.command += " --endpoints=URL";
+    cause.note.push_back(std::move(ask));
+    return cause;
+  }
+  const raftlog::Member& other = s.not_asked.front();
+  Steps rejoin = RejoinSteps(s.commands.rejoin, &other);
+  if (s.is_copy || s.responds() || ClientUrlOf(other).empty() ||
+      !std::ranges::contains(rejoin, Action::kRejoin, &Step::action)) {
+    cause.steps = DiagnoseOn(other);
+    return cause;
+  }
+  // From a pod of its own, this is the command that can reach the others.
+  cause.steps = {{.sentence = "find out whether the others have a leader",
+                  .command = rejoin.back().command + " --dry-run",
+                  .action = Action::kLook}};
+  return cause;
+}
+
+Cause WithApply(const Situation& s, Cause cause) {
+  const Repair& repair = s.data.repair;
+  const bool restores = !s.has_data() || repair.is_possible.is_no();
+  const auto permit = MayApply(s, {.restores_backup = restores || FindBaseCopy(s) != nullptr,
+                                   .compacts = s.data.alarms.no_space});
+  if (!permit) return WithRefusal(std::move(cause), permit.error());
+  if (const OtherCopy* const base = FindBaseCopy(s)) {
+    cause.note = Say(fmt::format("this WAL continues the intact database in {}", base->data.label));
+  } else if (restores && s.has_data()) {
+    cause.note = Say("this data cannot be repaired: restore a backup, or recover another member");
+  }
+  if (!WithDisks(s.not_asked).empty() || !s.knows_members()) {
+    return WithInquiry(s, std::move(cause), permit->question);
+  }
+  cause.cure = Cure::kApply;
+  cause.question = permit->question;
+  cause.steps = ApplySteps(s);
+  cause.apply_options = repair.options;
+  const Members lost = WithDisks(s.unreachable);
+  if (lost.empty()) return cause;
+  if (cause.note.empty()) {
+    cause.note =
+        Say(fmt::format("if {} can be started, do that instead; if {} running, check the network",
+                        NamesOf(lost), Verb(lost, "it is", "they are")));
+  } else if (restores) {
+    cause.note.front().sentence += fmt::format("; if {} {} running, check the network",
+                                               NamesOf(lost), Verb(lost, "is", "are"));
+  }
+  return cause;
+}
+
+}  // namespace
+
+Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options) {
+  const bool restores = action == Action::kRestore;
+  std::string command = fmt::format("etcd-rescue {}", Name(restores ? Action::kApply : action));
+  const std::string access = action == Action::kDiagnose ? s.commands.access : "";
+  for (const std::string& words : {s.commands.target, access, FormatOptions(options),
+                                   std::string(restores ? "--from BACKUP" : "")}) {
+    if (!words.empty()) command += " " + words;
+  }
+  return {.command = std::move(command), .action = action};
+}
+
+std::string_view VerbOf(Admin task, bool has_etcdctl) {
+  return has_etcdctl
+             ? WordFor(task, {"member remove", "endpoint health", "endpoint health --cluster",
+                              "endpoint hashkv", "alarm disarm"})
+             : WordFor(task, {"remove-member", "status", "members", "status", "alarm disarm"});
+}
+
+std::string AdminCommand(const Situation& s, Admin task) {
+  return fmt::format("{} {}", s.commands.etcdctl, VerbOf(task, s.commands.has_etcdctl));
+}
+
+Steps WithEtcdctl(const Situation& s, Step step) {
+  if (s.commands.get_etcdctl.empty()) return {std::move(step)};
+  if (step.place == StepPlace()) step.place = StepPlace::Here();
+  Steps steps;
+  if (!step.sentence.empty()) steps.push_back(Heading(std::exchange(step.sentence, "")));
+  Append(steps, WithPlaces(s.commands.get_etcdctl, step.place, {}));
+  steps.push_back(std::move(step));
+  return steps;
+}
+
+// Names come from disk, so they may be equal, or look like a path or an option.
+std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
+  const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
+  std::ranges::replace_if(name, is_odd, '_');
+  name.erase(0, name.find_first_not_of('-'));
+  if (name.empty() || std::ranges::contains(taken, name + ".json")) {
+    name += std::to_string(taken.size() + 1);
+  }
+  return taken.emplace_back(name + ".json");
+}
+
+std::string InConfiguration(const Situation& s) {
+  return s.configuration.file.empty() ? "in etcd's configuration"
+                                      : "in " + Printable(s.configuration.file, 200);
+}
+
+Steps DiagnoseOn(const raftlog::Member& member) {
+  return {{.command = "etcd-rescue diagnose",
+           .place = StepPlace::On(NameOf(member)),
+           .action = Action::kDiagnose}};
+}
+
+Steps IfAlreadyCorrected(const Situation& s) {
+  if (s.process.is_running) return {};
+  return Prefixed("if that is already corrected, ", s.commands.start);
+}
+
+Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files) {
+  return {.command = "etcd-rescue diagnose --json > " + ReportFileOf(NameOf(member), files),
+          .place = StepPlace::On(NameOf(member)),
+          .action = Action::kLook};
+}
+
+std::string AskWhetherOff(const Members& members) {
+  const Members named = WithDisks(members);
+  if (named.empty()) return {};
+  return fmt::format("{} {} switched off, or lost for good?", Verb(named, "is", "are"),
+                     NamesOf(named));
+}
+
+Members OnRunningMachines(const Situation& s) {
+  Members stopped = WithDisks(s.stopped);
+  std::erase_if(stopped, [](const raftlog::Member& member) { return member.is_learner; });
+  return Joined({s.leading, s.split, s.foreign, s.waiting, s.silent, stopped});
+}
+
+Steps ApplySteps(const Situation& s) {
+  const Repair& repair = s.data.repair;
+  const bool restores = !s.has_data() || repair.is_possible.is_no();
+  // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
+  const bool stays = s.responds() || (s.process.is_running && s.self.reach == Reach::kNoAnswer);
+  // It also refuses beside a connection to a member, which can outlast that member's machine.
+  const bool has_dead_connection =
+      s.process.is_connected.is_yes() && Joined({s.leading, s.split, s.foreign, s.waiting}).empty();
+  const OtherCopy* const base = FindBaseCopy(s);
+  const bool must_stop = stays && (restores || base != nullptr || repair.needs_stopped_etcd ||
+                                   s.voters == 1 || has_dead_connection);
+  Steps steps = must_stop ? s.commands.stop : Steps();
+  if (base != nullptr) {
+    const RetryOption from[] = {{"--from", base->path + "/snap/db"}};
+    steps.push_back(OwnCommand(s, Action::kApply, from));
+    return steps;
+  }
+  steps.push_back(restores ? OwnCommand(s, Action::kRestore)
+                           : OwnCommand(s, Action::kApply, repair.options));
+  return steps;
+}
+
+Steps RenewCertificates(const Situation& s) {
+  Steps steps = {Heading("renew the certificates")};
+  Append(steps, s.commands.renew);
+  return steps;
+}
+
+Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
+  const std::string url = cluster == nullptr ? "" : ClientUrlOf(*cluster);
+  for (Step& step : rejoin) {
+    if (step.action == Action::kRejoin && !url.empty()) {
+      step.command += " --endpoints=" + ShellWord(url);
+    }
+  }
+  return rejoin;
+}
+
+void AddBalance(const Situation& s, const MemberState& other, Cause& cause) {
+  std::string text = s.WeighAgainst(other).text;
+  if (!text.empty()) cause.details.push_back(std::move(text));
+}
+
+Cause WithComparison(const Situation& s, Cause cause) {
+  const Members up = OnRunningMachines(s);
+  const Members lost = WithDisks(s.unreachable);
+  std::string condition = "quorum is";
+  if (!lost.empty()) {
+    condition = fmt::format("{} {}", NamesOf(lost), Verb(lost, "is", "are"));
+  } else if (s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes()) {
+    condition = "their earlier data is";
+  } else if (s.serves || s.home != nullptr) {
+    condition = "a common state is";
+  }
+  cause.cure = Cure::kManual;
+  cause.note = Say(fmt::format("if {} lost for good, stop etcd on {} and recover the best copy",
+                               condition, NamesOf(up)));
+  cause.steps.clear();
+  std::vector<std::string> files;
+  for (const raftlog::Member& member : Joined({up, WithDisks(s.not_asked)})) {
+    cause.steps.push_back(SaveReportOn(member, files));
+  }
+  cause.steps.push_back(
+      {.command = fmt::format("{} --json > {}", OwnCommand(s, Action::kDiagnose).command,
+                              ReportFileOf(s.name, files)),
+       .place = StepPlace::Here(),
+       .action = Action::kLook});
+  cause.steps.push_back({.sentence = "copy the files to this machine, then compare them",
+                         .command = fmt::format("etcd-rescue compare {}", fmt::join(files, " ")),
+                         .place = StepPlace::Here(),
+                         .action = Action::kCompare});
+  return cause;
+}
+
+Cause WithRecovery(const Situation& s, Cause cause) {
+  if (!s.silent.empty()) {
+    cause.note = Say(fmt::format(
+        "a hung member may have newer data; restart etcd on {}, or power {} off if {} lost",
+        NamesOf(s.silent), Verb(s.silent, "it", "them"), Verb(s.silent, "it is", "they are")));
+    cause.steps = DiagnoseOn(s.silent.front());
+    return cause;
+  }
+  return OnRunningMachines(s).empty() ? WithApply(s, std::move(cause))
+                                      : WithComparison(s, std::move(cause));
+}
+
+Cause WithRejoin(const Situation& s, Cause cause) {
+  const bool is_foreign = std::ranges::contains(s.foreign, s.home->member);
+  const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
+  if (has_more || is_foreign || std::ranges::contains(s.split, s.home->member)) {
+    AddBalance(s, *s.home, cause);
+  }
+  // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
+  if (has_more && !(is_foreign && s.data.repair.is_possible.is_no())) {
+    return WithComparison(s, std::move(cause));
+  }
+  if (const Status allowed = MayRejoin(FactsForRejoin(s)); !allowed) {
+    // The others have quorum only together with this member, and no further voter can be started.
+    const bool is_needed = allowed.error().code == "no-quorum" && s.serves &&
+                           std::ranges::contains(s.leading, s.home->member) &&
+                           Joined({s.waiting, s.silent, WithDisks(s.stopped)}).empty();
+    if (!is_needed) return WithRefusal(std::move(cause), allowed.error());
+    cause.details.push_back(allowed.error().message);
+    return WithRecovery(s, std::move(cause));
+  }
+  // By itself, rejoin looks at the members that the data and the configuration list.
+  const bool is_unambiguous =
+      s.split.empty() && (s.foreign.empty() || s.leading.empty()) &&
+      (s.home->member.id != 0 ||
+       (!s.has_data() && !s.configuration.name.empty() && !s.configuration.lists_only_itself));
+  const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
+  cause.cure = Cure::kRejoin;
+  const bool finds_cluster = is_unambiguous || !s.commands.access.empty();
+  cause.steps = RejoinSteps(s.commands.rejoin, finds_cluster ? nullptr : listed);
+  if (!s.self.member.peer_urls.empty() || !cause.Does(Action::kRejoin)) return cause;
+  cause.cure = Cure::kManual;
+  cause.steps.back().sentence = "nothing here tells which member this is, so add etcd's own values";
+  cause.steps.back().command += s.self.member.name.empty() ? " --name=NAME" : " --peer-url=URL";
+  return cause;
+}
+
+void OfferReplacement(const Situation& s, std::string condition, Cause& cause) {
+  if (s.home == nullptr) return;
+  const Cause replaced = WithRejoin(s, {});
+  if (!replaced.Does(Action::kRejoin) || replaced.cure != Cure::kRejoin) return;
+  cause.note = {Heading(std::move(condition))};
+  Append(cause.note, replaced.steps);
+}
+
+Cause WithRepair(const Situation& s, Cause cause) {
+  return s.home != nullptr ? WithRejoin(s, std::move(cause)) : WithRecovery(s, std::move(cause));
+}
+
+}  // namespace rescue::causes

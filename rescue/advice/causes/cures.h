@@ -1,0 +1,60 @@
+// Chooses the cure of a cause. `apply` and `rejoin` are named here and nowhere else, and only if
+// their preconditions allow them. Private to this library.
+#pragma once
+
+#include "rescue/advice/causes/situation.h"
+
+namespace rescue::causes {
+
+// For data that etcd cannot use as it is: WithRejoin if a cluster works, and otherwise WithRecovery.
+Cause WithRepair(const Situation& s, Cause cause);
+// For a member that has to join the cluster Situation::home.
+Cause WithRejoin(const Situation& s, Cause cause);
+// For a cluster without a leader: apply, unless another member may be running or have better data.
+Cause WithRecovery(const Situation& s, Cause cause);
+// Sends the operator to every machine that is up, so that `compare` can choose the best copy.
+Cause WithComparison(const Situation& s, Cause cause);
+
+// Adds a line with the writes of this member and of `other`, if both numbers are known.
+void AddBalance(const Situation& s, const MemberState& other, Cause& cause);
+
+// Sets the note to `condition` and the steps of WithRejoin, if a rejoin is allowed.
+void OfferReplacement(const Situation& s, std::string condition, Cause& cause);
+
+// Building blocks of the other cures.
+
+inline Steps Say(std::string sentence, Action action = Action::kOther) {
+  return {{.sentence = std::move(sentence), .action = action}};
+}
+// "etcd-rescue plan /var/lib/etcd". The action must be a command of this program.
+Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options = {});
+// What etcd's own client can do.
+enum class Admin { kRemoveMember, kCheckMember, kCheckCluster, kShowHash, kDisarm };
+// Returns the verb for etcdctl, or for the client that the node has in its place.
+std::string_view VerbOf(Admin task, bool has_etcdctl);
+// Returns the command for this member, up to the verb's arguments.
+std::string AdminCommand(const Situation& s, Admin task);
+// Returns a step that runs etcdctl, after the way to get it on a node that comes without.
+Steps WithEtcdctl(const Situation& s, Step step);
+
+// Returns the name under which a member's report is saved, and adds it to `taken`.
+std::string ReportFileOf(std::string name, std::vector<std::string>& taken);
+// "in /etc/default/etcd"
+std::string InConfiguration(const Situation& s);
+// For a problem that is best seen from another member's node.
+Steps DiagnoseOn(const raftlog::Member& member);
+// The note for a cause that only etcd's log shows, and which may therefore be over.
+Steps IfAlreadyCorrected(const Situation& s);
+// Returns the step that saves a member's report for `compare`, and adds the file's name to `files`.
+Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files);
+// "are cp-1 and cp-2 switched off, or lost for good?"; empty if none of them can have data.
+std::string AskWhetherOff(const Members& members);
+// The members whose machines are known to be up, apart from stopped learners.
+Members OnRunningMachines(const Situation& s);
+// Returns the steps that recover this member or, if its data is unusable, restore a backup.
+Steps ApplySteps(const Situation& s);
+Steps RenewCertificates(const Situation& s);
+// Returns the steps that replace this member, with the address of `cluster` if it is not null.
+Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster);
+
+}  // namespace rescue::causes

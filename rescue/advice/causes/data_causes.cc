@@ -1,0 +1,238 @@
+// Causes in the data: it is missing, corrupt or too old, has an alarm, or would break an upgrade.
+#include "rescue/advice/causes/detectors.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+constexpr unsigned kEtcd35 = 3005;
+constexpr unsigned kEtcd36 = 3006;
+
+Detected Corrupt(const Situation& s, const std::string& evidence, std::string_view what) {
+  if (evidence.empty()) return {};
+  return WithRepair(
+      s, {.summary = fmt::format("{}: {}.", s.Failing("will fail at its next restart"), what),
+          .evidence = evidence});
+}
+
+// A member that was just added has no data until the leader has sent it.
+bool IsJoining(const Situation& s) {
+  const bool has_no_sender =
+      !s.serves && !s.others.empty() && s.stopped.size() + s.unreachable.size() == s.others.size();
+  return s.responds() && !has_no_sender && !s.Logs("member-rolled-back");
+}
+
+bool IsUpgrading(const Situation& s) {
+  return s.data.version == kEtcd35 && s.configuration.version >= kEtcd36;
+}
+
+std::string BlocksUpgrade(const Situation& s, std::string_view what) {
+  return fmt::format("An upgrade of {} to etcd 3.6 would fail: {}.", s.name, what);
+}
+
+bool AllHaveSameData(const Situation& s) {
+  return std::ranges::all_of(s.others, [&](const MemberState& other) {
+    return other.member.is_learner || HaveSameData(s.self, other).is_yes();
+  });
+}
+
+// The alarms in the data of a member that is down may have been disarmed since.
+bool HasOutdatedAlarms(const Situation& s) { return !s.serves && s.home != nullptr; }
+
+}  // namespace
+
+Detected UnfinishedRepair(const Situation& s) {
+  if (Detected rejoin = UnfinishedRejoin(s)) return rejoin;
+  if (!s.access.unfinished_apply) return {};
+  const Error& error = *s.access.unfinished_apply;
+  return Cause{.summary = fmt::format("An earlier apply on {} was interrupted.", s.name),
+               .evidence = error.message,
+               .steps = error.steps.empty() ? Say(error.hint) : error.steps};
+}
+
+Detected MemberEmptied(const Situation& s) {
+  if (s.data.state != DataState::kEmpty || IsJoining(s) || NoEtcd(s)) return {};
+  if (Joined({s.leading, s.split, s.waiting, s.silent}).empty()) return {};
+  Cause cause = WithRepair(
+      s, {.summary = s.Failing("") + ": its data directory is empty.",
+          .evidence = "this member has no WAL and no keys, but it belongs to an existing cluster"});
+  const bool is_cluster_empty = std::ranges::any_of(s.others, [](const MemberState& other) {
+    return other.reach == Reach::kHasLeader && other.revision == 1U;
+  });
+  if (is_cluster_empty && cause.note.empty()) {
+    cause.note = Say("that cluster is empty too; if it should have data, restore a backup instead");
+  }
+  return cause;
+}
+
+Detected NoData(const Situation& s) {
+  if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
+  if (!s.access.sqlite.empty() || NoEtcd(s)) return {};
+  const bool has_asked = s.knows_members() && s.not_asked.empty();
+  std::vector<std::string> details;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_partial) details.push_back(copy.data.label + " is only an unfinished restore");
+  }
+  return WithRecovery(
+      s, {.summary = fmt::format("etcd on {} has no data.", s.name),
+          .evidence = fmt::format("the data directory is empty or missing, and no other member {}",
+                                  has_asked ? "responds" : "could be asked"),
+          .details = std::move(details),
+          .note = Say("if another member still has its data, recover that member instead")});
+}
+
+Detected DatabaseCorrupt(const Situation& s) {
+  const Corruption& found = s.data.corruption;
+  return Corrupt(s, found.database,
+                 found.is_database_missing ? "its database is missing" : "its database is corrupt");
+}
+
+Detected DatabaseBehindSnapshot(const Situation& s) {
+  const Corruption& found = s.data.corruption;
+  return Corrupt(s, found.behind_snapshot,
+                 found.is_database_missing ? "its database is missing"
+                                           : "its database is older than its Raft snapshot");
+}
+
+Detected WalCorrupt(const Situation& s) {
+  const Corruption& found = s.data.corruption;
+  if (found.is_wal_older) return Corrupt(s, found.wal, "its WAL is older than its database");
+  return Corrupt(s, found.wal, found.is_wal_missing ? "its WAL is missing" : "its WAL is corrupt");
+}
+
+Detected MemberRolledBack(const Situation& s) {
+  if (!s.has_data() || s.serves) return {};
+  // Only the leader knows how much this member had acknowledged, so the data may look intact.
+  const bool is_logged = s.Logs("member-rolled-back");
+  if (!is_logged && s.data.newer_history.empty()) return {};
+  Cause cause{
+      .summary = fmt::format("The data of {} was rolled back to an older state.", s.name),
+      .evidence =
+          is_logged
+              ? "this member's WAL lacks entries that the member had acknowledged to the leader"
+              : s.data.newer_history};
+  if (!is_logged || s.home != nullptr || s.voters > 1) return WithRepair(s, std::move(cause));
+  // Only a leader causes that message, so there are members that this data does not list.
+  cause.steps = {Heading("a cluster elsewhere expects this member; name one of its members")};
+  for (Step step : s.commands.rejoin) {
+    if (step.action == Action::kRejoin) step.command += " --endpoints=URL --dry-run";
+    cause.steps.push_back(std::move(step));
+  }
+  return cause;
+}
+
+Detected V2Data(const Situation& s) {
+  const bool is_logged = !s.responds() && s.Logs("v2-data");
+  if (s.data.upgrade.v2_data.empty() && !is_logged) return {};
+  const bool fails = is_logged || (IsUpgrading(s) && !s.responds());
+  Cause cause{
+      .severity = fails ? Severity::kOutage : Severity::kWarning,
+      .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
+                       : BlocksUpgrade(s, "it has v2 API keys"),
+      .evidence = s.data.upgrade.v2_data,
+      .steps = {{.sentence = fmt::format("{}delete the v2 keys, and upgrade only after etcd's next "
+                                         "snapshot (--snapshot-count)",
+                                         fails ? "start etcd 3.5 again with --enable-v2, " : ""),
+                 .command = "ETCDCTL_API=2 etcdctl ls --recursive"}}};
+  return fails && s.LacksQuorum().is_yes() ? WithRepair(s, std::move(cause)) : cause;
+}
+
+Detected StaleLearners(const Situation& s) {
+  const Members& learners = s.data.upgrade.learners;
+  if (learners.empty()) return {};
+  const bool fails = !s.responds() && s.Logs("stale-learners");
+  const std::string_view what = "promoted members are still recorded as learners";
+  return Cause{
+      .severity = fails ? Severity::kOutage : Severity::kWarning,
+      .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
+      .evidence = fmt::format("{} {}, but the database still records the learner role; etcd "
+                              "3.6 reads the roles from the database",
+                              NamesOf(learners), Verb(learners, "is a voter", "are voters")),
+      .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases correct "
+                   "the member records")};
+}
+
+Detected RevivedMembers(const Situation& s) {
+  const Members& revived = s.data.upgrade.revived;
+  if (revived.empty()) return {};
+  Cause cause{.severity = Severity::kWarning,
+              .summary = BlocksUpgrade(s, "removed members would come back"),
+              .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
+                                      NamesOf(revived)),
+              .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases "
+                           "delete the stale member records")};
+  if (s.data.version < kEtcd36) return cause;
+  cause.summary =
+      fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
+  cause.note = Say(
+      "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
+      "voters");
+  const RetryOption restore[] = {{"--strategy", "restore"}};
+  cause.steps = {Heading("stop all members, restore one of them with a new member list, and run "
+                         "rejoin on the others"),
+                 OwnCommand(s, Action::kPlan, restore)};
+  return cause;
+}
+
+Detected CorruptAlarm(const Situation& s) {
+  const std::vector<std::uint64_t>& named = s.data.alarms.corrupt;
+  if (named.empty()) return {};
+  Cause cause{.summary = "etcd rejects all writes: the CORRUPT alarm is set."};
+  const auto differs = [&](std::string_view name) {
+    cause.evidence = fmt::format("etcd found that the data of {} differs from the leader's", name);
+  };
+  if (std::ranges::contains(named, s.self.member.id) && s.voters > 1) {
+    differs(s.name);
+    return WithRepair(s, std::move(cause));
+  }
+  if (HasOutdatedAlarms(s)) return {};
+  const auto other = std::ranges::find_if(s.others, [&](const MemberState& state) {
+    return state.member.id != 0 && std::ranges::contains(named, state.member.id);
+  });
+  if (other != s.others.end()) {
+    differs(NameOf(other->member));
+    cause.note = Say("replace the corrupt member before you disarm the alarm");
+    cause.steps = DiagnoseOn(other->member);
+  } else if (std::ranges::contains(named, 0U) && !AllHaveSameData(s)) {
+    cause.evidence =
+        "the members' data differs, and etcd could not determine which member is corrupt";
+    cause.note = Say("replace the member whose hash differs, then disarm the alarm");
+    cause.steps = WithEtcdctl(s, {.command = AdminCommand(s, Admin::kShowHash),
+                                  .place = StepPlace::Other("on each member"),
+                                  .action = Action::kLook});
+  } else {
+    cause.evidence = "the CORRUPT alarm does not refer to any other current member";
+    if (!s.process.is_running) cause.note = Prefixed("first ", s.commands.start);
+    cause.steps = WithEtcdctl(s, {.command = AdminCommand(s, Admin::kDisarm)});
+  }
+  return cause;
+}
+
+Detected QuotaExceeded(const Situation& s) {
+  const std::optional<std::uint64_t>& quota = s.configuration.quota;
+  // If the alarm was merely disarmed, the next write sets it again.
+  const bool is_full = s.serves && quota && s.data.size >= *quota;
+  if ((!s.data.alarms.no_space && !is_full) || HasOutdatedAlarms(s)) return {};
+  Cause cause{
+      .summary = "etcd rejects all writes: its database has reached the quota (NOSPACE).",
+      .evidence = fmt::format("the database size on {} is {}, and the quota is {}", s.name,
+                              FormatSize(s.data.size), quota ? FormatSize(*quota) : "unknown"),
+      .details = s.data.usage,
+      .steps = s.commands.free_quota};
+  // Compacting one member offline would make it differ from the others.
+  const bool is_online = s.process.is_running || !s.waiting.empty();
+  if (!is_online || s.LacksQuorum().is_yes()) {
+    cause = WithRecovery(s, std::move(cause));
+  } else if (!s.process.is_running) {
+    cause.steps = s.commands.start;
+  }
+  if (s.data.beyond_compaction.empty()) return cause;
+  if (cause.note.empty()) {
+    cause.note = Say(s.data.beyond_compaction);
+  } else {
+    cause.details.push_back(s.data.beyond_compaction);
+  }
+  return cause;
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,195 @@
+#include "rescue/advice/causes/diagnosis.h"
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/advice/causes/cures.h"
+#include "rescue/advice/causes/describe.h"
+#include "rescue/advice/causes/table.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+bool IsAsked(const Row& row, const std::vector<Cause>& found) {
+  switch (row.applies) {
+    case Applies::kWithoutOutage:
+      return !std::ranges::contains(found, Severity::kOutage, &Cause::severity);
+    case Applies::kWithoutAnyCause:
+      return found.empty();
+    case Applies::kAlways:
+      break;
+  }
+  return true;
+}
+
+void AddLogEvidence(const Row& row, const Log& log, Cause& cause) {
+  const std::string logged = cause.cure == Cure::kNone ? "" : FindInLog(row, log.lines);
+  if (logged.empty()) return;
+  cause.evidence = cause.evidence.empty()
+                       ? fmt::format("etcd logs \"{}\"", logged)
+                       : fmt::format("{} (etcd logs \"{}\")", cause.evidence, logged);
+}
+
+// The node itself has to be put right before its member can be started, recovered or replaced.
+constexpr std::string_view kObstacles[] = {
+    "data-unreadable",      "files-deleted",   "no-volume",     "other-directory",
+    "data-locked",          "disk-full",       "wrong-version", "certificate-missing",
+    "cloned-member",        "unknown-flag",    "v2-data",       "certificate-expired",
+    "certificate-mismatch", "force-flag-left", "better-copy"};
+
+bool IsObstacle(const Situation& s, const Cause& cause) {
+  const bool is_in_node = std::ranges::contains(kObstacles, cause.code) ||
+                          (cause.code == "unfinished-repair" && s.access.unfinished_apply);
+  return is_in_node && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare);
+}
+
+std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes) {
+  const auto found =
+      std::ranges::find_if(causes, [&](auto& cause) { return IsObstacle(s, cause); });
+  return found == causes.end() ? "" : found->summary;
+}
+
+// Returns how the first command of this program in the steps is typed on a node without a shell.
+std::string Launch(const Commands& commands, const Steps& steps) {
+  const auto own = std::ranges::find_if(steps, [](const Step& step) {
+    return step.action >= Action::kDiagnose && !step.command.empty();
+  });
+  if (commands.launcher.empty() || own == steps.end()) return {};
+  constexpr std::string_view kProgram = "etcd-rescue";
+  std::string arguments = own->command.substr(std::min(kProgram.size(), own->command.size()));
+  const bool is_local = own->place == StepPlace() || own->place == StepPlace::Here();
+  if (!is_local || own->action == Action::kCompare || arguments.contains('\'')) {
+    return commands.launcher + ",ARGUMENTS (with the address of the node in question)";
+  }
+  std::ranges::replace(arguments, ' ', ',');
+  return commands.launcher + arguments;
+}
+
+MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
+  const Data& data = s.data;
+  MemberReport report;
+  report.member = s.self.member;
+  for (const MemberState& other : s.others) {
+    report.others.push_back(other.member);
+    const bool is_behind = other.reach == Reach::kHasLeader && data.summary.revision > 1 &&
+                           other.member.id != 0 && s.WeighAgainst(other).has_more.is_yes();
+    if (is_behind || HaveSameData(s.self, other).is_no()) {
+      report.differs_from.push_back(NameOf(other.member));
+    }
+  }
+  for (const raftlog::Member& up : OnRunningMachines(s)) report.seen_up.push_back(NameOf(up));
+  report.has_data = s.has_data();
+  report.is_intact = s.has_data() && !data.corruption.any() && !data.is_removed &&
+                     !s.IsRejoinUnfinished() &&
+                     !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
+  report.is_unreadable = data.state == DataState::kUnknown;
+  if (s.better_copy && !s.better_copy->copy->put_back.empty()) {
+    report.set_aside_writes = s.better_copy->writes;
+  }
+  report.target = s.commands.target;
+  report.responds = s.responds();
+  report.serves = s.serves;
+  report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
+  report.obstacle = FindObstacle(s, causes);
+  report.loss = data.repair.loss;
+  report.start = s.commands.start;
+  if (s.commands.shut_down.empty()) {
+    report.stop = s.commands.stop;
+  } else if (s.responds() || report.is_intact) {
+    report.stop = s.commands.shut_down;
+  }
+  report.apply = ApplySteps(s);
+  report.consents = FormatOptions(data.repair.consents);
+  report.rejoin = s.commands.rejoin;
+  return report;
+}
+
+// Replacing this member loses nothing if it has no data, or if the cluster has all of it.
+bool IsDataSafe(const Situation& s) {
+  if (s.data.state == DataState::kEmpty) return true;
+  const etcd::Copy& own = s.data.summary;
+  return s.home != nullptr && !s.data.corruption.any() && own.unapplied_writes == 0 &&
+         HaveSameData(s.self, *s.home).is_yes() && s.self.hash->revision >= own.revision;
+}
+
+// Unlike rejoin, a distribution does not compare the old data with the cluster's first.
+void StateLossOfReplacement(const Situation& s, Cause& cause) {
+  const auto heading = std::ranges::find(cause.steps, Action::kReplaceMember, &Step::action);
+  if (heading == cause.steps.end() || IsDataSafe(s)) return;
+  heading->sentence += "; any write that only this member has is lost";
+}
+
+}  // namespace
+
+std::string_view Name(Severity severity) {
+  return WordFor(severity, {"outage", "degraded", "warning", "none"});
+}
+
+std::string_view Name(Cure cure) { return WordFor(cure, {"none", "apply", "rejoin", "manual"}); }
+
+Diagnosis Diagnose(const Observations& observations) {
+  const Situation situation(observations);
+  Diagnosis diagnosis;
+  diagnosis.member = situation.name;
+  diagnosis.serves = situation.serves;
+  diagnosis.checked = observations.checked;
+  diagnosis.unchecked = observations.unchecked;
+  for (const Row& row : AllRows()) {
+    auto cause = IsAsked(row, diagnosis.causes) ? row.detect(situation) : std::nullopt;
+    if (!cause) continue;
+    cause->code = row.code;
+    AddLogEvidence(row, observations.log, *cause);
+    StateLossOfReplacement(situation, *cause);
+    diagnosis.causes.push_back(*std::move(cause));
+  }
+  std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
+  // compare would only send the operator back here.
+  if (diagnosis.first().Does(Action::kCompare)) {
+    std::ranges::stable_partition(diagnosis.causes,
+                                  [&](const Cause& cause) { return IsObstacle(situation, cause); });
+  }
+  const Cause& first = diagnosis.first();
+  diagnosis.launch = Launch(situation.commands, first.steps);
+  const bool is_data_safe = first.cure == Cure::kRejoin && IsDataSafe(situation);
+  diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
+  const bool lacks_leader = !situation.serves && situation.home == nullptr;
+  const bool may_recover = first.cure == Cure::kApply || first.Does(Action::kCompare) ||
+                           !first.if_yes.empty() || (lacks_leader && situation.voters > 1);
+  if (situation.has_data() && may_recover) diagnosis.data = DescribeData(situation);
+  // An emptied node may no longer know which member it was.
+  const bool is_empty = situation.data.state == DataState::kEmpty;
+  if (!situation.is_copy && (is_empty || !situation.self.member.peer_urls.empty())) {
+    diagnosis.report = MakeReport(situation, diagnosis.causes);
+  }
+  return diagnosis;
+}
+
+nlohmann::json ToJson(const Diagnosis& diagnosis) {
+  nlohmann::json causes = nlohmann::json::array();
+  for (const Cause& cause : diagnosis.causes) {
+    std::vector<std::string> evidence = cause.details;
+    if (!cause.evidence.empty()) evidence.insert(evidence.begin(), cause.evidence);
+    causes.push_back({{"code", cause.code},
+                      {"severity", Name(cause.severity)},
+                      {"summary", cause.summary},
+                      {"evidence", std::move(evidence)},
+                      {"cure", Name(cause.cure)},
+                      {"note", TextOf(cause.note)},
+                      {"next", TextOf(cause.steps)},
+                      {"steps", rescue::ToJson(cause.steps)}});
+  }
+  const Cause& first = diagnosis.first();
+  nlohmann::json document = {
+      {"healthy", diagnosis.is_healthy()}, {"cause", first.code},
+      {"causes", std::move(causes)},       {"steps", rescue::ToJson(first.steps)},
+      {"member", diagnosis.member},        {"cluster", diagnosis.cluster},
+      {"checked", diagnosis.checked},      {"unchecked", diagnosis.unchecked}};
+  if (!first.question.empty()) document["question"] = first.question;
+  if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
+  if (!diagnosis.launch.empty()) document["launch"] = diagnosis.launch;
+  if (!diagnosis.data.empty()) document["data"] = diagnosis.data;
+  if (diagnosis.report) document["member_data"] = ToJson(*diagnosis.report);
+  return document;
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,61 @@
+// The answer to "why is etcd down?": a pure function from observations to an ordered list of
+// causes. Every command that says how etcd is doing shows this one result.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "rescue/advice/causes/member_report.h"
+#include "rescue/advice/causes/observations.h"
+
+namespace rescue::causes {
+
+enum class Severity {
+  kOutage,    // this member does not serve, or not for long
+  kDegraded,  // it serves, but the cluster has lost redundancy or some clients fail
+  kWarning,   // everything works today
+  kNone,
+};
+std::string_view Name(Severity severity);
+
+enum class Cure { kNone, kApply, kRejoin, kManual };
+std::string_view Name(Cure cure);
+
+struct Cause {
+  std::string_view code = {};  // of its row in table.h
+  Severity severity = Severity::kOutage;
+  std::string summary = {};  // a sentence
+  std::string evidence = {};
+  std::vector<std::string> details = {};  // further lines of evidence
+  Cure cure = Cure::kManual;
+  Steps note = {};  // what to consider before the steps
+  // What only a person can know. If the steps depend on it, their command asks it at its prompt.
+  // Otherwise they find the answer, and `if_yes` is the cure in case it is yes.
+  std::string question = {};
+  Steps if_yes = {};
+  Steps steps = {};                             // the `next` line
+  std::vector<RetryOption> apply_options = {};  // with Cure::kApply
+
+  bool Does(Action action) const { return std::ranges::contains(steps, action, &Step::action); }
+};
+
+struct Diagnosis {
+  // Never empty. The first one is the answer; for a healthy member it is the only one.
+  std::vector<Cause> causes;
+  std::string member;   // its name
+  std::string cluster;  // the state of the other members, in one line
+  std::string data;     // this member's position, and what a repair would lose; may be empty
+  std::string launch;   // how this program is run for the first cause's steps, without a shell
+  std::optional<MemberReport> report;  // for `compare`; absent for a copy or a disk
+  bool serves = false;                 // it is proven that this member has a leader
+  std::vector<std::string> checked;
+  std::vector<std::string> unchecked;
+
+  const Cause& first() const { return causes.front(); }
+  bool is_healthy() const { return first().cure == Cure::kNone; }
+};
+
+Diagnosis Diagnose(const Observations& observations);
+
+nlohmann::json ToJson(const Diagnosis& diagnosis);
+
+}  // namespace rescue::causes

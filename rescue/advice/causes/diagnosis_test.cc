@@ -1,0 +1,323 @@
+// The decisions that tests/symptoms cannot set up cheaply: combinations of causes and of members.
+#include "rescue/advice/causes/diagnosis.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/advice/causes/may_apply.h"
+#include "rescue/advice/causes/table.h"
+
+namespace rescue::causes {
+namespace {
+
+constexpr std::uint64_t kCluster = 0xc1;
+
+raftlog::Member Numbered(std::size_t number) {
+  return {0xa0 + number,
+          fmt::format("m{}", number),
+          {fmt::format("http://10.0.0.{}:2380", number)},
+          {},
+          false};
+}
+
+// m1 is stopped, with intact data; the others are as given.
+Observations Stopped(std::initializer_list<Reach> others) {
+  Observations seen;
+  seen.self.member = Numbered(1);
+  seen.data.state = DataState::kPresent;
+  seen.data.cluster_id = kCluster;
+  seen.data.has_current_members = true;
+  seen.commands.target = "/data";
+  seen.commands.start = {{"start etcd"}};
+  seen.commands.stop = {{.command = "stop", .action = Action::kStop}};
+  seen.commands.renew = {{.command = "renew"}};
+  seen.commands.rejoin = {{.command = "etcd-rescue rejoin /data", .action = Action::kRejoin}};
+  for (const Reach reach : others) {
+    seen.others.push_back({Numbered(seen.others.size() + 2), reach});
+    if (reach >= Reach::kNoLeader) seen.others.back().cluster_id = kCluster;
+  }
+  std::vector<raftlog::Member> list = {seen.self.member};
+  for (const MemberState& other : seen.others) list.push_back(other.member);
+  for (MemberState& other : seen.others) {
+    if (other.reach >= Reach::kNoLeader) other.members = list;
+  }
+  return seen;
+}
+
+Observations Running(Reach own, std::initializer_list<Reach> others) {
+  Observations seen = Stopped(others);
+  seen.process.is_running = true;
+  seen.self.reach = own;
+  if (own == Reach::kHasLeader) seen.self.reads = Fact::Yes();
+  return seen;
+}
+
+constexpr Reach kAllReaches[] = {Reach::kNotProbed, Reach::kUnresolved, Reach::kUnreachable,
+                                 Reach::kDown,      Reach::kNoAnswer,   Reach::kAlive,
+                                 Reach::kNoLeader,  Reach::kHasLeader};
+
+// Calls `check` for a cluster of three in every state of its members, with each kind of trouble.
+void ForEveryState(const std::function<void(const Observations&)>& check) {
+  const std::function<void(Observations&)> troubles[] = {
+      [](Observations&) {},
+      [](Observations& seen) { seen.data.corruption.database = "page 4"; },
+      [](Observations& seen) { seen.data.corruption.wal = "record 4"; },
+      [](Observations& seen) { seen.data.state = DataState::kEmpty; },
+      [](Observations& seen) { seen.data.is_removed = true; },
+      [](Observations& seen) { seen.data.alarms.no_space = true; },
+      [](Observations& seen) { seen.data.alarms.corrupt = {Numbered(1).id}; },
+      [](Observations& seen) { seen.data.cluster_id = kCluster + 1; },
+      [](Observations& seen) { seen.configuration.new_peer_urls = {"http://10.0.0.9:2380"}; },
+      [](Observations& seen) { seen.others.back().member.name.clear(); }};
+  for (const auto& add_trouble : troubles) {
+    for (const Reach second : kAllReaches) {
+      for (const Reach third : kAllReaches) {
+        std::vector<Observations> states = {Stopped({second, third})};
+        for (const Reach own : kAllReaches) states.push_back(Running(own, {second, third}));
+        for (Observations& seen : states) {
+          seen.commands.free_quota = {{"free space"}};
+          add_trouble(seen);
+          check(seen);
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("NoCauseAdvisesApplyWhileAnotherMemberHasALeader") {
+  ForEveryState([](const Observations& seen) {
+    if (!std::ranges::contains(seen.others, Reach::kHasLeader, &MemberState::reach)) return;
+    const Cause cause = Diagnose(seen).first();
+    if (cause.cure == Cure::kApply || cause.Does(Action::kApply))
+      FAIL(cause.code << ": " << cause.summary);
+  });
+}
+
+TEST_CASE("EveryStateHasAnAnswerAndOnlyAProvenLeaderIsHealthy") {
+  ForEveryState([](const Observations& seen) {
+    const Diagnosis diagnosis = Diagnose(seen);
+    const Cause& cause = diagnosis.first();
+    if (cause.summary.empty() || cause.steps.empty()) FAIL(cause.code << " is incomplete");
+    if (diagnosis.is_healthy() && seen.self.reach != Reach::kHasLeader) FAIL("it has no leader");
+  });
+}
+
+TEST_CASE("ApplyIsNamedOnlyIfItsPreconditionsAllowIt") {
+  ForEveryState([](const Observations& seen) {
+    const Cause cause = Diagnose(seen).first();
+    if (!cause.Does(Action::kApply) && !cause.Does(Action::kRestore)) return;
+    const auto permit = MayApply(seen, {.restores_backup = cause.Does(Action::kRestore),
+                                        .compacts = seen.data.alarms.no_space});
+    if (!permit) FAIL(cause.code << ": " << permit.error().message);
+  });
+}
+
+TEST_CASE("TheCureForCorruptionDependsOnTheOtherMembers") {
+  const auto cure = [](std::initializer_list<Reach> others) {
+    Observations seen = Stopped(others);
+    seen.data.corruption.database = "page 4";
+    seen.data.repair = {.is_possible = Fact::Yes(),
+                        .options = {{"--strategy", "rebuild"}},
+                        .consents = {{"--accept-loss"}},
+                        .loss = "up to 3 writes"};
+    return Diagnose(seen);
+  };
+  const auto next = [&](std::initializer_list<Reach> others) {
+    return TextOf(cure(others).first().steps);
+  };
+  CHECK(next({}) == "etcd-rescue apply /data --strategy rebuild");
+  CHECK(cure({}).data.ends_with("a repair would lose up to 3 writes"));
+  CHECK(next({Reach::kHasLeader, Reach::kHasLeader}) == "etcd-rescue rejoin /data");
+  CHECK(next({Reach::kDown, Reach::kUnreachable}) ==
+        "on m2: etcd-rescue diagnose --json > m2.json\n"
+        "here:  etcd-rescue diagnose /data --json > m1.json\n"
+        "copy the files to this machine, then compare them:\n"
+        "here:  etcd-rescue compare m2.json m1.json");
+  CHECK(next({Reach::kNoAnswer, Reach::kDown}) == "on m2: etcd-rescue diagnose");
+  CHECK(next({Reach::kUnresolved, Reach::kUnreachable}) == "on m2: etcd-rescue diagnose");
+  CHECK(cure({Reach::kUnreachable, Reach::kUnreachable}).first().question ==
+        "are m2 and m3 switched off, or lost for good?");
+}
+
+TEST_CASE("ARefusalIsCuredBeforeApplyIsNamed") {
+  Observations seen = Stopped({});
+  seen.data.corruption.database = "page 4";
+  seen.certificates = {{CertificateProblem::Kind::kExpired, true, "peer.crt has expired"}};
+  CHECK(TextOf(Diagnose(seen).first().steps) == "renew the certificates:\nrenew");
+  seen = Running(Reach::kHasLeader, {});
+  seen.data.corruption.database = "page 4";
+  CHECK(TextOf(Diagnose(seen).first().steps) == "stop\netcd-rescue apply /data");
+}
+
+TEST_CASE("ApplyRefusesBesideAClusterThatExpectsThisMember") {
+  Observations seen = Stopped({Reach::kHasLeader, Reach::kHasLeader});
+  for (MemberState& other : seen.others) other.cluster_id = kCluster + 1;
+  CHECK(MayApply(seen, {}).error().code == "members-answer");
+  CHECK(MayApply(seen, {.restores_backup = true}).error().code == "members-answer");
+  CHECK(MayApply(seen, {.accepted = {"members-answer"}}));
+  CHECK(!MayApply(seen, {.compacts = true, .accepted = {"members-answer"}}));
+  for (MemberState& other : seen.others) other.members.erase(other.members.begin());
+  CHECK(MayApply(seen, {}));
+}
+
+TEST_CASE("NoDataIsAtRiskOnlyIfTheClusterHasAllOfIt") {
+  Observations seen = Stopped({Reach::kHasLeader, Reach::kHasLeader});
+  seen.data.is_removed = true;
+  seen.data.summary.revision = 50;
+  const auto is_safe = [&] { return Diagnose(seen).cluster.contains("no data is at risk"); };
+  CHECK(!is_safe());
+  seen.self.hash = KeyHash{50, 0, 7};
+  for (MemberState& other : seen.others) other.hash = seen.self.hash;
+  CHECK(is_safe());
+  seen.data.summary.unapplied_writes = 1;
+  CHECK(!is_safe());
+}
+
+TEST_CASE("TheMemberThatIsOutvotedIsReplaced") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  const auto first = [&](std::uint32_t own, std::uint32_t second, std::uint32_t third) {
+    seen.self.hash = KeyHash{50, 0, own};
+    seen.others[0].hash = KeyHash{50, 0, second};
+    seen.others[1].hash = KeyHash{50, 0, third};
+    return Diagnose(seen).first();
+  };
+  CHECK(first(1, 1, 1).code == "healthy");
+  CHECK(first(2, 1, 1).cure == Cure::kRejoin);
+  CHECK(TextOf(first(1, 1, 2).steps) == "on m3: etcd-rescue diagnose");
+  CHECK(first(1, 2, 3).Does(Action::kCompare));
+  // A majority that serves older data than this disk has does not outvote it.
+  seen.data.summary = etcd::CopyAtRevision("m1", 50, kCluster);
+  for (MemberState& other : seen.others) other.revision = 10;
+  CHECK(first(2, 1, 1).Does(Action::kCompare));
+}
+
+TEST_CASE("AMemberThatWasBootstrappedAgainIsRecognizedFromBothSides") {
+  Observations old = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  old.others[0].members = {Numbered(2)};
+  CHECK(Diagnose(old).first().code == "cluster-split");
+  CHECK(TextOf(Diagnose(old).first().steps) == "on m2: etcd-rescue diagnose");
+
+  Observations emptied = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  for (MemberState& other : emptied.others) other.member.id = 0;
+  CHECK(Diagnose(emptied).first().code == "cluster-split");
+  CHECK(Diagnose(emptied).first().cure == Cure::kRejoin);
+}
+
+TEST_CASE("ACloneIsNeverToldToStart") {
+  Observations seen = Stopped({Reach::kHasLeader, Reach::kHasLeader});
+  seen.configuration.name = "m1";
+  seen.site.advertised_peer_urls = Numbered(1).peer_urls;
+  seen.self.member = Numbered(3);
+  CHECK(Diagnose(seen).first().code == "cloned-member");
+  CHECK(Diagnose(seen).first().cure == Cure::kRejoin);
+}
+
+TEST_CASE("AMissingFileIsNotCalledCorrupt") {
+  const auto summary = [](Corruption corruption) {
+    Observations seen = Stopped({});
+    seen.data.corruption = std::move(corruption);
+    return Diagnose(seen).first().summary;
+  };
+  CHECK(summary({"page 4", "", "", false, false}).ends_with("its database is corrupt."));
+  CHECK(summary({"no file", "", "", true, false}).ends_with("its database is missing."));
+  CHECK(summary({"", "", "no file", true, false}).ends_with("its database is missing."));
+  CHECK(summary({"", "no file", "", false, true}).ends_with("its WAL is missing."));
+  CHECK(summary({.database = "", .wal = "entry 9", .behind_snapshot = "", .is_wal_older = true})
+            .ends_with("its WAL is older than its database."));
+}
+
+TEST_CASE("MembersThatWereNotProbedDoNotCountAsLost") {
+  CHECK(Diagnose(Stopped({Reach::kNotProbed, Reach::kNotProbed})).first().code == "stopped");
+  CHECK(Diagnose(Stopped({Reach::kNoLeader, Reach::kDown})).first().code == "stopped");
+  CHECK(Diagnose(Stopped({Reach::kDown, Reach::kUnreachable})).first().code == "quorum-lost");
+}
+
+TEST_CASE("TwoSurvivorsOfFiveAreComparedBeforeOneIsRescued") {
+  const Cause cause =
+      Diagnose(Running(Reach::kNoLeader, {Reach::kNoLeader, Reach::kUnreachable,
+                                          Reach::kUnreachable, Reach::kUnreachable}))
+          .first();
+  CHECK(cause.code == "quorum-lost");
+  CHECK(cause.cure == Cure::kManual);
+  CHECK(cause.Does(Action::kCompare));
+}
+
+TEST_CASE("HealthyNeedsAReadAndTheOtherMembersLists") {
+  Observations seen = Running(Reach::kNoAnswer, {Reach::kHasLeader, Reach::kHasLeader});
+  CHECK(Diagnose(seen).first().code == "no-answer");
+  seen.process.commits = true;
+  CHECK(Diagnose(seen).first().code == "undetermined");
+  seen.self.reads = Fact::No();
+  CHECK(Diagnose(seen).first().code == "no-answer");
+  seen.self.reads = Fact::Yes();
+  CHECK(Diagnose(seen).is_healthy());
+  seen.self.members = seen.others[0].members;
+  seen.others[0].members.push_back(Numbered(4));
+  CHECK(Diagnose(seen).first().summary == "m1 and m2 have different member lists.");
+  seen.others[0].members.clear();
+  CHECK(Diagnose(seen).first().code == "undetermined");
+}
+
+TEST_CASE("AQuotaThatWasNotFoundIsNotStated") {
+  Observations seen = Running(Reach::kHasLeader, {});
+  seen.data.alarms.no_space = true;
+  CHECK(Diagnose(seen).first().evidence.ends_with("the quota is unknown"));
+}
+
+TEST_CASE("AFullDatabaseIsNotHealthyBecauseItsAlarmWasDisarmed") {
+  Observations seen = Running(Reach::kHasLeader, {});
+  seen.data.size = 3 * kMiB;
+  CHECK(Diagnose(seen).is_healthy());
+  seen.configuration.quota = 2 * kMiB;
+  CHECK(Diagnose(seen).first().code == "quota-exceeded");
+}
+
+TEST_CASE("MembersOfAnotherClusterStopApplyOnlyIfTheyCanElectALeader") {
+  Observations seen = Stopped({Reach::kNoLeader, Reach::kNoLeader});
+  for (MemberState& other : seen.others) other.cluster_id = kCluster + 1;
+  CHECK(!MayApply(seen, {}));
+  seen.others.back().cluster_id = kCluster + 2;
+  CHECK(MayApply(seen, {}));
+}
+
+TEST_CASE("MembersThatOnlyTheConfigurationStillListsAreIgnored") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kDown, Reach::kHasLeader});
+  for (MemberState& other : seen.others) other.member.id = 0;
+  seen.others.back().cluster_id = kCluster + 1;
+  seen.others.back().members = {Numbered(3)};
+  seen.others.back().members.front().name = "of-another-team";
+  CHECK(Diagnose(seen).is_healthy());
+  seen.others = {seen.others.back(), seen.others.back()};
+  seen.others.front().member.peer_urls = Numbered(2).peer_urls;
+  for (MemberState& other : seen.others) other.members = {Numbered(1), Numbered(2), Numbered(3)};
+  CHECK(Diagnose(seen).first().code == "cluster-id-mismatch");
+  CHECK(Diagnose(seen).first().cure == Cure::kRejoin);
+}
+
+TEST_CASE("AnExpiredServerCertificateDoesNotHideLostQuorum") {
+  Observations seen = Stopped({Reach::kDown, Reach::kDown});
+  seen.certificates = {{CertificateProblem::Kind::kExpired, false, "server.crt"}};
+  CHECK(Diagnose(seen).first().code == "quorum-lost");
+  seen.certificates.front().is_for_peers = true;
+  CHECK(Diagnose(seen).first().code == "certificate-expired");
+}
+
+TEST_CASE("AMessageIsACauseOnlyIfEtcdExitedOverIt") {
+  Observations seen = Stopped({});
+  seen.log.lines = {"open /data/member/x: read-only file system"};
+  CHECK(Diagnose(seen).first().code == "stopped");
+  seen.log.last_fatal = seen.log.lines.back();
+  CHECK(Diagnose(seen).first().code == "data-unreadable");
+  seen.log.lines.resize(1000, "a later line");
+  CHECK(Diagnose(seen).first().code == "unknown");
+}
+
+TEST_CASE("CodesAndMessagesAreUnique") {
+  std::set<std::string_view> seen;
+  for (const Row& row : AllRows()) {
+    CHECK(seen.insert(row.code).second);
+    for (const Message& message : row.messages) CHECK(seen.insert(message.text).second);
+  }
+}
+
+}  // namespace
+}  // namespace rescue::causes

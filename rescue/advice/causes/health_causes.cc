@@ -1,0 +1,175 @@
+// What remains when no specific cause fits, down to "healthy", which needs proof like any other.
+#include "rescue/advice/causes/detectors.h"
+
+namespace rescue::causes {
+namespace {
+
+constexpr std::chrono::seconds kStartupTime{10};
+
+std::set<std::uint64_t> IdsOf(const Members& members) {
+  std::set<std::uint64_t> ids;
+  for (const raftlog::Member& member : members) ids.insert(member.id);
+  return ids;
+}
+
+Steps CheckEndpoints(const Situation& s, Admin task) {
+  return WithEtcdctl(s, {.command = AdminCommand(s, task), .action = Action::kLook});
+}
+
+// For a member that serves: whether the others have shown that they are in the same cluster.
+Detected FindUnverifiedMember(const Situation& s) {
+  for (const MemberState& other : s.others) {
+    const std::string name = NameOf(other.member);
+    Cause cause{
+        .severity = Severity::kWarning,
+        .summary = fmt::format("etcd on {} works, but the state of {} is unknown.", s.name, name),
+        .evidence = other.reason,
+        .steps = CheckEndpoints(s, Admin::kCheckCluster)};
+    if (other.reach == Reach::kUnresolved) continue;  // PeersUnresolved
+    if (other.reach == Reach::kNotProbed) return cause;
+    if (!Runs(other).is_yes() || other.member.is_learner) continue;
+    if (other.reach == Reach::kAlive) {
+      cause.steps = DiagnoseOn(other.member);
+      return cause;
+    }
+    if (other.members.empty()) {
+      cause.evidence = "it did not tell its cluster ID and its member list";
+      return cause;
+    }
+    const bool is_related = !std::ranges::contains(Joined({s.foreign, s.split}), other.member);
+    if (is_related && !s.self.members.empty() && IdsOf(other.members) != IdsOf(s.self.members)) {
+      cause.summary = fmt::format("{} and {} have different member lists.", s.name, name);
+      cause.evidence =
+          fmt::format("{} against {}", NamesOf(s.self.members), NamesOf(other.members));
+      cause.note = Say("that is normal for a moment while a member is added or removed");
+      cause.steps = DiagnoseOn(other.member);
+      return cause;
+    }
+  }
+  return {};
+}
+
+// What a healthy member's operator may want to know about its data directory.
+Steps Leftovers(const Situation& s) {
+  Steps steps;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_given_up || !steps.empty()) continue;
+    const etcd::Comparison pair = etcd::Compare({OwnCopy(s), copy.data});
+    if (pair.HasMoreWrites(1, 0)) steps = Say(DescribeBalance(pair, 0, 1));
+  }
+  std::string markers;
+  for (const std::string& marker : s.access.rejoin_markers) markers += " " + ShellWord(marker);
+  if (markers.empty()) return steps;
+  steps.push_back({.sentence = "an earlier rejoin has left its marker file, which can be removed",
+                   .command = "rm" + markers});
+  return steps;
+}
+
+}  // namespace
+
+Detected DiskStalls(const Situation& s) {
+  // A single slow sync is common, and no failure as long as requests do not time out.
+  constexpr std::chrono::seconds kFailsRequests{5};
+  const bool works = s.self.reads.is_yes();
+  if (!s.process.is_running ||
+      s.log.longest_sync < (works ? kFailsRequests : std::chrono::seconds(1)) ||
+      (!works && !s.self.reads.is_no() && s.responds())) {
+    return {};
+  }
+  return Cause{
+      .severity = works ? Severity::kDegraded : Severity::kOutage,
+      .summary = fmt::format("The disk of etcd on {} stalls, so that requests time out.", s.name),
+      .evidence = fmt::format("in the last minute, a sync of the WAL took {} s; it should take "
+                              "milliseconds",
+                              s.log.longest_sync.count()),
+      .note = Say("the data is not at fault, and a restart does not help"),
+      .steps = {{.sentence = "look for disk errors, and take other load off this disk or move etcd "
+                             "to a faster one",
+                 .command = fmt::format("dmesg | tail -n 50; findmnt -T {}", s.commands.directory),
+                 .action = Action::kLook}}};
+}
+
+Detected Stopped(const Situation& s) {
+  if (s.process.is_running) return {};
+  Cause cause{.summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd on this "
+                                                 "machine is using that data directory.",
+                                                 s.name)
+                                   : fmt::format("etcd on {} is not running.", s.name),
+              .evidence = s.log.command.empty() && !s.is_copy
+                              ? "its data is intact, but its log was not found, so it is unknown "
+                                "whether it keeps exiting"
+                              : "no problem was found that would prevent etcd from starting",
+              .steps = s.commands.start};
+  if (s.home != nullptr) {
+    OfferReplacement(s, "if etcd exits again, replace this member", cause);
+  } else if (!s.not_asked.empty()) {
+    cause.question =
+        fmt::format("{} {} lost for good?", Verb(s.not_asked, "is", "are"), NamesOf(s.not_asked));
+    cause.if_yes = {OwnCommand(s, Action::kPlan)};
+  }
+  return cause;
+}
+
+Detected NoAnswer(const Situation& s) {
+  const Steps check_then_restart =
+      Say("check the disk and the load; if etcd still does not respond, restart it");
+  if (s.self.reads.is_no()) {
+    Cause cause{.summary = fmt::format("etcd on {} {}, but does not serve.", s.name,
+                                       s.serves ? "has a leader" : "is running"),
+                .evidence = "a linearizable read timed out",
+                .note = Say("etcd may be catching up, or be stalled by a disk or a lack of CPU"),
+                .steps = check_then_restart};
+    OfferReplacement(s, "if a restart does not help, replace this member", cause);
+    return cause;
+  }
+  if (s.responds() || s.self.reach <= Reach::kUnresolved) return {};
+  const bool is_starting = s.process.age && *s.process.age < kStartupTime;
+  return Cause{
+      .summary = fmt::format("etcd on {} is {}, but does not respond.", s.name,
+                             is_starting ? "starting" : "running"),
+      .evidence = "its peer port: " + s.self.reason,
+      .note = Say("etcd may be replaying its WAL, or be stalled by its disk or by a lack of CPU"),
+      .steps = is_starting ? Say("wait a minute, and run this command again", Action::kWait)
+                           : check_then_restart};
+}
+
+Detected NoLeader(const Situation& s) {
+  if (s.serves || s.self.reach != Reach::kNoLeader) return {};
+  if (!s.leading.empty()) {
+    return Cause{.summary = fmt::format(
+                     "etcd on {} is cut off from its leader, and its data is stale.", s.name),
+                 .evidence = "this member has no leader, although other members have one",
+                 .steps = Say("check the network and the firewall between the members' peer "
+                              "ports; then restart etcd on this node")};
+  }
+  Cause cause{.summary = fmt::format("etcd on {} has no leader.", s.name)};
+  if (s.LacksQuorum().is_unknown()) {
+    cause.evidence = "the state of the other members is unknown";
+    return WithRecovery(s, std::move(cause));
+  }
+  cause.evidence = "enough members for quorum are running, but they have not elected a leader";
+  cause.steps = Say(
+      "wait a minute; if there is still no leader, check the disks of all members and the network "
+      "between them",
+      Action::kWait);
+  return cause;
+}
+
+Detected Undetermined(const Situation& s) {
+  if (s.serves && s.self.reads.is_yes()) return FindUnverifiedMember(s);
+  return Cause{.severity = Severity::kWarning,
+               .summary = fmt::format("etcd on {} is running; whether it {} is unknown.", s.name,
+                                      s.serves ? "serves reads" : "has a leader"),
+               .evidence = s.self.reason,
+               .steps = CheckEndpoints(s, Admin::kCheckMember)};
+}
+
+Detected Healthy(const Situation& s) {
+  return Cause{.severity = Severity::kNone,
+               .summary = fmt::format("etcd on {} is healthy.", s.name),
+               .cure = Cure::kNone,
+               .note = Leftovers(s),
+               .steps = Say("nothing to do", Action::kNothing)};
+}
+
+}  // namespace rescue::causes

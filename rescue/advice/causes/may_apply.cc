@@ -1,0 +1,252 @@
+#include "rescue/advice/causes/may_apply.h"
+
+#include "rescue/advice/causes/cures.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+constexpr const char* kMembersAnswer = "members-answer";
+constexpr const char* kCertificatesEnded = "certificates-ended";
+
+// Expired peer certificates cut off members that are all running, which looks like quorum loss. The
+// files of a copy or a disk may simply be old.
+Status CheckPeerCertificates(const Situation& s, const ApplyIntent& intent) {
+  const auto expired = std::ranges::find_if(s.certificates, [](const CertificateProblem& problem) {
+    return problem.is_for_peers && problem.kind == CertificateProblem::Kind::kExpired;
+  });
+  if (expired == s.certificates.end() || s.is_copy ||
+      intent.accepted.contains(kCertificatesEnded)) {
+    return {};
+  }
+  return WithSteps(
+      Overridable(
+          Fail(ErrorKind::kRefused, kCertificatesEnded,
+               fmt::format("plan: {}, so running members cannot reach each other", expired->text),
+               fmt::format("{}. If the other members really are lost, add --accept {}",
+                           InOneLine(s.commands.renew), kCertificatesEnded))),
+      RenewCertificates(s));
+}
+
+Status CheckNotConnected(const Situation& s) {
+  if (!s.process.is_connected.is_yes()) return {};
+  return WithSteps(
+      Fail(
+          ErrorKind::kRefused, "in-use",
+          "etcd on this node is connected to another member, so the cluster may have quorum",
+          fmt::format("run `etcd-rescue diagnose {}` to see the state of the cluster. If quorum is "
+                      "lost for good, {}, then run this command again",
+                      s.commands.target, InOneLine(s.commands.stop))),
+      {{.sentence = "wait a minute, and run this command again; if etcd is still connected, check "
+                    "the network between the members",
+        .action = Action::kWait}});
+}
+
+Members Having(const Observations& seen, const std::function<bool(const MemberState&)>& matches) {
+  Members members;
+  for (const MemberState& other : seen.others) {
+    if (matches(other)) members.push_back(other.member);
+  }
+  return members;
+}
+
+// Members that were each restored with a token of their own can never elect a leader.
+bool MayServe(const Observations& seen, const MemberState& other) {
+  return other.reach == Reach::kHasLeader ||
+         std::ranges::count(seen.others, other.cluster_id, &MemberState::cluster_id) > 1;
+}
+
+// The members that a rescue would remove, or beside which it would found a second cluster. A cluster
+// with another ID that does not list this member may merely have been given the machine.
+class RunningMembers {
+ public:
+  RunningMembers(const Observations& seen, const Situation& s) {
+    const auto in_state = [&](std::initializer_list<Reach> states) {
+      return Having(seen, [&](const MemberState& other) {
+        const bool is_foreign = other.cluster_id != 0 && seen.data.cluster_id != 0 &&
+                                other.cluster_id != seen.data.cluster_id;
+        return std::ranges::contains(states, other.reach) &&
+               (!is_foreign || (s.IsListedBy(other) && MayServe(seen, other)));
+      });
+    };
+    serving_ = in_state({Reach::kHasLeader});
+    waiting_ = in_state({Reach::kAlive, Reach::kNoLeader});
+    silent_ = in_state({Reach::kNoAnswer});
+  }
+
+  const Members& serving() const { return serving_; }
+  bool serve() const { return !serving_.empty(); }
+
+  // Returns an empty string if there are none.
+  std::string Describe() const {
+    if (serve()) {
+      return fmt::format("the cluster is running: {} {} a leader", NamesOf(serving_),
+                         Verb(serving_, "has", "have"));
+    }
+    if (!waiting_.empty()) {
+      return fmt::format("{} {} running and may have newer data", NamesOf(waiting_),
+                         Verb(waiting_, "is", "are"));
+    }
+    if (silent_.empty()) return {};
+    return fmt::format("{} {} not respond, and may have newer data", NamesOf(silent_),
+                       Verb(silent_, "accepts connections but does", "accept connections but do"));
+  }
+
+ private:
+  Members serving_;
+  Members waiting_;
+  Members silent_;
+};
+
+// Emptied members found an empty cluster by themselves, and a backup must not give way to that.
+Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& running,
+                                 const ApplyIntent& intent) {
+  const auto asked = std::ranges::find_if(s.others, [](const MemberState& other) {
+    return other.reach == Reach::kHasLeader && other.revision;
+  });
+  if (!intent.restores_backup || !running.serve() || asked == s.others.end()) return {};
+  const etcd::Comparison pair =
+      etcd::Compare({etcd::CopyAtRevision("the backup", intent.backup_revision),
+                     etcd::CopyAtRevision("the cluster", *asked->revision)});
+  const std::uint64_t theirs = pair.standings[1].writes;
+  if (theirs > 0 && !pair.HasMoreWrites(0, 1)) return {};
+  std::string message = fmt::format("plan: {}, but that cluster has {}", running.Describe(),
+                                    etcd::Describe(etcd::WriteCount{theirs, theirs}));
+  if (intent.backup_revision != 0) {
+    message += fmt::format(", and the backup has {}", pair.standings[0].writes);
+  }
+  const std::string stop = "stop etcd on " + NamesOf(running.serving());
+  return Overridable(WithSteps(
+      Fail(ErrorKind::kRefused, kMembersAnswer, message,
+           fmt::format("keep that cluster only if it has the data that you want; otherwise {}",
+                       stop)),
+      {{.sentence = stop, .action = Action::kStop}, OwnCommand(s, Action::kRestore)}));
+}
+
+Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
+                           const ApplyIntent& intent) {
+  const std::string diagnose = fmt::format("run `{}`", OwnCommand(s, Action::kDiagnose).command);
+  // No option overrides this: the member would leave a cluster that can compact by itself.
+  if (intent.compacts && running.serve()) {
+    return Fail(ErrorKind::kRefused, kMembersAnswer,
+                "cannot compact this member offline: its cluster has a leader, so it must be "
+                "compacted online",
+                diagnose + " to see the commands");
+  }
+  const std::string reason = running.Describe();
+  if (reason.empty() || intent.accepted.contains(kMembersAnswer) ||
+      intent.ignores_running_members) {
+    return {};
+  }
+  RETURN_IF_ERROR(CheckClusterAgainstBackup(s, running, intent));
+  // A restored cluster has a new ID, so members without a leader never hear of it.
+  if (intent.restores_backup && !running.serve()) return {};
+  const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
+  if (is_alone && !intent.writes) return {};
+
+  auto refusal = Fail(ErrorKind::kRefused, kMembersAnswer, "plan: " + reason,
+                      diagnose + " to find the cause and the fix");
+  // Without data, an override could only start an empty second cluster.
+  if (!s.has_data() && !intent.restores_backup) return refusal;
+  refusal.error().hint +=
+      fmt::format(". To {}, add --accept {}",
+                  intent.restores_backup ? "found a second cluster anyway"
+                                         : "discard the writes that only those members have",
+                  kMembersAnswer);
+  return Overridable(std::move(refusal));
+}
+
+std::string DescribeUnknown(const Members& members, const std::set<std::string>& reasons) {
+  return fmt::format("{} {} not checked and may still be running: {}", NamesOf(members),
+                     Verb(members, "was", "were"), fmt::join(reasons, "; "));
+}
+
+ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
+  ApplyPermit permit;
+  permit.not_responding = Joined({s.stopped, s.unreachable});
+  permit.question = AskWhetherOff(Joined({s.unreachable, s.not_asked}));
+  if (!s.stopped.empty()) {
+    permit.caution = fmt::format(
+        "the {} of {} {} up; unless `compare` chose this member, run diagnose first",
+        Verb(s.stopped, "machine", "machines"), NamesOf(s.stopped), Verb(s.stopped, "is", "are"));
+  }
+  permit.warning = running.Describe();
+  permit.is_member_running = !permit.warning.empty();
+  permit.were_all_asked = s.not_asked.empty();
+  if (permit.is_member_running) return permit;
+  if (!s.knows_members()) {
+    permit.question = "is this the only member, or are all others lost or empty?";
+    return permit;
+  }
+  Members unknown;
+  std::set<std::string> reasons;
+  for (const MemberState& other : s.others) {
+    if (!Runs(other).is_unknown()) continue;
+    unknown.push_back(other.member);
+    reasons.insert(other.reason);
+  }
+  if (!unknown.empty()) permit.warning = DescribeUnknown(unknown, reasons);
+  return permit;
+}
+
+// Returns what the result lacks of each other copy, or refuses to pass over a better one.
+Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const ApplyIntent& intent) {
+  std::vector<std::string> lines;
+  if (intent.restores_backup && intent.backup_revision == 0) return lines;
+  const etcd::Copy kept = intent.restores_backup
+                              ? etcd::CopyAtRevision("the backup", intent.backup_revision)
+                              : OwnCopy(s);
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_given_up) continue;
+    const etcd::Comparison pair = etcd::Compare({kept, copy.data});
+    const bool is_unknown = !copy.data.unreadable.empty();
+    const bool has_more = pair.HasMoreWrites(1, 0);
+    if (pair.Lost(0, 1).none() || (intent.restores_backup && !has_more && !is_unknown)) continue;
+    std::string line = is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}",
+                                                copy.data.label, copy.data.unreadable)
+                                  : DescribeBalance(pair, 0, 1);
+    const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
+    // The plan itself refuses data beside which a newer member directory lies.
+    const bool is_refused_later = !s.data.newer_history.empty() && !copy.is_other_member;
+    const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
+    if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&
+        !is_refused_later && (intent.writes || !is_alone)) {
+      Step diagnose = OwnCommand(s, Action::kDiagnose);
+      if (copy.is_other_member && !s.is_copy) diagnose.command = "etcd-rescue diagnose";
+      return WithRetry(
+          WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
+                         fmt::format("run `{}` to recover the better copy. To keep this data "
+                                     "anyway, add --accept-loss",
+                                     diagnose.command)),
+                    {diagnose}),
+          {{"--accept-loss"}});
+    }
+    lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+}  // namespace
+
+Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent& intent) {
+  const Situation s(observations);
+  RETURN_IF_ERROR(CheckPeerCertificates(s, intent));
+  for (const Error& refusal : s.access.refusals) {
+    if (!intent.accepted.contains(refusal.code)) return Fail(refusal);
+  }
+  if (!intent.ignores_running_members) RETURN_IF_ERROR(CheckNotConnected(s));
+  const RunningMembers running(observations, s);
+  RETURN_IF_ERROR(CheckRunningMembers(s, running, intent));
+  ApplyPermit permit = DescribeDoubts(s, running);
+  ASSIGN_OR_RETURN(permit.left_behind, CheckOtherCopies(s, intent));
+  return permit;
+}
+
+ApplyPermit PermitForMembersOfBackup(const std::vector<raftlog::Member>& members) {
+  return {.warning = DescribeUnknown(
+              members, {"etcd-rescue never contacts member addresses found in a backup"}),
+          .were_all_asked = false,
+          .question = AskWhetherOff(members)};
+}
+
+}  // namespace rescue::causes

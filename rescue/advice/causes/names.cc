@@ -1,0 +1,33 @@
+#include "rescue/advice/causes/names.h"
+
+#include "rescue/etcd/inspect/identity.h"
+
+namespace rescue::causes {
+
+std::string NameOf(const raftlog::Member& member) {
+  if (!member.name.empty()) return Printable(member.name, 40);
+  if (!member.peer_urls.empty()) return Printable(member.peer_urls.front(), 100);
+  return member.id == 0 ? "another member" : Hex16(member.id);
+}
+
+std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_view between) {
+  std::string names;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (i > 0) names += i + 1 < members.size() ? ", " : between;
+    names += NameOf(members[i]);
+  }
+  return names.empty() ? "the other members" : names;
+}
+
+std::string ClientUrlOf(const raftlog::Member& member) {
+  const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
+  for (const std::string& url : member.client_urls) {
+    const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
+    if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
+      return Printable(url, 200);
+    }
+  }
+  return {};
+}
+
+}  // namespace rescue::causes

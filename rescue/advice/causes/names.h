@@ -1,0 +1,17 @@
+// How members are named in text for people. Names come from disk, so they are made printable.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/raftlog/member.h"
+
+namespace rescue::causes {
+
+// Returns the name, or the peer URL of a member that was added and never started.
+std::string NameOf(const raftlog::Member& member);
+// Returns "a, b and c" if `between` is " and ", and "the others" for an empty list.
+std::string NamesOf(const std::vector<raftlog::Member>& members,
+                    std::string_view between = " and ");
+// Returns a client URL of the member that other machines can use, or an empty string.
+std::string ClientUrlOf(const raftlog::Member& member);
+
+}  // namespace rescue::causes

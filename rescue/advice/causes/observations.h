@@ -1,0 +1,240 @@
+// Everything that a diagnosis is made from, as plain values. rescue/repair/observe collects them.
+//
+// What could not be observed is unknown (a Fact, an empty optional, or one of the first three values
+// of Reach) and is listed in Observations::unchecked. It never counts as healthy, or as absent.
+#pragma once
+
+#include "rescue/advice/causes/rejoin_observations.h"
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/raftlog/member.h"
+
+namespace rescue::causes {
+
+// What the probe of a member showed, from least to most.
+enum class Reach {
+  kNotProbed,
+  kUnresolved,   // its host name does not resolve
+  kUnreachable,  // no connection: a timeout, or no route
+  kDown,         // the connection was refused: the machine is up, but no etcd responds there
+  kNoAnswer,     // the connection was accepted, but no answer came in time
+  kAlive,        // an etcd responded, but whether it has a leader is unknown
+  kNoLeader,
+  kHasLeader,
+};
+
+// The result of etcd's HashKV. Two hashes can be compared if both revisions are equal.
+struct KeyHash {
+  std::uint64_t revision = 0;
+  std::uint64_t compact_revision = 0;
+  std::uint32_t hash = 0;
+};
+
+struct MemberState {
+  raftlog::Member member;  // with ID 0 if this member's data does not list it
+  Reach reach = Reach::kNotProbed;
+  std::string reason = {};                    // for the reach: "no answer within 2 s"
+  std::uint64_t cluster_id = 0;               // in its answer; 0 without one
+  std::vector<raftlog::Member> members = {};  // its own member list
+  bool is_leader = false;
+  bool is_on_this_machine = false;    // with kDown: it has one of this machine's addresses
+  bool is_peer_port_blocked = false;  // it responded on its client port only
+  Fact reads = {};                    // a linearizable read succeeded in time
+  ClusterState cluster = {};          // asked only if this member is not healthy
+  std::optional<std::uint64_t> revision = {};
+  std::optional<KeyHash> hash = {};
+};
+
+// Whether two members have the same keys. Unknown unless their hashes can be compared.
+inline Fact HaveSameData(const MemberState& a, const MemberState& b) {
+  if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||
+      a.hash->compact_revision != b.hash->compact_revision) {
+    return Fact::Unknown();
+  }
+  return Fact::Observed(a.hash->hash == b.hash->hash);
+}
+
+enum class DataState {
+  kUnknown,  // it could not be read
+  kEmpty,    // there is neither a WAL nor a database with keys
+  kPresent,
+};
+
+// A corruption that is proven. Each text is one line for the operator.
+struct Corruption {
+  std::string database;
+  std::string wal;
+  std::string behind_snapshot;
+  bool is_database_missing = false;
+  bool is_wal_missing = false;
+  bool is_wal_older = false;  // than the database, and otherwise intact
+
+  bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
+};
+
+struct Alarms {
+  bool no_space = false;
+  std::vector<std::uint64_t> corrupt;  // the members that it names; 0 if etcd could not tell
+};
+
+// What etcd 3.6 would reject or misread in data of etcd 3.5.
+struct UpgradeObstacles {
+  std::string v2_data;                    // where it is
+  std::vector<raftlog::Member> revived;   // in the database, but not in the Raft configuration
+  std::vector<raftlog::Member> learners;  // voters that the database records as learners
+};
+
+// What `apply` would do with this data, by the strategy that loses least.
+struct Repair {
+  Fact is_possible = {};                   // unknown if it was not planned
+  std::vector<RetryOption> options = {};   // of apply
+  std::vector<RetryOption> consents = {};  // the --accept options that it needs besides
+  std::string loss = {};                   // "up to 12 writes to 7 keys"; empty if there is none
+  bool needs_stopped_etcd = false;         // the strategy cannot take over from a running etcd
+};
+
+struct Data {
+  DataState state = DataState::kUnknown;
+  std::uint64_t cluster_id = 0;
+  unsigned version = 0;         // of the cluster: 3005 for etcd 3.5; 0 if unknown
+  unsigned oldest_version = 0;  // the oldest etcd that starts on it
+  std::uint64_t size = 0;       // of the database, as etcd compares it with the quota
+  bool is_removed = false;      // the data records the removal of this member
+  // The member list results from a replay of the WAL. Otherwise it may be outdated.
+  bool has_current_members = false;
+  // Learners in the Raft configuration that the member list shows as voters.
+  std::vector<std::uint64_t> hidden_learners;
+  std::string newer_history;  // a sign that newer data was here before
+  bool is_database_checked = false;
+  Corruption corruption;
+  Alarms alarms;
+  UpgradeObstacles upgrade;
+  std::vector<std::string> usage;  // what fills the database, at most two lines
+  std::string beyond_compaction;   // what else it takes, if the live data nearly fill the quota
+  etcd::Copy summary;              // its position, as `compare` needs it
+  Repair repair;
+  bool can_undo = false;  // a rescue has written this data, and etcd has not started on it since
+  std::vector<raftlog::Member> removed_by_rescue;  // set only with `can_undo`
+};
+
+// Another copy of this cluster's data on the same machine or disk.
+struct OtherCopy {
+  etcd::Copy data = {};
+  std::string path = {};         // of its member directory
+  bool is_other_member = false;  // another container's volume; otherwise it was set aside
+  bool is_from_rejoin = false;
+  bool is_partial = false;  // a sidecar has not finished restoring it, so it is never put back
+  // It was replaced on purpose, so it counts only if this member has no usable data.
+  bool is_given_up = false;
+  Steps put_back = {};  // make it this member's data; empty on a disk
+};
+
+// Obstacles between etcd and its files. Each text is one line, and empty if there is none.
+struct Access {
+  std::string unreadable;   // by this program
+  bool needs_root = false;  // and the reason is a missing permission
+  std::string unusable;     // by the user that etcd runs as
+  std::string etcd_user;
+  std::optional<Error> deleted_files;     // under a running etcd; its steps are the cure
+  std::optional<Error> unfinished_apply;  // the same for an interrupted apply
+  // The marker files of rejoins. They do not tell how far a rejoin has come; the data does.
+  std::vector<std::string> rejoin_markers;
+  bool has_rejoin_guard = false;
+  Steps remove_guard;  // takes back a rejoin that has placed its guard, but not moved the database
+  // The refusals of apply that the node's configuration leads to. `--accept CODE` overrides each.
+  std::vector<Error> refusals;
+  std::string no_volume;          // the path in the container
+  std::string unmounted;          // the device that the node should have mounted over the directory
+  std::string other_directory;    // the data directory that the node's etcd uses instead
+  std::string without_etcd;       // why this node is not meant to run etcd
+  std::string sqlite;             // the file in which the distribution keeps its data instead
+  bool is_sqlite_recent = false;  // it was written about as recently as etcd's data, or later
+  bool lacks_inodes = false;
+  std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
+};
+
+struct Process {
+  bool is_running = false;
+  std::optional<std::chrono::seconds> age = {};
+  // Another program that has locked the database: "process 812 (restic)", and its ID.
+  std::string lock_holder = {};
+  int lock_holder_id = 0;
+  Fact is_connected = {};  // to another member
+  bool commits = false;    // its commit index advanced during the observation, which takes a quorum
+  // Set if kubelet should have started etcd by now: for how long nothing has happened.
+  std::optional<std::chrono::minutes> overdue = {};
+};
+
+struct Configuration {
+  std::string name;           // etcd's --name; empty if unknown
+  std::string file;           // in which the operator sets etcd's flags; empty if unknown
+  bool is_generated = false;  // the distribution makes etcd's flags at each start
+  // As NodeKind::checks_own_address, and whether a setting fixes that address.
+  bool checks_own_address = false;
+  bool is_address_set = false;
+  unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
+  std::optional<std::uint64_t> quota;
+  std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
+  bool lists_only_itself = false;  // in --initial-cluster, as the first member of kubeadm does
+  Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
+  std::string foreign_address;     // one to listen on that this machine does not have
+};
+
+struct CertificateProblem {
+  enum class Kind { kExpired, kMissing, kWrongKey, kUntrusted, kNotReloaded };
+  Kind kind = Kind::kExpired;
+  bool is_for_peers = false;  // members use the file with each other
+  std::string text;           // names the file
+};
+
+// The lines of etcd's newest start. They are untrusted, but free of control characters.
+struct Log {
+  std::string command;  // that shows the log; empty if no log was found
+  std::vector<std::string> lines;
+  std::string last_fatal;
+  std::string foreign_fatal;      // of another component in the same process, such as K3s' kubelet
+  std::string last_before_exit;   // the last line, if etcd has failed without a fatal one
+  bool keeps_restarting = false;  // and ends soon after each start
+  std::chrono::seconds longest_sync{0};  // of the last minute
+};
+
+// Commands as they are typed on this node. Every value in them is quoted for a shell.
+struct Commands {
+  std::string target;     // the arguments that name this data for etcd-rescue
+  std::string directory;  // the data directory
+  Steps start;
+  Steps stop;       // empty if nothing would start etcd again
+  Steps shut_down;  // the machine, where etcd cannot be stopped alone
+  Steps restart;
+  std::string access;               // the options with which this run has reached the cluster
+  std::string launcher;             // as NodeKind::launcher, if this program was started that way
+  bool has_etcdctl = true;          // otherwise the next two are talosctl, which has other verbs
+  std::string etcdctl;              // up to the verb
+  std::string etcdctl_of_others;    // the same for a member that has a leader
+  std::string etcdctl_of_leader;    // the same for another member that is a leader; may be empty
+  bool is_etcdctl_portable = true;  // that command works on the other member's node
+  Steps get_etcdctl;                // if the node has none installed
+  Steps renew;                      // the certificates
+  Steps rejoin;                     // replaces this member in a cluster that has a leader
+  Steps free_disk;
+  Steps free_quota;  // for a cluster that has a leader
+};
+
+struct Observations {
+  bool is_copy = false;  // another node's disk, where nothing runs and nothing is probed
+  MemberState self;
+  std::vector<MemberState> others;
+  Data data;
+  std::vector<OtherCopy> copies;
+  Access access;
+  Process process;
+  Configuration configuration;
+  std::vector<CertificateProblem> certificates;
+  RejoinSite site;
+  Log log;
+  Commands commands;
+  std::vector<std::string> checked;    // "database", "WAL", "certificates"
+  std::vector<std::string> unchecked;  // the same, each with the reason
+};
+
+}  // namespace rescue::causes

@@ -1,0 +1,106 @@
+// Causes for which etcd exits, or is not started, although its data is intact.
+#include "rescue/advice/causes/detectors.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::causes {
+namespace {
+
+// Returns the word of the log's last message that follows `before`, if it has only these characters.
+std::string LoggedWord(const Situation& s, std::string_view before, std::string_view characters) {
+  const std::string& line = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal;
+  const std::size_t at = line.find(before);
+  if (at == std::string::npos) return {};
+  const std::string rest = line.substr(at + before.size(), 100);
+  return rest.substr(0, rest.find_first_not_of(characters));
+}
+
+Step ReadLog(const Situation& s) {
+  return {.sentence = s.log.command.empty() ? "read etcd's log" : "",
+          .command = s.log.command,
+          .action = Action::kLook};
+}
+
+}  // namespace
+
+Detected UnknownFlag(const Situation& s) {
+  if (s.responds() || !s.DiedOf("unknown-flag")) return {};
+  const std::string flag = LoggedWord(s, "not defined: -", "abcdefghijklmnopqrstuvwxyz0123456789-");
+  if (flag.empty()) {
+    return Cause{
+        .summary = s.Failing("") + ": it rejects its flags.",
+        .evidence = s.log.last_fatal,
+        .note = IfAlreadyCorrected(s),
+        .steps = Say(fmt::format("correct that setting {}; then start etcd", InConfiguration(s)))};
+  }
+  return Cause{.summary = fmt::format("{}: this etcd has no flag --{}.", s.Failing(""), flag),
+               .details = {"an upgrade may have removed or renamed the flag"},
+               .note = IfAlreadyCorrected(s),
+               .steps = Say(fmt::format("remove or correct --{} {}; then start etcd", flag,
+                                        InConfiguration(s)))};
+}
+
+Detected AddressInUse(const Situation& s) {
+  if (s.responds() || !s.DiedOf("address-in-use")) return {};
+  const std::string address = LoggedWord(s, "listen tcp ", "0123456789abcdef.:[]");
+  const std::size_t end = address.find_last_not_of(':') + 1;
+  const std::size_t begin = address.substr(0, end).find_last_not_of("0123456789") + 1;
+  const std::string port = address.substr(begin, end - begin);
+  return Cause{
+      .summary = fmt::format("{}: another process uses its port{}{}.", s.Failing(""),
+                             port.empty() ? "" : " ", port),
+      .note = IfAlreadyCorrected(s),
+      .steps = {{.sentence = "find that process in etcd's network, often another etcd, and stop it",
+                 .command = port.empty() ? "ss -ltnp" : fmt::format("ss -ltnp 'sport = :{}'", port),
+                 .action = Action::kLook}}};
+}
+
+Detected UnknownFailure(const Situation& s) {
+  const bool is_foreign = s.log.last_fatal.empty();
+  if (s.responds() || (is_foreign && s.log.foreign_fatal.empty())) return {};
+  // The disk has free space again, or there would be an outage already.
+  if (s.Logs("disk-full")) return {};
+  return Cause{
+      .summary =
+          is_foreign
+              ? fmt::format("etcd on {} is down, because the program that runs it has exited "
+                            "with an error of another component.",
+                            s.name)
+              : fmt::format("etcd on {} has exited with an unrecognized error.", s.name),
+      .evidence =
+          "its last fatal log line: " + (is_foreign ? s.log.foreign_fatal : s.log.last_fatal),
+      .note = IfAlreadyCorrected(s),
+      .steps = {ReadLog(s)}};
+}
+
+Detected PodNotStarted(const Situation& s) {
+  if (s.process.is_running || !s.process.overdue) return {};
+  return Cause{
+      .summary = fmt::format("kubelet does not start etcd on {}.", s.name),
+      .evidence = fmt::format("etcd's pod is in place, but nothing has happened for {} minutes; "
+                              "kubelet retries after 5",
+                              s.process.overdue->count()),
+      .note = {{.sentence = "if that does not help, kubelet's log has the reason",
+                .command = "journalctl -n 50 -u kubelet",
+                .action = Action::kLook}},
+      .steps = s.commands.start};
+}
+
+Detected CrashLoop(const Situation& s) {
+  const Log& log = s.log;
+  if (s.process.is_running || s.Logs("disk-full")) return {};
+  if (log.last_before_exit.empty() && !log.keeps_restarting) return {};
+  Cause cause{
+      .summary = fmt::format("etcd on {} {} without naming an error.", s.name,
+                             log.keeps_restarting ? "keeps exiting" : "has exited"),
+      .note = Say("it may be killed for lack of memory or by a liveness probe, or its start "
+                  "script may fail"),
+      .steps = {ReadLog(s)}};
+  if (log.keeps_restarting)
+    cause.details = {"it is restarted again and again, and ends within minutes"};
+  if (!log.last_before_exit.empty()) cause.evidence = "its last log line: " + log.last_before_exit;
+  Append(cause.steps, Prefixed("then ", s.commands.start));
+  OfferReplacement(s, "if etcd exits again, replace this member", cause);
+  return cause;
+}
+
+}  // namespace rescue::causes

@@ -1,0 +1,208 @@
+#include "rescue/advice/node/certificates.h"
+
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <openssl/x509v3.h>
+
+#include <cctype>
+#include <ctime>
+
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::node {
+namespace {
+
+constexpr std::uint64_t kMostBytes = kMiB;
+
+// Those that other members look at first.
+constexpr std::pair<const char*, std::string_view> kFiles[] = {
+    {"peer-cert-file", "peer certificate"},
+    {"peer-client-cert-file", "peer client certificate"},
+    {"peer-trusted-ca-file", "peer CA certificate"},
+    {"cert-file", "server certificate"},
+    {"trusted-ca-file", "client CA certificate"}};
+
+struct Period {
+  std::int64_t from = 0;
+  std::int64_t until = 0;
+};
+
+std::int64_t SecondsOf(const ASN1_TIME* time) {
+  std::tm parts{};
+  return ::ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
+}
+
+using Certificate = std::unique_ptr<X509, decltype(&::X509_free)>;
+
+std::vector<Certificate> ParseCertificates(ByteView pem) {
+  // This machine's settings may name modules, which the program of one file must not load.
+  (void)::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  std::vector<Certificate> certificates;
+  const std::unique_ptr<BIO, decltype(&::BIO_free)> text(
+      ::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &::BIO_free);
+  while (X509* const one = ::PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
+    certificates.emplace_back(one, &::X509_free);
+  }
+  return certificates;
+}
+
+// Of each certificate in a PEM file.
+std::vector<Period> PeriodsOf(ByteView pem) {
+  std::vector<Period> periods;
+  for (const Certificate& one : ParseCertificates(pem)) {
+    periods.push_back(
+        {SecondsOf(::X509_get0_notBefore(one.get())), SecondsOf(::X509_get0_notAfter(one.get()))});
+  }
+  return periods;
+}
+
+// Returns the host of an https URL, or an empty string for any other URL.
+std::string TlsHostOf(std::string_view url) {
+  auto host = url.starts_with("https://") ? url.substr(url.find("//") + 2) : std::string_view();
+  if (host.starts_with('[')) return std::string(host.substr(1, host.find(']') - 1));
+  return std::string(host.substr(0, host.find_first_of(":/")));
+}
+
+// Like Go's TLS client, this uses only the subject alternative names.
+bool IsValidFor(X509* certificate, const std::string& host) {
+  const int as_address = ::X509_check_ip_asc(certificate, host.c_str(), 0);
+  if (as_address >= 0) return as_address == 1;
+  return ::X509_check_host(certificate, host.data(), host.size(),
+                           X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+}
+
+}  // namespace
+
+CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, std::int64_t now) {
+  CertificateFaults faults;
+  std::set<std::string> seen;  // one file is often both CAs
+  for (const auto& [flag, what] : kFiles) {
+    const auto file = layout.tls.find(flag);
+    // "": on another volume.
+    if (file == layout.tls.end() || file->second.empty()) continue;
+    if (!seen.insert(file->second).second) continue;
+    const std::string shown =
+        Printable(layout.etcd ? layout.etcd->tls.at(flag) : "/" + file->second, 200);
+    const bool is_ca = std::string_view(flag).ends_with("ca-file");
+    const auto pem = ReadWhole(view, file->second, kMostBytes);
+    auto periods = pem ? PeriodsOf(*pem) : std::vector<Period>();
+    if (periods.empty()) {
+      const std::string why = pem                       ? "contains no certificate"
+                              : IsNotFound(pem.error()) ? "does not exist"
+                                                        : "cannot be read";
+      faults.warnings.push_back(fmt::format("the {} {} {}", what, shown, why));
+      continue;
+    }
+    // Behind a member's own stand those that signed it; of several CAs one is enough.
+    if (!is_ca) periods.resize(1);
+    const auto counts = [&](const Period& one) { return one.from <= now && now < one.until; };
+    const Period& last = *std::ranges::max_element(periods, {}, &Period::until);
+    if (std::ranges::any_of(periods, counts)) {
+      faults.until = faults.until == 0 ? last.until : std::min(faults.until, last.until);
+      continue;
+    }
+    const bool has_ended = last.until <= now;
+    faults.is_clock = faults.is_clock || !has_ended;
+    if (is_ca && has_ended && faults.ca.empty()) faults.ca = shown;
+    const bool is_for_peers = std::string_view(flag).starts_with("peer-");
+    (is_for_peers ? faults.refused : faults.client_faults)
+        .push_back(
+            has_ended
+                ? fmt::format("the {} {} expired on {}", what, shown, FormatTime(last.until, "%F"))
+                : fmt::format("the {} {} is not valid until {}, but the date on this machine is {}",
+                              what, shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
+  }
+  return faults;
+}
+
+std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const Layout& layout,
+                                                    const std::vector<std::string>& peer_urls) {
+  // K3s, RKE2 and k0s issue certificates for the current address when they start.
+  if (!layout.etcd || !layout.kind->home.usual.empty()) return {};
+  struct Use {
+    const char* flag;
+    std::string_view role;
+    const std::vector<std::string>& urls;
+    bool is_for_peers;
+  };
+  const Use uses[] = {{"peer-cert-file", "peer", peer_urls, true},
+                      {"cert-file", "server", layout.etcd->advertise_client_urls, false}};
+  std::vector<AddressFault> faults;
+  for (const Use& use : uses) {
+    const auto file = layout.tls.find(use.flag);
+    if (file == layout.tls.end() || file->second.empty()) continue;
+    const auto pem = ReadWhole(view, file->second, kMostBytes);
+    const auto chain = pem ? ParseCertificates(*pem) : std::vector<Certificate>();
+    if (chain.empty()) continue;
+    std::set<std::string> missing;
+    for (const std::string& url : use.urls) {
+      const std::string host = TlsHostOf(url);
+      if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
+    }
+    if (missing.empty()) continue;
+    Step cure = {.sentence = "issue a certificate that includes this address"};
+    if (layout.kind->has_kubeadm_certificates) {
+      // `kubeadm certs renew` would copy the old addresses.
+      cure = {.sentence = "move the certificate and its key away, then run",
+              .command = fmt::format("kubeadm init phase certs etcd-{}", use.role)};
+    }
+    faults.push_back(
+        {use.is_for_peers,
+         fmt::format("the {} certificate {} is not valid for {}", use.role,
+                     Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", ")),
+         {std::move(cure)}});
+  }
+  return faults;
+}
+
+std::string Describe(const AddressFault& fault) {
+  const Step& step = fault.cure.front();
+  std::string cure = step.sentence;
+  cure.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(cure.front())));
+  if (!step.command.empty()) cure += fmt::format(" `{}`", step.command);
+  return fmt::format("{}, so {} will reject it. {}", fault.problem,
+                     fault.is_for_peers ? "joining members" : "clients", cure);
+}
+
+std::string RestartCommand(const NodeKind& kind) {
+  if (IsStaticPod(kind)) return "crictl stop $(crictl ps -q --name '^etcd$')";
+  // Other ways to stop and start etcd are advice, or affect all members at once.
+  const bool is_service = !kind.unit.empty() && !kind.stop.empty();
+  return is_service ? fmt::format("{}; {}", kind.stop, kind.start) : "";
+}
+
+Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
+  if (faults.is_clock) {
+    return {{.sentence = "set this machine's clock",
+             .command = "date -s 'YYYY-MM-DD HH:MM'",
+             .is_one_line = true}};
+  }
+  Steps renew = kind.renew;
+  if (renew.empty()) {
+    renew = {
+        {.sentence = "renew the certificates on every member, with the tool that issued them"}};
+  }
+  if (faults.ca.empty()) return renew;
+  // A distribution keeps its CA in its own database, too.
+  if (!kind.home.usual.empty()) {
+    return {{.sentence = fmt::format("renew the CA first, as the documentation of {} describes",
+                                     kind.name)}};
+  }
+  // With the same key, the certificates that it has signed stay valid.
+  const std::string path = ShellWord(faults.ca);
+  const std::string key = ShellWord(faults.ca.substr(0, faults.ca.rfind('.')) + ".key");
+  Steps steps = {{.command = fmt::format(
+                      "openssl x509 -in {0} -signkey {1} -days 3650 -out {0}.new && mv {0}.new {0}",
+                      path, key)},
+                 Heading(fmt::format("copy {} to every member, then", path))};
+  Append(steps, std::move(renew));
+  const std::string restart = RestartCommand(kind);
+  steps.push_back(
+      {.sentence = "then restart etcd on every member, because it reads its CA only at startup",
+       .command = restart,
+       .action = Action::kRestart,
+       .is_one_line = !restart.empty()});
+  return steps;
+}
+
+}  // namespace rescue::node

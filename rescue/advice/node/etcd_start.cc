@@ -1,0 +1,509 @@
+#include "rescue/advice/node/etcd_start.h"
+
+#include "rescue/advice/node/address.h"
+#include "rescue/advice/node/program_settings.h"
+#include "rescue/advice/node/unit.h"
+#include "rescue/common/base/json.h"
+#include "rescue/common/base/text_encoding.h"
+
+namespace rescue::node {
+namespace {
+
+constexpr std::string_view kServices = "/etc/systemd/system";
+
+// Where people put a static pod's manifest to stop it; the first is what this program tells them.
+constexpr std::string_view kMovedTo[] = {
+    "/root",
+    "/etc/kubernetes",
+    "/etc/kubernetes/*",
+    "/tmp",
+    "/home/*",
+    "/var/tmp",
+    "/home/core/assets/manifests-stopped",  // OpenShift's own script
+    "/root/*",
+    "/home/*/*",
+    "/opt",
+    "/srv"};
+
+// What a file says, or why it cannot be read.
+void TakeFile(const NodeFiles& files, std::string_view node_path, const NodeKind& kind,
+              Said& said) {
+  const auto path = files.Find(node_path);
+  if (!path) return;
+  said.path = *path;
+  auto manifest = ReadManifest(files.view(), *path, kind.form, files.Shown(*path), kind.variables);
+  if (manifest) {
+    said.manifest = *std::move(manifest);
+  } else {
+    said.warnings.push_back(manifest.error().message);
+  }
+}
+
+// kubelet starts a pod from every file of its folder, whatever it is called.
+void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
+  const std::string folder = ParentPath(kind.manifest);
+  const std::string usual = LastName(kind.manifest);
+  for (const std::string& name : files.Names(folder)) {
+    const bool is_called_so = name.find("etcd") != std::string::npos;
+    if (name == usual || name.starts_with('.') || (said.manifest && !is_called_so)) continue;
+    const std::string node_path = JoinPath(folder, name);
+    auto other = ReadNodeFile(files, node_path, kind.form);
+    if (!other && is_called_so && !said.manifest) said.warnings.push_back(other.error().message);
+    if (!other) continue;
+    if (!said.manifest) {
+      said.path = files.Find(node_path).value_or("");
+      said.manifest = *std::move(other);
+      const auto row = std::ranges::find(NodeKinds(), node_path, &NodeKind::manifest);
+      said.kind = row != NodeKinds().end() ? &*row : &WithPath(kind, "/" + usual, "/" + name);
+    } else if (PeerPortOf(*other) == PeerPortOf(*said.manifest) &&
+               (other->data_dir != said.manifest->data_dir ||
+                other->mounts != said.manifest->mounts)) {
+      said.warnings.push_back(
+          fmt::format("{} also starts an etcd, with --data-dir {}; move that file elsewhere, "
+                      "because kubelet reads every file in the manifest directory",
+                      Printable(node_path), Printable(other->data_dir)));
+    }
+  }
+}
+
+// A manifest that was put aside as "etcd.yaml.bak", say. Where several name different directories,
+// nobody knows which of them etcd used last.
+void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
+  std::map<std::string, std::string> named;  // data directories, and who names them
+  for (const std::string_view folder : kMovedTo) {
+    for (const std::string& place : files.PathsOf(folder)) {
+      for (const DirectoryEntry& entry : EntriesOf(files.view(), place)) {
+        const std::string path = JoinPath(place, entry.name);
+        if (entry.type != FileType::kRegular || !entry.name.contains("etcd")) continue;
+        auto manifest = ReadManifest(files.view(), path, kind.form, files.Shown(path));
+        if (!manifest || manifest->data_dir.empty()) continue;
+        const std::string data = HostPath(*manifest, manifest->data_dir).value_or("");
+        named.try_emplace(data, fmt::format("{} specifies {}", files.Shown(path), data));
+        said.path = path;
+        said.manifest = *std::move(manifest);
+      }
+    }
+  }
+  if (named.size() < 2) return;
+  std::ranges::copy(std::views::keys(named), std::back_inserter(said.candidates));
+  said.path.clear();
+  said.manifest.reset();
+  said.warnings.push_back(
+      fmt::format("cannot determine which data directory etcd uses: {}",
+                  Printable(fmt::format("{}", fmt::join(std::views::values(named), ", ")))));
+}
+
+// Bottlerocket's /etc is made anew at each start, from settings that lie on its disk.
+void ReadSettings(const NodeFiles& files, Said& said) {
+  constexpr std::string_view kPods =
+      "/var/lib/bottlerocket/datastore/current/live/settings/kubernetes/static-pods";
+  for (const std::string& name : files.Names(kPods)) {
+    const std::string node_path = fmt::format("{}/{}/manifest", kPods, name);
+    std::string text = files.Text(node_path).value_or("");
+    std::erase(text, '"');
+    const auto pod = ParseBase64(Trimmed(text));
+    auto manifest = pod ? ParseManifest(AsText(*pod), node_path) : Result<Manifest>(Manifest());
+    if (!pod || !manifest) continue;
+    said.path = files.Find(node_path).value_or("");
+    said.manifest = *std::move(manifest);
+    said.kind = &KindOf("eks-anywhere");
+  }
+}
+
+void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
+  auto unit = ReadUnit(files, service);
+  if (!unit) return;
+  // It may start a script, perhaps one that is called etcd.
+  const std::string script =
+      unit->command.empty() ? "" : files.Text(unit->command.front()).value_or("");
+  if (script.starts_with("#!")) {
+    unit->environment["@"] =
+        fmt::format("{}", fmt::join(unit->command.begin() + 1, unit->command.end(), " "));
+    unit->command = {"sh", "-c", script};
+  }
+  Manifest manifest = ManifestOf(unit->command, unit->environment, unit->path);
+  for (auto& [flag, where] : manifest.where) {
+    const auto file = unit->places.find(where.name);
+    if (file != unit->places.end()) where.place = file->second;
+  }
+  manifest.directory = unit->directory;
+  const bool says_nothing = manifest.data_dir.empty() && manifest.config_file.empty();
+  const std::string usual = UsualDirectory(manifest);
+  if (says_nothing && !manifest.shell_command && manifest.mounts.empty() &&
+      (!unit->directory.empty() || files.Find("/" + usual))) {
+    manifest.data_dir = usual;
+    manifest.where["data-dir"] = {"WorkingDirectory", unit->path};
+  } else if (says_nothing) {
+    for (const std::string& note : manifest.notes) {
+      said.warnings.push_back(fmt::format("{}: {}", unit->path, note));
+    }
+    if (!manifest.shell_command) return;
+    said.warnings.push_back(fmt::format(
+        "{}: cannot parse the command that starts etcd, so its flags are unknown", unit->path));
+    return;
+  }
+  said.path = files.Find(unit->path).value_or("");
+  said.stays_stopped = unit->stays_stopped;
+  said.manifest = std::move(manifest);
+}
+
+void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
+  const Unit kubelet = ReadUnit(files, "kubelet").value_or(Unit());
+  const std::string named = ValueOf(kubelet.command, "--config");
+  std::string folder =
+      SettingIn(files, named.empty() ? "/var/lib/kubelet/config.yaml" : named, "--staticPodPath");
+  if (folder.empty()) folder = ValueOf(kubelet.command, "--pod-manifest-path");
+  const NodeKind& kind =
+      WithPath(row, ParentPath(row.manifest), folder.empty() ? folder : NormalPath(folder));
+  said.kind = &kind;
+  TakeFile(files, kind.manifest, kind, said);
+  ReadFolder(files, kind, said);
+  for (const std::string_view other : kMovedTo) {
+    if (!said.path.empty()) return;
+    const std::string node_path = fmt::format("{}/{}", other, LastName(kind.manifest));
+    auto manifest = ReadNodeFile(files, node_path, kind.form);
+    if (!manifest) continue;
+    said.stays_stopped = true;
+    said.path = files.Find(node_path).value_or("");
+    said.manifest = *std::move(manifest);
+  }
+  if (said.path.empty()) {
+    ReadRenamed(files, kind, said);
+    said.stays_stopped = !said.path.empty();
+  }
+  if (said.path.empty()) ReadSettings(files, said);
+  // A control plane whose etcd is a service beside it.
+  if (said.path.empty() && files.Find("/etc/kubernetes/admin.conf")) {
+    ReadService(files, "etcd", said);
+    if (said.manifest) said.kind = &KindOf("service");
+    if (said.warnings.empty() && !said.manifest) {
+      said.warnings.push_back(fmt::format(
+          "{} does not exist, so the data directory that etcd uses is unknown", kind.manifest));
+    }
+  }
+}
+
+// With a configuration file etcd ignores its flags.
+void FollowConfigFile(const NodeFiles& files, Said& said) {
+  Manifest& manifest = *said.manifest;
+  if (manifest.config_file.empty()) return;
+  const std::string path = HostPath(manifest, manifest.config_file).value_or(manifest.config_file);
+  auto config = ReadNodeFile(files, path, ManifestForm::kYaml);
+  if (!config) {
+    if (!IsNotFound(config.error())) said.warnings.push_back(config.error().message);
+    return;
+  }
+  for (const std::string& note : std::exchange(config->notes, {})) {
+    said.warnings.push_back(fmt::format("{}: {}", files.Shown(path.substr(1)), note));
+  }
+  config->image = manifest.image;
+  config->version = manifest.version;
+  config->program = manifest.program;
+  config->mounts = manifest.mounts;
+  config->flags = manifest.flags;
+  config->directory = manifest.directory;
+  manifest = *std::move(config);
+}
+
+// From a path that etcd sees to that of the node.
+void FollowMounts(Said& said) {
+  Manifest& etcd = *said.manifest;
+  for (std::string* const path : {&etcd.data_dir, &etcd.wal_dir}) {
+    if (!path->empty() && !path->starts_with('/')) *path = NormalPath(etcd.directory + "/" + *path);
+  }
+  if (!etcd.data_dir.empty()) {
+    said.data_directory = HostPath(etcd, etcd.data_dir).value_or(etcd.data_dir);
+  }
+}
+
+using Json = nlohmann::json;
+
+// The etcds among the containers of Docker and Podman. What cannot be read is passed over with a
+// warning.
+class Containers {
+ public:
+  Containers(const NodeFiles& files, std::string_view named) : files_(files), named_(named) {}
+
+  void TakeDocker(bool all) {
+    const std::string moved = SettingIn(files_, "/etc/docker/daemon.json", "--data-root");
+    for (const std::string& root : {moved.empty() ? std::string("/var/lib/docker") : moved,
+                                    std::string("/var/snap/docker/common/var-lib-docker")}) {
+      for (const std::string& id : files_.Names(root + "/containers")) {
+        const std::string path = fmt::format("{}/containers/{}/config.v2.json", root, id);
+        ReadJson(path, [&](const Json& docker) {
+          if (!all && !docker.value(Json::json_pointer("/State/Running"), false)) return;
+          Take("docker", LastName(docker.at("Name").get<std::string>()), path,
+               AsPodman(docker, root, id));
+        });
+      }
+    }
+  }
+
+  void TakePodman() {
+    auto settings = ReadVariableLines(files_.Text("/etc/containers/storage.conf").value_or(""));
+    const std::string& moved = settings["graphroot"];
+    const std::string folder =
+        (moved.empty() ? "/var/lib/containers/storage" : moved) + "/overlay-containers";
+    ReadJson(folder + "/containers.json", [&](const Json& containers) {
+      for (const Json& container : containers) {
+        const Json names = container.value("names", Json());
+        const auto name = names.empty() ? std::string() : names.at(0).get<std::string>();
+        if (name.empty() || IsKubelets(name)) continue;
+        const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
+                                             container.at("id").get<std::string>());
+        ReadJson(path, [&](const Json& podman) { Take("podman", name, path, podman); });
+      }
+    });
+  }
+
+  std::vector<Said> Finish() { return std::move(found_); }
+
+ private:
+  // These belong to a static pod.
+  static bool IsKubelets(std::string_view name) { return name.starts_with("k8s_"); }
+
+  template <typename Taker>
+  void ReadJson(const std::string& path, Taker take) {
+    if (!files_.Find(path)) return;
+    std::string fault;
+    try {
+      const auto document = ParseJson(files_.Text(path).value_or(""));
+      if (document) take(*document);
+      if (!document) fault = document.error().message;
+    } catch (const Json::exception& exception) {
+      fault = exception.what();
+    }
+    if (fault.empty()) return;
+    found_.emplace_back().warnings.push_back(
+        fmt::format("read {}: {}", Printable(path), Printable(fault)));
+  }
+
+  // What Docker writes in the form that Podman has, the OCI's.
+  Json AsPodman(const Json& docker, const std::string& root, const std::string& id) const {
+    Json command = docker.at("Args");
+    command.insert(command.begin(), docker.at("Path"));
+    const Json& config = docker.at("Config");
+    Json mounts = Json::array();
+    for (const Json& mount : docker.at("MountPoints")) {
+      const std::string volume = mount.value("Name", "");
+      mounts.push_back(
+          {{"destination", mount.at("Destination")},
+           {"source", volume.empty() ? mount.at("Source").get<std::string>()
+                                     : PlaceOf(fmt::format("{}/volumes/{}", root, volume))}});
+    }
+    const std::string layer =
+        files_.Text(fmt::format("{}/image/overlay2/layerdb/mounts/{}/mount-id", root, id))
+            .value_or("");
+    // From Docker 29 on containerd keeps it: it is there while the container runs.
+    const std::string own = layer.empty() ? fmt::format("{}/rootfs/overlayfs/{}", root, id)
+                                          : fmt::format("{}/overlay2/{}/merged", root, layer);
+    return {
+        {"process",
+         {{"args", command}, {"env", config.at("Env")}, {"cwd", config.value("WorkingDir", "")}}},
+        {"root", {{"path", own}}},
+        {"mounts", mounts}};
+  }
+
+  // A volume may stand for a directory elsewhere, which is seen in it only while it is in use.
+  std::string PlaceOf(const std::string& volume) const {
+    const std::string device = SettingIn(files_, volume + "/opts.json", "--MountDevice");
+    return device.starts_with('/') ? device : volume + "/_data";
+  }
+
+  void Take(std::string_view program, const std::string& name, const std::string& path,
+            const Json& container) {
+    if (IsKubelets(name) || (!named_.empty() && name != named_)) return;
+    const Json& process = container.at("process");
+    auto command = process.at("args").get<std::vector<std::string>>();
+    Variables variables;
+    for (const Json& variable : process.at("env")) {
+      variables.merge(ReadVariableLines(variable.get<std::string>()));
+    }
+    // Its scripts start etcd, and know where.
+    if (variables["BITNAMI_APP_NAME"] == "etcd") {
+      command = {"etcd"};
+      variables.try_emplace("ETCD_DATA_DIR", "/bitnami/etcd/data");
+    }
+    if (!ArgumentsOfEtcd(WithoutShell(command, variables).command)) return;
+    Said said;
+    said.path = files_.Find(path).value_or("");
+    said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
+    Manifest& etcd = said.manifest.emplace(
+        ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
+    etcd.directory = process.value("cwd", "");
+    // What no mount holds is in the container's own layer, which is put together while it runs.
+    const auto root = container.at("root").at("path").get<std::string>();
+    const std::string stopped = ParentPath(root) + "/diff";
+    const bool runs = !files_.Names(root).empty();
+    etcd.mounts.push_back({"/", runs || files_.Names(stopped).empty() ? root : stopped});
+    for (const Json& mount : container.at("mounts")) {
+      etcd.mounts.push_back(
+          {mount.at("destination").get<std::string>(), mount.value("source", "")});
+    }
+    FollowConfigFile(files_, said);
+    if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
+    FollowMounts(said);
+    said.is_started_first = !runs && said.data_directory.starts_with(root);
+    found_.push_back(std::move(said));
+  }
+
+  const NodeFiles& files_;
+  std::string_view named_;
+  std::vector<Said> found_;
+};
+
+// What the distribution's etcd gets beside its own configuration, which is written at each start.
+void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const ProgramSettings& told,
+                        Said& said) {
+  Manifest& manifest = *said.manifest;
+  // RKE2 runs it as a pod: its mounts lead from the log's name to its place.
+  const std::string home = ParentPath(ParentPath(ParentPath(kind.data_directory)));
+  if (auto pod = ReadNodeFile(files, home + "/agent/pod-manifests/etcd.yaml", ManifestForm::kPod)) {
+    manifest.mounts = std::move(pod->mounts);
+  }
+  // What somebody tried before: it starts etcd with that flag, and ends.
+  if (const std::string reset = told.PlaceOf("--cluster-reset"); !reset.empty()) {
+    manifest.force_new_cluster = true;
+    manifest.where["force-new-cluster"] = {"--cluster-reset", reset};
+  }
+  if (kind.checks_own_address) AdvertiseListenAddress(manifest);
+  std::string address = kind.home.settings.empty() ? "" : told.Find("--node-ip", "-i", "");
+  address = address.substr(0, address.find(','));
+  if (address.empty()) return;
+  manifest.initial_advertise_peer_urls = {UsualPeerUrl(address)};
+  manifest.listen_peer_urls = manifest.initial_advertise_peer_urls;
+  manifest.where["initial-advertise-peer-urls"] = {"node-ip"};
+}
+
+// The value is left out, because a datastore's address may contain its password.
+std::string FindSettingWithoutEtcd(const ProgramSettings& told, const NodeKind& kind) {
+  for (const std::string_view flag : kind.without_etcd.settings) {
+    if (!flag.empty() && told.IsSet(flag)) return fmt::format("{} is set", flag.substr(2));
+  }
+  return {};
+}
+
+// Returns the hosts in a list of URLs or addresses.
+std::vector<std::string> HostsIn(std::string_view list) {
+  std::vector<std::string> hosts;
+  for (const std::string& url : SplitList(list)) hosts.push_back(HostOfUrl(url));
+  return hosts;
+}
+
+}  // namespace
+
+Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
+  Said said;
+  const bool is_distribution = !kind.home.usual.empty();
+  const ProgramSettings told(files, kind);
+  said.warnings = told.Faults();
+  if (!kind.log.flag.empty()) said.log_file = told.Find(kind.log.flag, "", "");
+  said.without_etcd = FindSettingWithoutEtcd(told, kind);
+  said.member_hosts =
+      HostsIn(told.Find(kind.members.flag, kind.members.letter, kind.members.variable));
+  std::string manifest_path(kind.manifest);
+  if (kind.form == ManifestForm::kK0s && !told.Config().empty()) manifest_path = told.Config();
+  // Several kinds call their unit etcd; what it reads tells them apart.
+  if (!kind.unit.empty() && !is_distribution &&
+      (kind.manifest.empty() || files.Find(manifest_path))) {
+    ReadService(files, kind.unit, said);
+  }
+  if (!said.manifest && kind.manifest.empty()) {
+    // Where the service is called so, its container is, too.
+    const bool is_called_etcd = kind.container == "etcd" || kind.unit == "etcd";
+    auto found = is_called_etcd ? ReadContainers(files, /*all=*/true, "etcd") : std::vector<Said>();
+    for (Said& one : found) {
+      if (one.manifest) said = std::move(one);
+    }
+    said.kind = nullptr;
+  } else if (!said.manifest && kind.form == ManifestForm::kPod) {
+    ReadPod(files, kind, said);
+  } else if (!said.manifest) {
+    TakeFile(files, manifest_path, kind, said);
+  }
+  if (!said.manifest) return said;
+  const Variables& addresses = said.manifest->addresses;
+  if (const auto named = addresses.find(std::string(kind.members.variable));
+      named != addresses.end()) {
+    said.member_hosts = HostsIn(named->second);
+  }
+  if (!said.manifest->other_datastore.empty()) {
+    said.without_etcd = fmt::format("{} has {}", manifest_path, said.manifest->other_datastore);
+  }
+  FollowConfigFile(files, said);
+  if (is_distribution) FollowDistribution(files, kind, told, said);
+  // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
+  if (!is_distribution || kind.form == ManifestForm::kK0s) FollowMounts(said);
+  return said;
+}
+
+std::vector<Said> ReadContainers(const NodeFiles& files, bool all, std::string_view named) {
+  Containers containers(files, named);
+  containers.TakeDocker(all);
+  // Podman's files do not say which of them run.
+  if (all) containers.TakePodman();
+  return containers.Finish();
+}
+
+std::vector<const NodeKind*> OtherPods(const NodeFiles& files, const NodeKind& kind,
+                                       const Manifest& etcd) {
+  std::vector<const NodeKind*> pods;
+  const std::string folder = ParentPath(kind.manifest);
+  const std::string own = LastName(kind.manifest);
+  for (const std::string& name : files.Names(folder)) {
+    if (name == own || !name.starts_with("etcd")) continue;
+    const auto other = ReadNodeFile(files, fmt::format("{}/{}", folder, name), kind.form);
+    if (other && PeerPortOf(*other) != PeerPortOf(etcd)) {
+      pods.push_back(&WithPath(kind, "/" + own, "/" + name));
+    }
+  }
+  return pods;
+}
+
+std::vector<std::string> OtherServices(const NodeFiles& files, bool all) {
+  std::set<std::string> names;
+  for (const std::string& folder :
+       {fmt::format("{}/multi-user.target.wants", kServices), std::string(all ? kServices : ""),
+        std::string(all ? "/etc/containers/systemd" : "")}) {
+    for (const std::string& name : files.Names(folder)) {
+      const std::size_t end = name.rfind('.');
+      if (!name.ends_with(".service") && !name.ends_with(".container")) continue;
+      // People call it what it is for, too: "kvstore".
+      const bool starts_etcd =
+          name.contains("etcd") ||
+          (all && files.Text(JoinPath(folder, name)).value_or("").contains("etcd"));
+      if (starts_etcd) names.insert(name.substr(0, end));
+    }
+  }
+  std::vector<std::string> services;
+  for (const std::string& name : names) {
+    const bool has_row = std::ranges::contains(NodeKinds(), name, &NodeKind::unit);
+    const auto unit = has_row || name.ends_with('@') ? std::nullopt : ReadUnit(files, name);
+    if (unit && ArgumentsOfEtcd(WithoutShell(unit->command, unit->environment).command)) {
+      services.push_back(name);
+    }
+  }
+  return services;
+}
+
+std::string FindUnit(const NodeFiles& files, const NodeKind& kind) {
+  if (kind.home.usual.empty() || ReadUnit(files, kind.unit)) return {};
+  for (const std::string& name : files.Names(kServices)) {
+    const std::string service = name.substr(0, name.rfind(".service"));
+    if (service == name || !name.starts_with(fmt::format("{}-", kind.unit))) continue;
+    const auto unit = ReadUnit(files, service);
+    if (unit && std::ranges::contains(unit->command, "server")) return service;
+  }
+  return {};
+}
+
+std::string FindHome(const NodeFiles& files, const NodeKind& kind) {
+  const Home& home = kind.home;
+  if (home.usual.empty()) return {};
+  const std::string found =
+      ProgramSettings(files, kind).Find(home.flag, home.letter, home.variable);
+  const std::string directory = found.empty() ? found : NormalPath(found);
+  return directory == home.usual ? "" : directory;
+}
+
+}  // namespace rescue::node

@@ -1,0 +1,88 @@
+#include "rescue/advice/node/etcdctl.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/advice/node/volume_testing.h"
+
+namespace rescue::node {
+namespace {
+
+Manifest Started(const std::vector<std::string>& arguments) {
+  std::vector<std::string> command = {"etcd"};
+  std::ranges::copy(arguments, std::back_inserter(command));
+  return ManifestOf(command, {});
+}
+
+std::string Typed(std::string_view kind, const Manifest& etcd, std::string_view url = {}) {
+  return EtcdctlFor(WithArguments(KindOf(kind), etcd), url);
+}
+
+}  // namespace
+
+TEST_CASE("Where etcdctl finds etcd by itself it is told nothing") {
+  CHECK(Typed("debian", {}) == "etcdctl");
+  CHECK(Typed("debian", {}, "http://localhost:2379") == "etcdctl");
+  CHECK(Typed("debian", Started({"--listen-client-urls=http://0.0.0.0:2379"})) == "etcdctl");
+}
+
+TEST_CASE("An etcd that listens elsewhere is called there") {
+  CHECK(
+      Typed("debian", Started({"--listen-client-urls=http://10.9.0.12:2379,http://[::1]:4001"})) ==
+      "etcdctl --endpoints='http://[::1]:4001'");
+  const Manifest alone = Started({"--listen-client-urls=http://10.9.0.12:2379"});
+  // Each member by its own address.
+  CHECK(Typed("debian", alone, "http://10.9.0.12:2379") ==
+        "etcdctl --endpoints=http://10.9.0.12:2379");
+  CHECK(Typed("debian", alone, "http://10.9.0.13:2379") ==
+        "etcdctl --endpoints=http://10.9.0.13:2379");
+}
+
+TEST_CASE("Certificates are where the etcdctl sees them that is called") {
+  Manifest etcd = Started({"--listen-client-urls=https://0.0.0.0:2379", "--cert-file=/in/s.crt",
+                           "--key-file=/in/s.key", "--trusted-ca-file=/in/ca.crt"});
+  etcd.mounts = {{"/in", "/srv/my pki"}};
+  CHECK(Typed("service", etcd) ==
+        "etcdctl --endpoints=https://127.0.0.1:2379 --cacert='/srv/my pki/ca.crt' "
+        "--cert='/srv/my pki/s.crt' --key='/srv/my pki/s.key'");
+  CHECK(Typed("kubeadm", etcd) ==
+        "crictl exec $(crictl ps -q --name '^etcd$') etcdctl --endpoints=https://127.0.0.1:2379 "
+        "--cacert=/in/ca.crt --cert=/in/s.crt --key=/in/s.key");
+  // Twice: what a process says comes after what its file said.
+  const NodeKind& once = WithArguments(KindOf("kubeadm"), etcd);
+  CHECK(EtcdctlFor(WithArguments(once, etcd), "") == EtcdctlFor(once, ""));
+  CHECK(Typed("bare", {}, "http://127.0.0.1:28001") == "etcdctl");
+  CHECK(Typed("bare", {}, "http://10.9.0.12:2379") == "etcdctl --endpoints=http://10.9.0.12:2379");
+  // Of a unit whose etcd nobody has described, its own data say that it wants some.
+  CHECK(Typed("bare", {}, "https://10.9.0.12:2379") ==
+        "etcdctl --endpoints=https://10.9.0.12:2379 --cacert=CA_FILE --cert=CERT_FILE "
+        "--key=KEY_FILE");
+}
+
+TEST_CASE("What a distribution has for it is not told twice") {
+  const Manifest etcd = Started({"--listen-client-urls=https://10.9.0.12:2379"});
+  for (const std::string_view kind : {"kubespray", "etcdadm", "openshift", "k3s", "talos"}) {
+    INFO(kind);
+    CHECK(Typed(kind, etcd) == EtcdctlFor(KindOf(kind), ""));
+  }
+}
+
+TEST_CASE("EtcdctlInAContainerReceivesStandardInput") {
+  CHECK(EtcdctlFor(KindOf("rke"), "", /*reads_input=*/true) == "docker exec -i etcd etcdctl");
+  // ctr always passes it on.
+  CHECK(EtcdctlFor(KindOf("eks-anywhere"), "", true).starts_with("ctr -n k8s.io t exec --exec-id"));
+  CHECK(EtcdctlFor(KindOf("bare"), "", true) == "etcdctl");
+}
+
+TEST_CASE("A node's own files say how its etcdctl is called") {
+  testing::Volume volume;
+  volume.AddMember("var/lib/etcd");
+  volume.Add("etc/systemd/system/etcd.service",
+             "[Service]\nExecStart=/opt/etcd --data-dir=/var/lib/etcd --cert-file=/p/s.crt "
+             "--key-file=/p/s.key --trusted-ca-file=/p/ca.crt "
+             "--listen-client-urls=https://10.9.0.12:2379\n");
+  CHECK(EtcdctlFor(*volume.Find().kind, "https://10.9.0.12:2379") ==
+        "etcdctl --endpoints=https://10.9.0.12:2379 --cacert=/p/ca.crt --cert=/p/s.crt "
+        "--key=/p/s.key");
+}
+
+}  // namespace rescue::node

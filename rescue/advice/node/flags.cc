@@ -1,0 +1,305 @@
+#include "rescue/advice/node/flags.h"
+
+#include <cctype>
+#include <ranges>
+
+#include "rescue/common/base/file.h"
+
+namespace rescue::node {
+namespace {
+
+// etcd's boolean flags, 3.4 to 3.7 (server/etcdmain/config.go, embed/config.go AddFlags).
+constexpr std::array<std::string_view, 36> kBooleanFlags = {
+    "auto-tls",
+    "client-cert-auth",
+    "debug",
+    "enable-grpc-gateway",
+    "enable-log-rotation",
+    "enable-pprof",
+    "enable-v2",
+    "experimental-compact-hash-check-enabled",
+    "experimental-distributed-tracing",
+    "experimental-enable-distributed-tracing",
+    "experimental-enable-lease-checkpoint",
+    "experimental-enable-lease-checkpoint-persist",
+    "experimental-initial-corrupt-check",
+    "experimental-memory-mlock",
+    "experimental-stop-grpc-service-on-defrag",
+    "experimental-txn-mode-write-with-shared-buffer",
+    "compact-hash-check-enabled",
+    "enable-distributed-tracing",
+    "force-new-cluster",
+    "h",
+    "help",
+    "initial-corrupt-check",
+    "initial-election-tick-advance",
+    "memory-mlock",
+    "peer-auto-tls",
+    "peer-client-cert-auth",
+    "peer-skip-client-san-verification",
+    "pre-vote",
+    "proxy-enabled",
+    "socket-reuse-address",
+    "socket-reuse-port",
+    "strict-reconfig-check",
+    "txn-mode-write-with-shared-buffer",
+    "unsafe-no-fsync",
+    "v",
+    "version",
+};
+
+// The flag without its dashes; nothing for a word that is none.
+std::optional<std::string_view> FlagIn(std::string_view word) {
+  if (word.size() < 2 || word[0] != '-') return std::nullopt;
+  word.remove_prefix(word[1] == '-' ? 2 : 1);
+  if (word.empty() || word[0] == '-' || word[0] == '=') return std::nullopt;
+  return word;
+}
+
+}  // namespace
+
+Variables ParseFlags(const std::vector<std::string>& arguments) {
+  Variables values;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const auto flag = FlagIn(arguments[i]);
+    if (!flag) break;
+    const std::size_t equals = flag->find('=');
+    if (equals != std::string_view::npos) {
+      values[std::string(flag->substr(0, equals))] = std::string(flag->substr(equals + 1));
+    } else if (std::ranges::contains(kBooleanFlags, *flag)) {
+      values[std::string(*flag)] = "true";
+    } else if (i + 1 < arguments.size()) {
+      values[std::string(*flag)] = arguments[++i];
+    }
+  }
+  return values;
+}
+
+bool IsTrue(std::string_view value) {
+  return value == "true" || value == "1" || value == "t" || value == "T" || value == "TRUE" ||
+         value == "True";
+}
+
+// Variables can hold one another, each twice: without an end to it, a small file asks for all
+// memory there is.
+constexpr std::size_t kMostExpanded = std::size_t{16} * kKiB;
+
+std::string ExpandVariables(std::string_view text, const Variables& variables) {
+  std::string expanded;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '$' || i + 1 == text.size()) {
+      expanded.push_back(text[i]);
+      continue;
+    }
+    if (text[i + 1] == '$') {
+      expanded.push_back(text[++i]);
+      continue;
+    }
+    const std::size_t close = text[i + 1] == '(' ? text.find(')', i) : std::string_view::npos;
+    const auto known = close == std::string_view::npos
+                           ? variables.end()
+                           : variables.find(std::string(text.substr(i + 2, close - i - 2)));
+    if (known == variables.end() || expanded.size() + known->second.size() > kMostExpanded) {
+      expanded.push_back('$');
+      continue;
+    }
+    expanded += known->second;
+    i = close;
+  }
+  return expanded;
+}
+
+std::vector<std::string> SplitList(std::string_view text) {
+  std::vector<std::string> parts;
+  for (const auto part : std::views::split(text, ',')) {
+    if (!part.empty()) parts.emplace_back(std::string_view(part));
+  }
+  return parts;
+}
+
+namespace {
+
+// Takes a shell's text apart, letter by letter.
+class Splitter {
+ public:
+  Splitter(std::string_view text, Variables variables)
+      : text_(text), variables_(std::move(variables)) {}
+
+  std::vector<std::vector<std::string>> Split() {
+    while (at_ < text_.size()) Next();
+    EndCommand();
+    commands_.pop_back();
+    return std::move(commands_);
+  }
+  // With those that the text has set itself.
+  const Variables& variables() const { return variables_; }
+
+ private:
+  void EndWord() {
+    if (word_) commands_.back().push_back(*std::exchange(word_, std::nullopt));
+  }
+  void EndCommand() {
+    EndWord();
+    if (commands_.back().empty()) return;
+    for (const std::string& word : commands_.back()) {
+      if (word == "export") continue;
+      const std::size_t equals = word.find('=');
+      if (equals == std::string::npos || word.starts_with('-')) break;
+      std::string& value = variables_[word.substr(0, equals)];
+      // What a command would print is not known.
+      if (value.empty() || word.find("$(") == std::string::npos) value = word.substr(equals + 1);
+    }
+    commands_.emplace_back();
+  }
+  void Add(std::string_view text) { word_ = word_.value_or("") + std::string(text); }
+
+  void Next() {
+    const char c = text_[at_++];
+    if (c == quote_) {
+      quote_ = '\0';
+    } else if (c == '\\' && quote_ != '\'' && at_ < text_.size()) {
+      const char escaped = text_[at_++];
+      if (escaped != '\n') Add({&escaped, 1});
+    } else if (c == '$' && quote_ != '\'') {
+      Dollar();
+    } else if (quote_ != '\0') {  // NOLINT(bugprone-branch-clone): nothing below counts there
+      Add({&c, 1});
+    } else if (c == '"' || c == '\'') {
+      quote_ = c;
+      Add("");
+    } else if (c == '#' && !word_) {
+      at_ = std::min(text_.find('\n', at_), text_.size());
+    } else if (c == '\n' || c == ';' || c == '&' || c == '|') {
+      EndCommand();
+    } else if (std::isspace(static_cast<unsigned char>(c)) != 0) {
+      EndWord();
+    } else {
+      Add({&c, 1});
+    }
+  }
+
+  // A variable, or what a shell would run for its output, which is one piece of text here.
+  void Dollar() {
+    const std::size_t start = at_ - 1;
+    const char opens = at_ < text_.size() ? text_[at_] : '\0';
+    std::string_view name;
+    if (opens == '(') {
+      for (int depth = 0; at_ < text_.size();) {
+        const char c = text_[at_++];
+        depth += c == '(' ? 1 : c == ')' ? -1 : 0;
+        if (depth == 0) break;
+      }
+    } else if (opens == '{') {
+      const std::size_t end = std::min(text_.find('}', at_), text_.size());
+      name = text_.substr(at_ + 1, end - at_ - 1);
+      at_ = std::min(end + 1, text_.size());
+    } else if (opens == '@') {
+      name = text_.substr(at_++, 1);
+    } else {
+      while (at_ < text_.size() &&
+             (std::isalnum(static_cast<unsigned char>(text_[at_])) != 0 || text_[at_] == '_')) {
+        ++at_;
+      }
+      name = text_.substr(start + 1, at_ - start - 1);
+    }
+    // "${NAME:-text}" and "${NAME:=text}" are that text where the variable is empty.
+    const std::size_t sign = std::min(name.find(":-"), name.find(":="));
+    const bool has_text = opens == '{' && sign != std::string_view::npos && !name.contains('$');
+    const auto known = variables_.find(std::string(has_text ? name.substr(0, sign) : name));
+    std::string value = known == variables_.end() ? "" : known->second;
+    if (has_text && value.empty()) value = name.substr(sign + 2);
+    if ((known == variables_.end() && !has_text) || value.size() > room_) {
+      return Add(text_.substr(start, at_ - start));
+    }
+    room_ -= value.size();
+    if (opens != '@' && (quote_ != '\0' || word_ || opens == '{')) return Add(value);
+    // Alone it may be several words, or none.
+    if (word_ == "") word_.reset();
+    for (const auto& command : SplitCommands(value, {})) {
+      for (const auto& word : command) {
+        EndWord();
+        Add(word);
+      }
+    }
+  }
+
+  std::string_view text_;
+  Variables variables_;
+  std::size_t at_ = 0;
+  char quote_ = '\0';
+  std::size_t room_ = kMostExpanded;
+  std::optional<std::string> word_;
+  std::vector<std::vector<std::string>> commands_{1};
+};
+
+bool IsShell(std::string_view program) {
+  const std::string name = LastName(program);
+  return name == "sh" || name == "bash" || name == "ash" || name == "dash";
+}
+
+// A script may start itself: `shells` is how many more are looked into.
+Start LookInShells(const std::vector<std::string>& command, const Variables& variables,
+                   int& shells) {
+  const auto shell = std::ranges::find_if(command, IsShell);
+  for (auto script = shell; script != command.end(); ++script) {
+    if (script == shell || script->starts_with('-') || --shells < 0) continue;
+    Splitter splitter(*script, variables);
+    for (const auto& inner : splitter.Split()) {
+      Start start = LookInShells(inner, splitter.variables(), shells);
+      if (!ArgumentsOfEtcd(start.command)) continue;
+      start.command.insert(start.command.begin(), command.begin(), shell);
+      return start;
+    }
+  }
+  return {command, variables};
+}
+
+}  // namespace
+
+std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
+                                                    const Variables& variables) {
+  return Splitter(text, variables).Split();
+}
+
+std::size_t FindRunner(const std::vector<std::string>& command) {
+  constexpr std::string_view kRunners[] = {"docker", "podman", "nerdctl", "ctr"};
+  const auto runner = std::ranges::find_if(command, [&](const std::string& word) {
+    return std::ranges::contains(kRunners, LastName(word));
+  });
+  const auto run = std::find(runner, command.end(), "run");
+  return static_cast<std::size_t>(run - command.begin());
+}
+
+Start WithoutShell(const std::vector<std::string>& command, const Variables& variables) {
+  int shells = 16;
+  return LookInShells(command, variables, shells);
+}
+
+std::optional<std::vector<std::string>> ArgumentsOfEtcd(const std::vector<std::string>& command) {
+  const std::size_t runner = FindRunner(command);
+  const auto starts_etcd = [&](std::size_t i) {
+    const std::string name = LastName(command[i]);
+    const bool is_option = command[i].find('=') != std::string::npos;
+    const bool has_options = i + 1 < command.size() && command[i + 1].starts_with('-');
+    if (i > runner) {
+      // Another word may be the value of an option: a name, a volume. An image starts etcd by
+      // itself.
+      const std::string& before = command[i - 1];
+      const bool is_image = (name.starts_with("etcd:") || name.starts_with("etcd@")) &&
+                            before != "-v" && before != "--volume";
+      const bool is_program = name == "etcd" && !before.starts_with('-');
+      return (is_image || is_program) && !is_option && (has_options || i + 1 == command.size());
+    }
+    if (name != "etcd" || is_option) return false;
+    // Its data directory is called like that, too.
+    return i == 0 || command[i - 1] == "exec" || has_options;
+  };
+  for (std::size_t i = 0; i < command.size(); ++i) {
+    if (IsShell(command[i])) break;
+    if (!starts_etcd(i)) continue;
+    return std::vector(command.begin() + static_cast<std::ptrdiff_t>(i) + 1, command.end());
+  }
+  return std::nullopt;
+}
+
+}  // namespace rescue::node

@@ -1,0 +1,67 @@
+// The parts that the rows of kinds.cc are made of. Private to this library.
+#pragma once
+
+#include "rescue/advice/node/kinds.h"
+
+namespace rescue::node::table {
+
+inline constexpr std::string_view kPodManifest = "/etc/kubernetes/manifests/etcd.yaml";
+inline constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
+// After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
+inline constexpr std::string_view kPodIsStopped =
+    "crictl ps --name etcd lists no container, or 30 seconds have passed";
+inline constexpr std::string_view kBringEtcdctl =
+    "install it from the etcd release of the same version";
+inline constexpr std::string_view kRecoverPlaybook =
+    "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
+
+// Where a volume's files are on the running node.
+// Constellation, image/base/mkosi.skeleton/etc/fstab: the state disk is /run/state.
+inline constexpr Place kStateDisk[] = {
+    {"/run/state", ""}, {"/var/run/state", ""}, {"/var", "var"}, {"/etc/kubernetes", "kubernetes"}};
+inline constexpr Place kRoot[] = {{"/", ""}};
+inline constexpr Place kKopsVolume[] = {{"/mnt/*", ""}};
+// Of the volume of a pod, which is the data directory itself, as kubelet mounts it.
+inline constexpr Place kNowhere[] = {{"/nowhere", ""}};
+
+// The forms of steps in the table. A command with a remark in it cannot be typed, so it is a sentence.
+inline Step Command(const char* command) { return {.command = command}; }
+inline Step Sentence(const char* sentence) { return {.sentence = sentence}; }
+inline Step Explained(const char* sentence, const char* command) { return {sentence, command}; }
+inline Step InLine(const char* sentence, const char* command) {
+  return {.sentence = sentence, .command = command, .is_one_line = true};
+}
+inline Step Placed(StepPlace place, Step step) {
+  step.place = std::move(place);
+  return step;
+}
+inline Step At(const char* place, Step step) {
+  return Placed(StepPlace::Other(place), std::move(step));
+}
+inline Step Here(Step step) { return Placed(StepPlace::Here(), std::move(step)); }
+inline Step Here(const char* command) { return Here(Command(command)); }
+inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
+inline Step There(const char* command) { return There(Command(command)); }
+
+// The names of a certificate and its key end in .crt and .key.
+struct TlsNames {
+  std::string_view ca;
+  std::string_view certificate;
+};
+std::map<std::string, std::string> TlsIn(std::string_view directory, TlsNames client,
+                                         TlsNames peer);
+
+// What several kinds have in common. `row` keeps what it says itself.
+NodeKind With(const NodeKind& family, NodeKind row);
+
+NodeKind PodFamily();
+NodeKind UnitFamily();
+NodeKind ClusterApiFamily();
+NodeKind RancherFamily();
+NodeKind K3sFamily();
+NodeKind Rke2Family();
+NodeKind K0sFamily();
+NodeKind SetFamily();
+NodeKind KopsFamily();
+
+}  // namespace rescue::node::table

@@ -1,0 +1,142 @@
+// Copies of a row of kinds.cc with the paths, units and commands that one node really has.
+#include <list>
+#include <mutex>
+
+#include "rescue/advice/node/kinds.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::node {
+namespace {
+
+struct Variant {
+  std::list<std::string> texts;  // owns the texts that differ from the row's
+  NodeKind kind;
+
+  void Set(std::string_view NodeKind::* column, std::string text) {
+    kind.*column = texts.emplace_back(std::move(text));
+  }
+  void ReplaceInPath(std::string_view NodeKind::* column, const StandIn& word) {
+    std::string path(kind.*column);
+    const std::size_t at = path.find(word.word);
+    if (at != std::string::npos) Set(column, path.replace(at, word.word.size(), word.value));
+  }
+  // The value may come from an untrusted disk, so it is quoted.
+  void ReplaceInCommand(std::string_view NodeKind::* column, const StandIn& word) {
+    Set(column, FillIn(kind.*column, {&word, 1}));
+  }
+};
+
+// Returns the row after `change`, which is made once for each `usual` and `by`.
+const NodeKind& Keep(const NodeKind& kind, std::string_view usual, std::string_view by,
+                     const std::function<void(Variant&)>& change) {
+  static std::mutex mutex;
+  static std::map<std::tuple<const NodeKind*, std::string, std::string>, Variant> all;
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (by.empty() || by == usual) return kind;
+  const std::scoped_lock lock(mutex);
+  const auto [found, is_new] = all.try_emplace({&kind, std::string(usual), std::string(by)});
+  if (is_new) {
+    found->second.kind = kind;
+    change(found->second);
+  }
+  return found->second.kind;
+}
+
+}  // namespace
+
+const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path) {
+  const StandIn words[] = {{usual, path}};
+  return Keep(kind, usual, path, [&](Variant& variant) {
+    for (const auto column : {&NodeKind::data_directory, &NodeKind::manifest, &NodeKind::sqlite}) {
+      variant.ReplaceInPath(column, words[0]);
+    }
+    for (const auto column :
+         {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
+      variant.ReplaceInCommand(column, words[0]);
+    }
+    NodeKind& row = variant.kind;
+    for (Steps* const steps : {&row.first_start, &row.others, &row.manager.replace}) {
+      *steps = FillIn(*steps, words);
+    }
+    for (std::string* const part : {&row.etcdctl.exec, &row.etcdctl.program, &row.etcdctl.tls}) {
+      *part = FillIn(*part, words);
+    }
+    for (auto& [flag, file] : row.tls) {
+      if (file.starts_with(usual)) file.replace(0, usual.size(), path);
+    }
+  });
+}
+
+const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
+  const StandIn words[] = {{kind.unit, unit}};
+  return Keep(kind, kind.unit, unit, [&](Variant& variant) {
+    variant.ReplaceInPath(&NodeKind::unit, words[0]);
+    for (const auto column : {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start}) {
+      variant.ReplaceInCommand(column, words[0]);
+    }
+    for (Steps* const steps : {&variant.kind.first_start, &variant.kind.renew}) {
+      for (Step& step : *steps) step.command = FillIn(step.command, words);
+    }
+  });
+}
+
+const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl) {
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (etcdctl == kind.etcdctl) return kind;
+  const std::string key = fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", etcdctl.exec, etcdctl.program,
+                                      etcdctl.endpoint, etcdctl.tls, etcdctl.user,
+                                      etcdctl.uses_member_url, etcdctl.has_endpoint_variable);
+  return Keep(kind, "etcdctl", key, [&](Variant& variant) { variant.kind.etcdctl = etcdctl; });
+}
+
+const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
+                                std::string_view name_space) {
+  const std::pair<std::string_view, std::string> phrases[] = {
+      {"statefulset etcd", fmt::format("statefulset {}", name)},
+      {"statefulset/etcd", fmt::format("statefulset/{}", name)},
+      {"etcd-N", fmt::format("{}-N", name)},
+      {"kubectl ", name_space.empty() ? "kubectl " : fmt::format("kubectl -n {} ", name_space)}};
+  const auto adapt = [&](std::string text) {
+    for (const auto& [usual, own] : phrases) {
+      const std::size_t at = text.find(usual);
+      if (at != std::string::npos) text.replace(at, usual.size(), own);
+    }
+    return text;
+  };
+  return Keep(kind, "set", fmt::format("{}/{}", name_space, name), [&](Variant& variant) {
+    for (const auto column :
+         {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
+      variant.Set(column, adapt(std::string(kind.*column)));
+    }
+    for (Step& step : variant.kind.others) step.command = adapt(step.command);
+  });
+}
+
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid) {
+  return Keep(kind, "worker", pod_uid, [&](Variant& variant) {
+    const std::string containers =
+        "crictl ps -q --label " + ShellWord(fmt::format("io.kubernetes.pod.uid={}", pod_uid));
+    variant.kind.supervisor = Supervisor::kWorker;
+    variant.Set(&NodeKind::stop,
+                fmt::format("systemctl stop kubelet; crictl stop $({})", containers));
+    variant.Set(&NodeKind::is_stopped, containers + " prints nothing");
+    variant.kind.etcdctl.exec = "crictl exec";
+    variant.kind.etcdctl.program = fmt::format("$({} --name '^etcd$') etcdctl", containers);
+    variant.kind.start_note = {};
+    variant.kind.start = "systemctl restart kubelet";
+  });
+}
+
+const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
+                                 const std::string& start_note, const std::string& start) {
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (stop == kind.stop && start_note == kind.start_note && start == kind.start) return kind;
+  const std::string key = fmt::format("{}\n{}\n{}", stop, start_note, start);
+  return Keep(kind, "stop and start", key, [&](Variant& variant) {
+    variant.Set(&NodeKind::stop, stop);
+    variant.Set(&NodeKind::start_note, start_note);
+    variant.Set(&NodeKind::start, start);
+  });
+}
+
+}  // namespace rescue::node

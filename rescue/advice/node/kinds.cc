@@ -1,0 +1,500 @@
+#include "rescue/advice/node/kinds.h"
+
+#include "rescue/advice/node/kind_families.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::node {
+namespace table {
+namespace {
+
+// The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
+std::vector<NodeKind> MakeKinds() {
+  return {
+      With(
+          PodFamily(),
+          {.name = "constellation",
+           .signs = {"/run/state/constellation", "/run/state/kubernetes"},
+           // A volume with etc/ is the root file system of some other node.
+           .others_signs = {"/run/state/etc"},
+           // /root is on the read-only root file system.
+           .supervisor = Supervisor::kKubelet,
+           .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
+           .stopped_manifests = "/etc/kubernetes",
+           .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
+           .unlock =
+               {Sentence("the node waits for its disk key until you run constellation recover"),
+                Explained(
+                    "when the node's serial console shows \"Starting RecoveryServer\", run this on "
+                    "your workstation, in the directory with constellation-mastersecret.json, "
+                    "constellation-conf.yaml and constellation-state.yaml",
+                    "constellation recover")},
+           .shell = "log in over emergency SSH (see constellation ssh --help)",
+           .restart =
+               {At("in the cloud", Sentence("reboot the worker VMs, one at a time")),
+                Explained(
+                    "run these commands only if this node was not rebooted, using emergency SSH",
+                    "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
+           .others = {Heading("only after kubectl works again"),
+                      At("in the cloud", Sentence("delete the VM and the state disk of NAME")),
+                      Command("kubectl delete node NAME"),
+                      At("in the cloud",
+                         Sentence("add one control-plane VM; it joins automatically"))},
+           .manager = {.name = "Constellation",
+                       .replace = {At("in the cloud",
+                                      Sentence("delete the VM and the state disk of NAME")),
+                                   Command("kubectl delete node NAME"),
+                                   At("in the cloud",
+                                      Sentence(
+                                          "add one control-plane VM; it joins automatically"))}},
+           .places = kStateDisk,
+           .checks_disk = true}),
+      {.name = "talos",
+       .data_directory = "/var/lib/etcd",
+       .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},
+       .supervisor = Supervisor::kTalos,
+       .stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
+       .is_stopped = "the node is down",
+       .start_note = "nothing to do; Talos starts etcd automatically",
+       .others = {Command("talosctl -n ADDRESS reset --graceful=false --reboot "
+                          "--system-labels-to-wipe EPHEMERAL"),
+                  Sentence("if etcd has its own volume (Talos 1.14 and later), use ETCD instead of "
+                           "EPHEMERAL")},
+       .manager = {.name = "Talos",
+                   .replace = {InLine("if talosctl etcd members still lists it",
+                                      "talosctl -n HERE etcd remove-member MEMBER-ID")},
+                   .continues_with_others = true},
+       .etcdctl = {.program = "talosctl -n ADDRESS etcd"},
+       .told = Told::kByRow,
+       .compacts = false,
+       .without_etcd = {.worker = "/var/system/overlays", .server = "/system/secrets/etcd"},
+       .tls = TlsIn("/system/secrets/etcd", {"ca", "server"}, {"ca", "peer"}),
+       .log = {.format = LogFormat::kBuffered, .file = "/var/log/etcd.log"},
+       .edited_in = "the machine configuration (talosctl edit machineconfig)",
+       .launcher = "talosctl -n ADDRESS debug IMAGE --args /etcd-rescue",
+       .shut_down = "talosctl -n ADDRESS shutdown --force"},
+      {.name = "openshift-two-nodes",
+       .data_directory = "/var/lib/etcd",
+       .signs = {"/var/lib/pacemaker/cib/cib.xml podman-etcd"},
+       .others_signs = {kAdmin},
+       .supervisor = Supervisor::kPacemaker,
+       .container = "etcd",
+       .stop = "pcs resource disable etcd",
+       .is_stopped = "pcs status lists etcd as stopped",
+       .start = "pcs resource enable etcd",
+       .others = {There("pcs cluster start"), Sentence("the node then joins automatically")},
+       .manager = {.name = "Pacemaker", .replace = {There("pcs resource cleanup etcd")}},
+       .refused = "Pacemaker manages this etcd, and forces a new cluster once the other node is "
+                  "fenced; `pcs status` shows what Pacemaker is waiting for, and `pcs resource "
+                  "cleanup etcd` makes it retry"},
+      {.name = "openshift",
+       .data_directory = "/var/lib/etcd",
+       .signs = {"/etc/kubernetes/static-pod-resources", "/etc/kubernetes/manifests/etcd-pod.yaml",
+                 "/var/lib/etcd/revision.json"},
+       .manifest = "/etc/kubernetes/manifests/etcd-pod.yaml",
+       .supervisor = Supervisor::kKubelet,
+       .stop = "mv /etc/kubernetes/manifests/etcd-pod.yaml /root/",
+       .stopped_manifests = "/root",
+       .is_stopped = kPodIsStopped,
+       .start = "mv /root/etcd-pod.yaml /etc/kubernetes/manifests/",
+       .others = {There(Sentence("boot the machine; it joins automatically")),
+                  Here(InLine("if the machine is lost",
+                              "oc delete machine -n openshift-machine-api MACHINE")),
+                  Here(Sentence(
+                      "without the Machine API: oc delete node NAME, then reinstall the node"))},
+       .manager = {.name = "OpenShift's etcd operator",
+                   .replace = {Command("oc delete machine -n openshift-machine-api MACHINE"),
+                               Sentence("without the Machine API: follow \"Replacing an unhealthy "
+                                        "etcd member\" in OpenShift's documentation")}},
+       .undone_by = "if an old control plane node is still running, the etcd pod on this node "
+                    "queries it at startup and may move the rescued data aside",
+       .hold_back = "ssh core@NAME sudo systemctl poweroff",
+       .etcdctl = {.exec = "crictl exec",
+                   .program = "$(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl",
+                   .endpoint = "https://localhost:2379"},
+       .told = Told::kByRow,
+       .members = {.variable = "ALL_ETCD_ENDPOINTS"},
+       .edited_in = "the etcd operator's configuration (oc edit etcd cluster)"},
+      With(UnitFamily(), {.name = "kubespray",
+                          .signs = {"/etc/etcd.env"},
+                          .manifest = "/etc/etcd.env",
+                          .undone_by = kRecoverPlaybook,
+                          .etcdctl = {.program = "etcdctl.sh"},
+                          .told = Told::kByRow}),
+      {.name = "rke",
+       .data_directory = "/var/lib/etcd",
+       .signs = {"/opt/rke"},
+       .supervisor = Supervisor::kContainer,
+       .container = "etcd",
+       .stop = "docker stop etcd",
+       .is_stopped = "docker ps does not list etcd",
+       .start = "docker start etcd",
+       .others = {Sentence("take NAME out of cluster.yml, then run rke up"),
+                  Sentence("add the node again with an empty /var/lib/etcd, then run rke up")},
+       .manager = {.name = "RKE", .continues_with_others = true},
+       .etcdctl = {.exec = "docker exec", .program = "etcd etcdctl", .has_endpoint_variable = true},
+       .told = Told::kByRow},
+      // On Ubuntu and RHEL. It lets etcdadm install to /usr/bin, others to /opt/bin.
+      With(UnitFamily(), With(ClusterApiFamily(), {.name = "eks-anywhere-etcdadm",
+                                                   .signs = {"/usr/bin/etcdctl.sh"},
+                                                   .manifest = "/etc/etcd/etcd.env",
+                                                   .etcdctl = {.program = "/usr/bin/etcdctl.sh",
+                                                               .has_endpoint_variable = true},
+                                                   .told = Told::kByRow})),
+      // `join` adds a voter first, then fetches etcd: should that fail, the survivor would have no
+      // majority. So `download` comes before.
+      With(UnitFamily(),
+           {.name = "etcdadm",
+            .signs = {"/etc/etcd/etcd.env"},
+            .manifest = "/etc/etcd/etcd.env",
+            .others =
+                {There("mkdir -p /etc/etcd/pki; scp root@HERE:/etc/etcd/pki/ca.* /etc/etcd/pki/"),
+                 Here("v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')"),
+                 Here("echo \"etcdadm download --version $v && etcdadm join https://HERE:2379 "
+                      "--version $v\""),
+                 There(Sentence("run the join command that the previous step prints"))},
+            .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
+                         "data directory",
+            .etcdctl = {.program = "/opt/bin/etcdctl.sh", .has_endpoint_variable = true},
+            .told = Told::kByRow}),
+      // Gentoo's package has a unit of systemd, too.
+      With(UnitFamily(),
+           {.name = "openrc",
+            .signs = {"/etc/init.d/etcd"},
+            .others_signs = {kAdmin, kPodManifest, "/lib/systemd/systemd", "/etc/default/etcd"},
+            .unit = "/etc/init.d/etcd",
+            .supervisor = Supervisor::kOpenRc,
+            .stop = "rc-service etcd stop",
+            .is_stopped = "rc-service etcd status prints stopped",
+            .start = "rc-service etcd start",
+            .is_restarted = false}),
+      With(UnitFamily(),
+           {.name = "service",
+            .signs = {"etcd"},
+            .others_signs = {kAdmin, kPodManifest, "/etc/default/etcd", "/etc/etcd/etcd.conf"}}),
+      // Flatcar's own. The unit is on another volume, that of /usr.
+      With(UnitFamily(), {.name = "etcd-member",
+                          .signs = {"etcd-member", "/etc/flatcar", "/etc/coreos"},
+                          .others_signs = {kAdmin, kPodManifest, "/var/lib/kubelet"},
+                          .unit = "etcd-member",
+                          .supervisor = Supervisor::kSystemd,
+                          .stop = "systemctl stop etcd-member",
+                          .is_stopped = "systemctl is-active etcd-member prints inactive",
+                          .start = "systemctl start etcd-member"}),
+      With(PodFamily(),
+           With(ClusterApiFamily(), {.name = "cluster-api", .signs = {"/run/cluster-api"}})),
+      With(PodFamily(),
+           {.name = "minikube",
+            .data_directory = "/var/lib/minikube/etcd",
+            .signs = {"/var/lib/minikube/certs"},
+            .others = {At("on the minikube host", Command("minikube node delete NAME")),
+                       InLine("then", "minikube node add --control-plane")}}),
+      With(
+          PodFamily(),
+          {.name = "kubeadm",
+           .needs = {"/etc/kubernetes", "kubelet"},
+           .first_start = {Explained(
+               "make this machine a node, using the old cluster's /etc/kubernetes/pki, its "
+               "kubeadm-config and, if Secrets are encrypted at rest, its encryption configuration",
+               "kubeadm init --config FILE --ignore-preflight-errors=DirAvailable--var-lib-etcd")},
+           // For a minute after the loss its Node is still Ready, and whoever joins under that name is
+           // refused.
+           .others = {There("kubeadm reset -f"),
+                      Here("kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node NAME "
+                           "--ignore-not-found"),
+                      Here("k=$(kubeadm init phase upload-certs --upload-certs | tail -1)"),
+                      Here("kubeadm token create --print-join-command --certificate-key $k"),
+                      There(Sentence("run the join command that the previous step prints"))},
+           .annotation = "kubeadm.alpha.kubernetes.io/cri-socket"}),
+      // Nothing of Kubernetes is there, and nothing says how etcd is started.
+      {.name = "plain", .data_directory = "/var/lib/etcd"},
+      // What people start with Docker or Podman; CONTAINER stands for its name.
+      {.name = "container",
+       .data_directory = "/var/lib/etcd",
+       .supervisor = Supervisor::kContainer,
+       .stop = "docker stop CONTAINER",
+       .is_stopped = "docker ps does not list CONTAINER",
+       .start = "docker start CONTAINER",
+       .is_restarted = false,
+       .etcdctl = {.exec = "docker exec", .program = "CONTAINER etcdctl"},
+       .told = Told::kInContainer},
+      {.name = "kubespray-events",
+       .data_directory = "/var/lib/etcd-events",
+       .manifest = "/etc/etcd-events.env",
+       .form = ManifestForm::kVariables,
+       .unit = "etcd-events",
+       .supervisor = Supervisor::kSystemd,
+       .stop = "systemctl stop etcd-events",
+       .is_stopped = "systemctl is-active etcd-events prints inactive",
+       .start = "systemctl start etcd-events",
+       .undone_by = kRecoverPlaybook,
+       .etcdctl = {.program = "etcdctl.sh", .endpoint = "https://127.0.0.1:2383"},
+       .told = Told::kByRow},
+      With(PodFamily(), With(ClusterApiFamily(), {.name = "cluster-api-azure",
+                                                  .data_directory = "/var/lib/etcddisk/etcd"})),
+      With(ClusterApiFamily(),
+           {.name = "eks-anywhere",
+            .data_directory = "/var/lib/etcd/data",
+            .manifest = "/etc/kubernetes/manifests/etcd",
+            .supervisor = Supervisor::kKubelet,
+            .stop = "mv /etc/kubernetes/manifests/etcd /root/",
+            .stopped_manifests = "/root",
+            .is_stopped = kPodIsStopped,
+            .start = "mv /root/etcd /etc/kubernetes/manifests/",
+            // As root's shell there has it (`sheltie`).
+            .etcdctl = {.program = "ctr -n k8s.io t exec --exec-id etcdctl $(ctr -n k8s.io c ls | "
+                                   "grep -w etcd-io | tail -1 | cut -d ' ' -f1) etcdctl",
+                        .tls =
+                            "--cacert=/var/lib/etcd/pki/ca.crt --cert=/var/lib/etcd/pki/server.crt "
+                            "--key=/var/lib/etcd/pki/server.key"},
+            .told = Told::kByRow}),
+      With(K3sFamily(),
+           With(RancherFamily(), {.name = "rancher-k3s",
+                                  .signs = {"/etc/rancher/k3s/config.yaml.d/50-rancher.yaml"}})),
+      // Alpine.
+      With(K3sFamily(),
+           {.name = "k3s-openrc",
+            .signs = {"/etc/init.d/k3s"},
+            .unit = "/etc/init.d/k3s",
+            .supervisor = Supervisor::kOpenRc,
+            .stop = "rc-service k3s stop",
+            .is_stopped = "rc-service k3s status prints stopped",
+            .start = "rc-service k3s start",
+            .renew = {At("on each server", Command("rc-service k3s restart"))},
+            .others =
+                {There(
+                     "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
+                 Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 Here("cat /var/lib/rancher/k3s/server/token"),
+                 There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
+                                "printed above and `server` to https://HERE:6443 (and take "
+                                "--server and --cluster-init out of /etc/init.d/k3s)")),
+                 There("rc-service k3s start")}}),
+      With(K3sFamily(), {.name = "k3s"}),
+      With(Rke2Family(),
+           With(RancherFamily(), {.name = "rancher-rke2",
+                                  .signs = {"/etc/rancher/rke2/config.yaml.d/50-rancher.yaml"}})),
+      With(Rke2Family(), {.name = "rke2"}),
+      // Alpine.
+      With(K0sFamily(),
+           {.name = "k0s-openrc",
+            .signs = {"/etc/init.d/k0scontroller"},
+            .unit = "/etc/init.d/k0scontroller",
+            .supervisor = Supervisor::kOpenRc,
+            .stop = "k0s stop",
+            .is_stopped = "k0s status reports that k0s is not running",
+            .start = "k0s start",
+            .renew = {At("on each controller", Command("k0s stop; k0s start"))},
+            .log = {.format = LogFormat::kShared, .file = "/var/log/k0scontroller.err"}}),
+      With(K0sFamily(), {.name = "k0s"}),
+      // Only without the add-on ha-cluster, which replaces etcd with dqlite. It has one member.
+      {.name = "microk8s",
+       .data_directory = "/var/snap/microk8s/common/var/run/etcd",
+       .others_signs = {"/var/snap/microk8s/current/var/lock/no-etcd"},
+       .manifest = "/var/snap/microk8s/current/args/etcd",
+       .form = ManifestForm::kArguments,
+       .supervisor = Supervisor::kSnap,
+       .stop = "snap stop microk8s.daemon-etcd",
+       .is_stopped = "snap services microk8s.daemon-etcd shows inactive",
+       .start = "snap start microk8s.daemon-etcd",
+       .restart = {Here("snap restart microk8s")},
+       .renew = {Command("microk8s refresh-certs --cert server.crt")},
+       .no_etcdctl = kBringEtcdctl,
+       .log = {.journal = "snap.microk8s.daemon-etcd"},
+       .variables = {{"SNAP_COMMON", "/var/snap/microk8s/common"},
+                     {"SNAP_DATA", "/var/snap/microk8s/current"}}},
+      {.name = "canonical-kubernetes",
+       .data_directory = "/var/snap/k8s/common/var/lib/etcd/data",
+       .manifest = "/var/snap/k8s/common/args/etcd",
+       .form = ManifestForm::kArguments,
+       .supervisor = Supervisor::kSnap,
+       .stop = "snap stop k8s.etcd",
+       .is_stopped = "snap services k8s.etcd shows inactive",
+       .start = "snap start k8s.etcd",
+       .renew = {At("on each control plane node", Command("k8s refresh-certs --expires-in 1y"))},
+       .others = {Here("snap stop k8s"),
+                  Here("/snap/k8s/current/bin/k8sd cluster-recover "
+                       "--state-dir=/var/snap/k8s/common/var/lib/k8sd/state"),
+                  Here("snap start k8s"), Here("k8s remove-node --force NAME"),
+                  Here("snap list k8s"),
+                  There(Sentence("snap remove --purge k8s; snap install k8s --classic "
+                                 "--channel=TRACKING, with the channel that snap list shows")),
+                  Here("k8s get-join-token NAME"),
+                  There(Sentence("k8s join-cluster with the token that the previous step prints"))},
+       .manager =
+           {.name = "k8sd",
+            .replace =
+                {Here("k8s remove-node --force NAME"),
+                 There(Sentence(
+                     "snap remove --purge k8s, then install it again from the same channel")),
+                 Here("k8s get-join-token NAME"),
+                 There(Sentence("k8s join-cluster with the token that the previous step prints"))}},
+       .etcdctl = {.program = "etcdctl",
+                   .endpoint = "https://127.0.0.1:2379",
+                   .tls = "--cacert=/var/snap/k8s/common/var/lib/etcd/ca.crt "
+                          "--cert=/var/snap/k8s/common/var/lib/etcd/server.crt "
+                          "--key=/var/snap/k8s/common/var/lib/etcd/server.key"},
+       .no_etcdctl = kBringEtcdctl,
+       .log = {.journal = "snap.k8s.etcd"}},
+      // A new unit joins at the address of Juju's leader: this one, once the others are gone.
+      {.name = "charmed-kubernetes",
+       .data_directory = "/var/snap/etcd/current",
+       .manifest = "/var/snap/etcd/common/etcd.conf.yml",
+       .form = ManifestForm::kYaml,
+       .supervisor = Supervisor::kSnap,
+       .stop = "snap stop etcd",
+       .is_stopped = "snap services etcd shows inactive",
+       .start = "snap start etcd",
+       .others = {Here("systemctl start $(basename -a /etc/systemd/system/jujud-*.service)"),
+                  At("on the Juju client",
+                     Sentence("juju remove-unit --force etcd/N, for each lost unit N")),
+                  InLine("then", "juju add-unit etcd -n 2")},
+       .manager = {.name = "Juju",
+                   .replace = {At("on the Juju client",
+                                  Sentence(
+                                      "juju remove-unit --force etcd/N, with this unit's number")),
+                               InLine("then", "juju add-unit etcd")}},
+       .undone_by =
+           "the charm's agent may rewrite etcd's configuration and start etcd during the rescue",
+       .hold_back = "systemctl stop $(basename -a /etc/systemd/system/jujud-*.service)",
+       .etcdctl =
+           {.program = "etcd.etcdctl",
+            .tls = "--cacert=/var/snap/etcd/common/ca.crt --cert=/var/snap/etcd/common/client.crt "
+                   "--key=/var/snap/etcd/common/client.key"},
+       .told = Told::kByRow,
+       .log = {.journal = "snap.etcd.etcd"}},
+      KopsFamily(),
+      With(KopsFamily(), {.name = "kops",
+                          .data_directory = "/mnt/disks/*/data/*",
+                          .signs = {"/mnt/disks/*/state"},
+                          .names_current = "/mnt/disks/*/state"}),
+      // Its ConfigMap can stay as it is. etcd-druid never sets `ordinals` back.
+      {.name = "gardener",
+       .data_directory = "/new.etcd",
+       .supervisor = Supervisor::kStatefulSet,
+       .stop = "kubectl scale statefulset etcd-main --replicas=0",
+       .is_stopped = "kubectl get pods lists no etcd-main-N",
+       .start_note = "run only the survivor's pod (ordinal N); at startup, the pod waits a minute "
+                     "for the other members",
+       .start = "kubectl patch statefulset etcd-main --type=merge -p "
+                "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
+       .others =
+           {InLine("for each lost member", "kubectl delete pvc main-etcd-etcd-main-N"),
+            Command("kubectl patch statefulset etcd-main --type=merge -p "
+                    "'{\"spec\":{\"replicas\":3,\"ordinals\":null}}'"),
+            Explained(
+                "the members join automatically within a few minutes; then",
+                "kubectl annotate etcd etcd-main druid.gardener.cloud/suspend-etcd-spec-reconcile- "
+                "druid.gardener.cloud/disable-etcd-component-protection-")},
+       .manager = {.name = "Gardener's etcd-druid",
+                   .replace = {Command("kubectl delete pvc main-etcd-NAME --wait=false"),
+                               Command("kubectl delete pod NAME")}},
+       .undone_by =
+           "etcd-druid reverts changes to the StatefulSet, and its webhook rejects scaling",
+       .hold_back =
+           "kubectl annotate etcd etcd-main druid.gardener.cloud/suspend-etcd-spec-reconcile= "
+           "druid.gardener.cloud/disable-etcd-component-protection=",
+       .told = Told::kByRow,
+       // gardener/etcd-wrapper, docs/deployment/ops.md
+       .no_etcdctl =
+           "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, where IMAGE is etcd-wrapper's "
+           "operations image; in that container, print-etcd-cheatsheet shows the arguments for "
+           "etcdctl",
+       .places = kRoot},
+      With(SetFamily(),
+           {.name = "bitnami",
+            .data_directory = "/data",
+            .signs = {"/data/member_id", "/data/new_member_envs"},
+            // Its start script asks as many members as there are, by number from 0 on: another one
+            // alone is never found, and who is to join founds a new cluster.
+            .start_note = "pod 0 must start first. If the survivor is another pod, copy this data "
+                          "directory to the volume of pod 0, and run etcd-rescue apply DIR "
+                          "--peer-url=URL there, with the peer URL of pod 0",
+            .start = "kubectl scale statefulset etcd --replicas=1",
+            // With the state `new`, the script waits for all pods and founds a second cluster.
+            .others = {Explained("make pods with empty volumes join (Helm: initialClusterState)",
+                                 "kubectl set env statefulset/etcd "
+                                 "ETCD_INITIAL_CLUSTER_STATE=existing"),
+                       Command("kubectl delete pvc data-NAME"),
+                       Sentence("scale up by one pod (or delete pod NAME if it exists), and wait "
+                                "until it has joined")},
+            .undone_by =
+                "if disaster recovery is enabled, the chart's start script deletes the data "
+                "directory when no other member responds",
+            .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no",
+            .service_suffix = "-headless"}),
+      With(SetFamily(),
+           {.name = "statefulset",
+            .data_directory = "/data",
+            .others = {Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md"),
+                       Sentence("Bitnami's chart: start pod 0, set initialClusterState=existing, "
+                                "and scale up by one pod with an empty volume at a time")},
+            .undone_by = "the HyperShift operator reverts changes to the number of replicas",
+            .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
+                         "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}),
+      // Its etcd-launcher asks as many as there are replicas, from etcd-0 on: one alone does not
+      // start.
+      With(SetFamily(),
+           {.name = "kubermatic",
+            .data_directory = "/pod_*",
+            .start_note =
+                "first delete the volume of each lost member, with kubectl delete pvc data-NAME",
+            .start = "kubectl scale statefulset etcd --replicas=3",
+            .others = {Sentence("nothing to do: etcd-launcher adds the members one at a time"),
+                       InLine("then",
+                              "kubectl patch cluster CLUSTER --type=merge -p "
+                              "'{\"spec\":{\"pause\":false}}'")},
+            .manager = {.name = "Kubermatic's etcd-launcher",
+                        .replace = {Command("kubectl delete pvc data-NAME --wait=false"),
+                                    Command("kubectl delete pod NAME")}},
+            .undone_by = "Kubermatic's controller reverts changes to the StatefulSet",
+            .hold_back =
+                "kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":true}}'"}),
+      With(
+          SetFamily(),
+          {.name = "k3k",
+           .data_directory = "/server/db/etcd",
+           .supervisor = Supervisor::kStatefulSet,
+           .stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
+           .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
+           .start_note = "run only the survivor's pod (ordinal N)",
+           .start = "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
+                    "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
+           .others = {Explained("empty the volumes of the lost members, and create the directory "
+                                "server/db/etcd in the volume of pod 0; without that directory, "
+                                "pod 0 would start a new cluster. Then",
+                                "kubectl -n k3k-system scale deployment k3k --replicas=1"),
+                      Sentence("k3k's controller then starts the pods, and they join the cluster")},
+           .manager = {.name = "K3s",
+                       .replace = {At("in the virtual cluster",
+                                      Command("kubectl delete node NODE --ignore-not-found")),
+                                   Sentence("then: delete this pod and its volume; the new pod "
+                                            "joins automatically")}},
+           .undone_by = "k3k's controller reverts changes to the StatefulSet",
+           .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0",
+           .tombstone = "tombstone"}),
+      With(SetFamily(), {.name = "statefulset-volume",
+                         .data_directory = "/volumes/*/*/mount",
+                         .places = kNowhere}),
+      With(UnitFamily(), {.name = "debian",
+                          .data_directory = "/var/lib/etcd/default",
+                          .manifest = "/etc/default/etcd"}),
+      With(UnitFamily(), {.name = "rpm",
+                          .data_directory = "/var/lib/etcd/default.etcd",
+                          .manifest = "/etc/etcd/etcd.conf"}),
+      {.name = "bare"},
+  };
+}
+
+}  // namespace
+}  // namespace table
+
+std::span<const NodeKind> NodeKinds() {
+  static const std::vector<NodeKind> kKinds = table::MakeKinds();
+  return kKinds;
+}
+
+const NodeKind& KindOf(std::string_view name) {
+  return *std::ranges::find(NodeKinds(), name, &NodeKind::name);
+}
+
+}  // namespace rescue::node

@@ -1,0 +1,227 @@
+// What runs on a node: one row of a table for each kind. Everything that differs between
+// distributions stands there: where the data lies, whose it is, how etcd is stopped and started,
+// how the other members come back.
+#pragma once
+
+#include "rescue/common/base/base.h"
+
+namespace rescue::node {
+
+// Where a directory of the running node lies below the root of its volume.
+struct Place {
+  std::string_view node;
+  std::string_view volume;
+};
+
+// How a node keeps what its etcd is started with.
+enum class ManifestForm {
+  kPod,        // a static pod
+  kVariables,  // lines NAME=VALUE, for a systemd unit
+  kArguments,  // a line for each flag
+  kYaml,       // etcd's own --config-file
+  kK0s,        // k0s.yaml
+  kApiServer,  // a static pod, too: kube-apiserver's
+};
+
+// What etcdctl is told of its etcd: what that one's own arguments say, with files as the host has
+// them, or as etcd's container does; or only what the row says.
+enum class Told { kOnHost, kInContainer, kByRow };
+
+// What starts and stops etcd.
+enum class Supervisor {
+  kUnknown,
+  kKubelet,  // as a static pod
+  kSystemd,
+  kOpenRc,
+  kSnap,
+  kContainer,    // Docker or Podman
+  kStatefulSet,  // `stop` and `start` scale it, and so affect every member
+  kWorker,       // a StatefulSet's pod, seen from its node: the commands affect only that pod
+  kPacemaker,
+  kTalos,  // it has no command that stops etcd, so `stop` is a sentence
+};
+
+// The parts of an etcdctl command line before the verb. EtcdctlFor (etcdctl.h) joins them.
+struct Etcdctl {
+  std::string exec = {};      // runs `program` in a container, and accepts -i and -t
+  std::string program = {};   // empty: nothing is known about this etcd
+  std::string endpoint = {};  // empty: the default of `program`
+  std::string tls = {};       // options, quoted for a shell
+  std::string user = {};
+  bool uses_member_url = false;        // the endpoint is the member's own client URL
+  bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+
+  bool operator==(const Etcdctl&) const = default;
+};
+
+// Something that adds and removes members itself, and would work against `etcd-rescue rejoin`.
+struct Manager {
+  std::string_view name = {};  // empty: there is none
+  // How to replace a broken member. "Here" is a healthy member, and "there" is the broken one.
+  Steps replace = {};
+  bool continues_with_others = false;  // NodeKind::others follows `replace`
+};
+
+// A directory of the distribution's that the operator may have moved, with all that lies in it.
+struct Home {
+  std::string_view usual;     // "": none
+  std::string_view flag;      // of the unit's program: "--data-dir"
+  std::string_view letter;    // the same in short
+  std::string_view variable;  // of its environment
+  std::string_view settings;  // YAML; NAME.d/*.yaml count after it
+};
+
+// How to tell that a node of this kind is not meant to run etcd.
+struct WithoutEtcd {
+  std::array<std::string_view, 2> settings = {};  // one of these options of its program is set
+  std::string_view worker = {};                   // or this path exists,
+  std::string_view server = {};                   // this one does not, and `unit` is not enabled
+};
+
+// Where other members are named outside the data directory, by URLs or addresses of their nodes.
+struct MemberSource {
+  std::string_view flag = {};  // of the distribution's program, also in its settings
+  std::string_view letter = {};
+  std::string_view variable = {};  // of that program, or in Manifest::addresses
+};
+
+enum class LogFormat {
+  kEtcd,      // only etcd's lines, possibly with the prefix of a journal or a container runtime
+  kShared,    // among the lines of other components, or quoted in the supervisor's own
+  kBuffered,  // as kEtcd, but the last lines may be up to 15 seconds late
+};
+
+// Where etcd's log is, unless its flags, its unit or its container runtime say so.
+struct LogSource {
+  LogFormat format = LogFormat::kEtcd;
+  std::string_view file = {};
+  std::string_view flag = {};     // of the distribution's program, which names another file
+  std::string_view journal = {};  // a systemd unit, if that is not NodeKind::unit
+};
+
+// Paths are those of the running node; '*' stands for any one name in them. `stop`, `start` and
+// `others` are what the operator types, in this order.
+struct NodeKind {
+  std::string_view name = {};            // stable: for reports and JSON
+  std::string_view data_directory = {};  // "" for the last row: anywhere
+  // One of them is there on this kind only: a path, a path with a word that its file has behind a
+  // blank, a systemd service by its name, or "PARTLABEL=" of a volume that only has etcd's data. None:
+  // the data directory says enough.
+  std::array<std::string_view, 3> signs = {};
+  std::array<std::string_view, 4> others_signs = {};  // none of them is there
+  // Where the node's /etc can be seen, one of these can, too: else this is somebody else's etcd.
+  std::array<std::string_view, 2> needs = {};
+  std::string_view manifest = {};  // what etcd is started with; "": nothing that can be read
+  ManifestForm form = ManifestForm::kPod;
+  std::string_view unit = {};  // the systemd service that starts it; what it says wins
+  Home home = {};
+  std::string_view program = "etcd";  // the process that etcd runs in
+  Supervisor supervisor = Supervisor::kUnknown;
+  std::string_view container = {};  // the name of etcd's container, if it is always the same
+  std::string_view stop = {};       // a command
+  std::string_view stopped_manifests = {};  // the directory to which `stop` moves a static pod
+  std::string_view is_stopped = {};         // how to see it
+  std::string_view start_note = {};         // a sentence before `start`, or in its place
+  std::string_view start = {};              // a command; in a StatefulSet, N is the pod's ordinal
+  bool is_restarted = true;                 // whenever it ends, and when the node starts
+  // Set if the node does not boot from its disk without the operator: what it waits for, and
+  // how to provide that.
+  Steps unlock = {};
+  // Set if the node has no login: how to get a shell for the commands that are typed on it.
+  std::string_view shell = {};
+  // On a machine that was no node yet, with data that came from a backup.
+  Steps first_start = {};
+  // Restarts Kubernetes' own programs.
+  Steps restart = {};
+  // Renews etcd's expired certificates.
+  Steps renew = {};
+  bool has_kubeadm_certificates = false;
+  // How another member comes back. "Here" is the survivor, and "there" is that member's node;
+  // NAME and URL stand for that member's (base/command.h fills them in).
+  Steps others = {};
+  Manager manager = {};
+  // What would undo the rescue, in a sentence, and the command that holds it back until all members
+  // are there again ("": none is needed).
+  std::string_view undone_by = {};
+  std::string_view hold_back = {};
+  bool has_cluster_object = false;  // of Cluster API, for which NAMESPACE and CLUSTER stand
+  // Why nothing is to be rescued here, and what to do instead.
+  std::string_view refused = {};
+  // How etcdctl is called (etcdctl.h), with the usual endpoint and certificates, if it needs any.
+  Etcdctl etcdctl = {};
+  Told told = Told::kOnHost;
+  std::string_view no_etcdctl = {};  // how it comes to a node that has none
+  bool compacts = true;  // false for talosctl, which has other verbs; ADDRESS stands for its node
+  // Of a volume that is no root file system: where it is mounted.
+  std::span<const Place> places = {};
+  bool checks_disk = false;  // the node looks at the disk before it uses it (report/boot_safety.h)
+  // A file in the data directory that makes the node throw the directory away when it starts.
+  std::string_view tombstone = {};
+  // A file that names the data directory in use, where former ones lie beside it.
+  std::string_view names_current = {};
+  // A file in the data directory that gives the member its name: without it, the distribution makes
+  // up another one when it starts, and waits for that member.
+  std::string_view name_file = {};
+  // Where it keeps everything until etcd has taken that over.
+  std::string_view sqlite = {};
+  // What only its Node objects say.
+  std::string_view annotation = {};
+
+  WithoutEtcd without_etcd = {};
+  MemberSource members = {};
+  // The certificates that etcd gets, by its flags, if no file on the node names them.
+  std::map<std::string, std::string> tls = {};
+  LogSource log = {};
+  // Variables that `manifest` may use, with their values.
+  std::map<std::string, std::string> variables = {};
+  // Set if etcd's flags are generated at each start: where the operator changes them.
+  std::string_view edited_in = {};
+  // etcd listens on the node's current address, and Kubernetes starts only if the member list has it.
+  bool checks_own_address = false;
+  // Set if the distribution reads keys from the database file before it starts etcd, which therefore
+  // cannot be left to replay them from the WAL.
+  std::string_view keys_read_first = {};
+  // Runs this program on a node without a shell. ADDRESS stands for the node's address, and the
+  // arguments follow, separated by commas.
+  std::string_view launcher = {};
+  // Switches off a node whose etcd cannot be stopped alone. ADDRESS stands for the node's address.
+  std::string_view shut_down = {};
+  // For a chart: how the name of its headless service ends.
+  std::string_view service_suffix = {};
+
+  // Whether `etcdctl` also works on the other nodes: it names no pod, and needs no installation.
+  bool is_etcdctl_portable() const {
+    return supervisor != Supervisor::kWorker && no_etcdctl.empty();
+  }
+};
+
+// The last one is for everything that is not known.
+std::span<const NodeKind> NodeKinds();
+// By its name, which must be one.
+const NodeKind& KindOf(std::string_view name);
+// The same row with another path in the place of one, in its own paths and its commands. It is kept
+// until the program ends.
+const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path);
+// The same with another service that starts its etcd.
+const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
+// The same with all that etcdctl has to be told.
+const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl);
+
+// The same for the StatefulSet `name`. Both names must be DNS labels; the namespace may be empty.
+const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
+                                std::string_view name_space);
+
+// The same for one pod of a StatefulSet, on the node that runs it. Scaling or deleting the pod would
+// unmount its volume, so etcd is stopped and started through kubelet.
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid);
+
+// The same with other commands that stop and start etcd.
+const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
+                                 const std::string& start_note, const std::string& start);
+
+// Returns whether kubelet starts this kind's etcd from the file `manifest`.
+inline bool IsStaticPod(const NodeKind& kind) {
+  return kind.form == ManifestForm::kPod && !kind.manifest.empty();
+}
+
+}  // namespace rescue::node

@@ -1,0 +1,102 @@
+#include "rescue/advice/node/kinds.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <ranges>
+
+#include "tests/support/fixtures.h"
+
+namespace rescue::node {
+namespace {
+
+// Returns the list items that start with a backquote in one section of tests/NODES.md, each joined
+// into a single line.
+std::vector<std::string> ItemsUnder(std::string_view heading) {
+  const Bytes page = rescue::testing::ReadFileBytes(rescue::testing::FixturePath("../NODES.md"));
+  std::string_view section = AsText(page);
+  REQUIRE(section.contains(heading));
+  section.remove_prefix(section.find(heading));
+  section = section.substr(0, section.find("\n## "));
+  std::vector<std::string> items;
+  bool is_in_item = false;
+  for (const auto part : std::views::split(section, '\n')) {
+    const std::string_view line(part);
+    if (is_in_item && line.starts_with("  ")) {
+      items.back() += line.substr(1);
+      continue;
+    }
+    is_in_item = line.starts_with("- `");
+    if (is_in_item) items.emplace_back(line);
+  }
+  return items;
+}
+
+// A command that nobody has read or run anywhere is a guess.
+TEST_CASE("EveryKindOfNodeNamesWhereItsStepsComeFrom") {
+  const std::vector<std::string> items = ItemsUnder("## Nodes");
+  for (const NodeKind& kind : NodeKinds()) {
+    INFO(kind.name);
+    CHECK(std::ranges::any_of(items, [&](const std::string& item) {
+      const std::size_t colon = std::min(item.find(": "), item.size());
+      return item.find(fmt::format("`{}`", kind.name)) < colon && item.size() - colon > 10;
+    }));
+  }
+}
+
+// What differed once, and fails or destroys something when it is left out.
+TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
+  struct Expected {
+    std::string_view kind;
+    Steps NodeKind::* where;
+    std::string_view says;
+  };
+  constexpr Expected kSteps[] = {
+      {"kubeadm", &NodeKind::first_start, "kubeadm init --config FILE "},
+      // Nothing is deleted while the Cluster is paused.
+      {"cluster-api", &NodeKind::others, "delete machine --wait=false"},
+      {"minikube", &NodeKind::others, "minikube node add --control-plane"},
+      {"canonical-kubernetes", &NodeKind::others, "--classic --channel=TRACKING"},
+      {"statefulset", &NodeKind::others, "HyperShift: steps 2 to 9"},
+      // etcd's container outlives the service.
+      {"rke2", &NodeKind::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
+      {"talos", &NodeKind::others, "use ETCD instead of EPHEMERAL"},
+      {"k0s", &NodeKind::others, "before k0s 1.35.5 a new member votes at once"}};
+  for (const Expected& step : kSteps) {
+    INFO(step.kind << ": " << step.says);
+    CHECK(TextOf(KindOf(step.kind).*step.where).contains(step.says));
+  }
+  CHECK(KindOf("kops").no_etcdctl.contains("install it"));
+  CHECK(KindOf("canonical-kubernetes").no_etcdctl.contains("install it"));
+  CHECK(KindOf("gardener").no_etcdctl.contains("kubectl debug -it SURVIVOR"));
+  CHECK(KindOf("eks-anywhere").etcdctl.program.contains("ctr -n k8s.io t exec"));
+}
+
+// Somebody will type it on the wrong machine: what happens then has been thought of.
+TEST_CASE("EveryCommandThatStopsOrDeletesSomethingIsListed") {
+  const std::vector<std::string> items = ItemsUnder("## Advice that stops");
+  std::vector<std::string_view> listed;
+  for (const std::string_view item : items) {
+    std::size_t number = 0;  // what stands between two backquotes has an odd one
+    for (const auto piece : std::views::split(item.substr(0, item.find("`: ")), '`')) {
+      if (++number % 2 == 0) listed.emplace_back(piece);
+    }
+  }
+  REQUIRE(listed.size() > 20);
+  constexpr std::string_view kWords[] = {"stop ",  "rm -", "mv ",     "delete ",    "remove",
+                                         "reset ", "wipe", "restart", "--replicas", "purge"};
+  for (const NodeKind& kind : NodeKinds()) {
+    for (const std::string& steps :
+         {fmt::format("{}\n{}\n{}\n{}", kind.stop, kind.start_note, kind.start, kind.hold_back),
+          TextOf(kind.first_start), TextOf(kind.restart), TextOf(kind.renew),
+          TextOf(kind.others)}) {
+      for (const auto part : std::views::split(steps, '\n')) {
+        const std::string_view line(part);
+        const auto is_in = [&](std::string_view word) { return line.contains(word); };
+        INFO(kind.name << ": " << line);
+        CHECK((std::ranges::none_of(kWords, is_in) || std::ranges::any_of(listed, is_in)));
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace rescue::node

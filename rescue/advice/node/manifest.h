@@ -1,0 +1,101 @@
+// The flags that etcd was, and will be, started with on this node: from its static pod, or in
+// another form that the kind of node has (kinds.h).
+#pragma once
+
+#include "rescue/advice/node/flags.h"
+#include "rescue/advice/node/kinds.h"
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+
+namespace rescue::node {
+
+// A hostPath volume as the etcd container sees it.
+struct Mount {
+  std::string container_path;
+  std::string host_path;
+  bool operator==(const Mount&) const = default;
+};
+
+// Where a setting comes from. Either part may be empty.
+struct Origin {
+  std::string name;        // "--data-dir", "ETCD_DATA_DIR"
+  std::string place = {};  // a file, or a description such as "container etcd"
+
+  // Returns "--data-dir in etcd.yaml".
+  std::string Text() const {
+    return name.empty() || place.empty() ? name + place : name + " in " + place;
+  }
+  bool operator==(const Origin&) const = default;
+};
+
+// Flags win over ETCD_* variables, the last occurrence of a flag over earlier ones, as in etcd
+// (server/etcdmain/config.go parse, pkg/flags SetFlagsFromEnv). Empty means: not given.
+struct Manifest {
+  std::string name;      // --name
+  std::string data_dir;  // --data-dir, a path inside the container
+  std::string wal_dir;   // --wal-dir, a path inside the container
+  std::string image;     // the container's image
+  std::string version;   // "3.5.16" from a tag such as "3.5.16-0" or from the program; else empty
+  std::string program;   // etcd's path in the command; empty in a pod
+  std::vector<std::string> initial_advertise_peer_urls;
+  std::vector<std::string> initial_cluster;  // entries of the form NAME=PEER-URL
+  std::vector<std::string> listen_peer_urls;
+  std::vector<std::string> listen_client_urls;
+  std::vector<std::string> advertise_client_urls;
+  std::string quota_backend_bytes;
+  std::string max_learners;
+  bool force_new_cluster = false;
+  // What it proves itself with, by flag ("peer-cert-file"): paths like data_dir.
+  Variables tls;
+  std::vector<std::string> flags;  // every argument after the program's name, as written
+
+  std::string directory;       // where it is started: relative paths begin there
+  std::string config_file;     // --config-file: etcd then ignores all other flags
+  bool shell_command = false;  // started in a way that hides its flags
+  std::vector<Mount> mounts;
+  // Settings that name other nodes, for NodeKind::members: "ALL_ETCD_ENDPOINTS".
+  Variables addresses;
+  std::string other_datastore;  // the setting by which the distribution does not start etcd
+
+  std::map<std::string, Origin> where;  // by flag, such as "data-dir"
+  std::vector<std::string> notes;  // one line each: what is there and could not be taken as it is
+
+  bool operator==(const Manifest&) const = default;
+};
+
+inline constexpr std::uint64_t kMaxManifestBytes = std::uint64_t{1} << 20;
+
+// Errors: "not-found" when there is none; "manifest-damaged" (kDataDamaged) for anything that is
+// not a pod with an etcd container, is larger than kMaxManifestBytes, also once its aliases stand
+// for what they mean, or nests deeper than a manifest can; the message names the line.
+// `shown` is the path as messages have it. `variables` are those of NodeKind::variables.
+Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
+                              std::string_view shown, const Variables& variables = {});
+// The same from text; `path` is used in messages only.
+Result<Manifest> ParseManifest(std::string_view text, std::string_view path,
+                               ManifestForm form = ManifestForm::kPod,
+                               const Variables& variables = {});
+
+// What a command starts: the program first, then its arguments, and its environment. `place` is
+// what has them, for Manifest::where.
+Manifest ManifestOf(const std::vector<std::string>& command, const Variables& environment,
+                    std::string_view place = {});
+
+// Where etcd has its data when nobody tells it, below the directory that it is started in
+// (server/etcdmain/etcd.go).
+std::string UsualDirectory(const Manifest& etcd);
+// What distributions make of a node's IP address.
+std::string UsualPeerUrl(const std::string& address);
+
+// The values of an option of `docker run`, podman, nerdctl or ctr in a command ("-v", "--volume").
+std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,
+                                          std::string_view letter, std::string_view name);
+
+// Lines NAME=VALUE, as systemd's EnvironmentFile= and shells read them.
+Variables ReadVariableLines(std::string_view text);
+
+// A path inside the container as a path on the node, by the longest mount that covers it; nothing
+// when no hostPath volume does (then it is lost with the container).
+std::optional<std::string> HostPath(const Manifest& manifest, std::string_view container_path);
+
+}  // namespace rescue::node

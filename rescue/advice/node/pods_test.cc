@@ -1,0 +1,46 @@
+#include "rescue/advice/node/pods.h"
+
+#include "rescue/advice/node/volume_testing.h"
+
+namespace rescue::node {
+namespace {
+
+TEST_CASE("TheVolumeAndTheLogOfAPodAreFoundOnItsWorker") {
+  const testing::Volume worker;
+  const std::string mounted = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~csi/pvc-1/mount/data";
+  const std::string local = "var/lib/rancher/k3s/storage/pvc-2_shop_data-kv-etcd-0/data";
+  worker.AddMember(mounted);
+  worker.AddMember(mounted + "/before-rejoin-1");
+  worker.Add("var/log/pods/shop_store-1_u-1/etcd/4.log");
+  worker.Add("var/log/pods/shop_store-1_u-1/etcd-metrics/0.log");
+  worker.AddMember(local);
+  worker.Add("var/lib/kubelet/pods/u-2/etc-hosts");
+  worker.Add("var/log/pods/shop_kv-etcd-0_u-2/main/0.log");
+  // The volumes of other pods are not searched.
+  worker.AddMember("var/lib/kubelet/pods/u-3/volumes/kubernetes.io~nfs/backups");
+  worker.Add("var/log/pods/shop_web_u-3/web/0.log");
+  CHECK(FindPodDataDirectories(*worker.View()) == std::vector{local, mounted});
+
+  const Layout layout = LayoutOnMachine(*worker.View(), "/" + mounted);
+  REQUIRE(layout.pod);
+  CHECK(layout.pod->name == "store-1");
+  CHECK(layout.pod->log_directory == "var/log/pods/shop_store-1_u-1/etcd");
+  CHECK(layout.kind->supervisor == Supervisor::kStatefulSet);
+  CHECK(PodOfDirectory(*worker.View(), local).value().uid == "u-2");
+}
+
+TEST_CASE("APodsHostNameTellsItsStatefulSet") {
+  const auto address = ParseSetAddress("kv-etcd-12.kv-etcd-headless.shop.svc.cluster.local");
+  REQUIRE(address);
+  const NodeKind& chart = WithStatefulSet(KindOf("bitnami"), address->set, address->name_space);
+  CHECK(chart.stop == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
+  CHECK(TextOf(chart.others)
+            .contains("set env statefulset/kv-etcd ETCD_INITIAL_CLUSTER_STATE=existing"));
+  CHECK(ParseSetAddress("etcd-0.example.com").value().name_space.empty());
+  for (const char* const other : {"etcd-0", "etcd.svc", "10.0.0.5", "$(x)-0.a.b.svc", "-0.a"}) {
+    CHECK_FALSE(ParseSetAddress(other));
+  }
+}
+
+}  // namespace
+}  // namespace rescue::node

@@ -1,0 +1,99 @@
+#include "rescue/advice/node/program_settings.h"
+
+#include <cctype>
+
+namespace rescue::node {
+
+Result<Manifest> ReadNodeFile(const NodeFiles& files, const std::string& node_path,
+                              ManifestForm form) {
+  const auto path = files.Find(node_path);
+  if (!path) return Fail(ErrorKind::kUsage, "not-found", "");
+  return ReadManifest(files.view(), *path, form, files.Shown(*path));
+}
+
+std::string ValueOf(const std::vector<std::string>& command, std::string_view flag,
+                    std::string_view letter) {
+  for (std::size_t i = 0; i < command.size(); ++i) {
+    const std::string& word = command[i];
+    if (word.starts_with(fmt::format("{}=", flag))) return word.substr(flag.size() + 1);
+    const bool is_it = word == flag || (word == letter && !word.empty());
+    if (is_it && i + 1 < command.size()) return command[i + 1];
+  }
+  return {};
+}
+
+std::string SettingIn(const NodeFiles& files, const std::string& node_path, std::string_view flag) {
+  const auto settings = ReadNodeFile(files, node_path, ManifestForm::kYaml);
+  return settings ? ValueOf(settings->flags, flag) : "";
+}
+
+ProgramSettings::ProgramSettings(const NodeFiles& files, const NodeKind& kind)
+    : files_(files), home_(kind.home), unit_(ReadUnit(files, kind.unit).value_or(Unit())) {}
+
+std::string ProgramSettings::Find(std::string_view flag, std::string_view letter,
+                                  std::string_view variable) const {
+  if (flag.empty()) return Variable(std::string(variable));
+  std::string found = ValueOf(unit_.command, flag, letter);
+  if (!found.empty()) return found;
+  for (const std::string& path : Files()) {
+    if (const std::string value = SettingIn(files_, path, flag); !value.empty()) found = value;
+  }
+  return found.empty() ? Variable(std::string(variable)) : found;
+}
+
+std::string ProgramSettings::PlaceOf(std::string_view flag) const {
+  const auto is_on = [&](const std::vector<std::string>& words) {
+    return std::ranges::contains(words, flag) ||
+           std::ranges::contains(words, fmt::format("{}=true", flag));
+  };
+  if (is_on(unit_.command)) return unit_.path;
+  for (const std::string& path : Files()) {
+    const auto read = ReadNodeFile(files_, path, ManifestForm::kYaml);
+    if (read && is_on(read->flags)) return path;
+  }
+  return {};
+}
+
+bool ProgramSettings::IsSet(std::string_view flag) const {
+  const std::string value = Find(flag, "", VariableFor(flag));
+  return value.empty() ? !PlaceOf(flag).empty() : value != "false";
+}
+
+std::vector<std::string> ProgramSettings::Faults() const {
+  std::vector<std::string> faults;
+  for (const std::string& path : Files()) {
+    const auto read = ReadNodeFile(files_, path, ManifestForm::kYaml);
+    if (!read && !IsNotFound(read.error())) faults.push_back(read.error().message);
+  }
+  return faults;
+}
+
+std::string ProgramSettings::Config() const {
+  const std::string named = ValueOf(unit_.command, "--config", "-c");
+  return named.empty() ? Variable(VariableFor("--config-file")) : named;
+}
+
+std::string ProgramSettings::Variable(const std::string& name) const {
+  return unit_.environment.contains(name) ? unit_.environment.at(name) : "";
+}
+
+std::string ProgramSettings::VariableFor(std::string_view flag) const {
+  std::string name(home_.variable.substr(0, home_.variable.find('_')));
+  for (const char c : flag.substr(1)) {
+    name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  }
+  return name;
+}
+
+std::vector<std::string> ProgramSettings::Files() const {
+  if (home_.settings.empty()) return {};
+  const std::string named = Config();
+  std::vector<std::string> paths = {named.empty() ? std::string(home_.settings) : named};
+  const std::string more = fmt::format("{}.d", paths.front());
+  for (const std::string& name : files_.Names(more)) {
+    if (name.ends_with(".yaml") || name.ends_with(".yml")) paths.push_back(JoinPath(more, name));
+  }
+  return paths;
+}
+
+}  // namespace rescue::node

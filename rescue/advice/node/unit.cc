@@ -1,0 +1,228 @@
+#include "rescue/advice/node/unit.h"
+
+#include <fnmatch.h>
+
+#include <sstream>
+
+#include "rescue/advice/node/manifest.h"
+#include "rescue/common/base/text_encoding.h"
+
+namespace rescue::node {
+namespace {
+
+// The first one that has a file wins (systemd.unit(5)).
+constexpr std::string_view kFolders[] = {
+    "/etc/systemd/system",           "/run/systemd/system",
+    "/run/systemd/generator",  // of podman's Quadlet
+    "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"};
+
+constexpr std::pair<char, std::string_view> kSystemFolders[] = {
+    {'S', "/var/lib"}, {'C', "/var/cache"}, {'E', "/etc"}, {'t', "/run"}, {'h', "/root"}};
+
+// The values of Restart= that cover an unclean signal (systemd.service(5)). The default is "no".
+constexpr std::string_view kRestartsAfterKill[] = {"always", "on-failure", "on-abnormal",
+                                                   "on-abort"};
+
+// systemd.unit(5), as far as a service of etcd needs them.
+std::string WithSpecifiers(std::string_view text, std::string_view service,
+                           const NodeFiles& files) {
+  std::string full;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char letter = text[i] == '%' && i + 1 < text.size() ? text[i + 1] : '\0';
+    const auto* const folder =
+        std::ranges::find(kSystemFolders, letter, &std::pair<char, std::string_view>::first);
+    if (folder != std::end(kSystemFolders)) {
+      full += folder->second;
+    } else if (letter == '%') {
+      full += '%';
+    } else if (letter == 'i' || letter == 'I') {
+      full += service.substr(std::min(service.find('@') + 1, service.size()));
+    } else if (letter == 'p' || letter == 'N') {
+      full += letter == 'p' ? service.substr(0, service.find('@')) : service;
+    } else if (letter == 'n') {
+      full += fmt::format("{}.service", service);
+    } else if (letter == 'H' || letter == 'l') {
+      std::string name(Trimmed(files.Text("/etc/hostname").value_or("")));
+      full += letter == 'l' ? name.substr(0, name.find('.')) : name;
+    } else {
+      full += text[i];
+      continue;
+    }
+    ++i;
+  }
+  return full;
+}
+
+// A unit as it is put together, file by file.
+class Reader {
+ public:
+  Reader(const NodeFiles& files, std::string_view service) : files_(files), service_(service) {}
+
+  void Take(std::string_view text) {
+    std::istringstream lines{std::string(text)};
+    std::string whole;
+    for (std::string line; std::getline(lines, line);) {
+      const std::string_view shown = Trimmed(line);
+      if (shown.starts_with('#') || shown.starts_with(';')) continue;
+      whole += line;
+      if (whole.ends_with('\\')) {
+        whole.back() = ' ';
+        continue;
+      }
+      TakeLine(Trimmed(whole));
+      whole.clear();
+    }
+  }
+
+  Unit Finish(std::string path) {
+    unit_.path = std::move(path);
+    if (unit_.log_file.empty()) unit_.log_file = output_file_;
+    // Files of variables win over Environment=, wherever they stand.
+    for (const std::string& file : variable_files_) TakeFiles(file);
+    if (!image_.empty()) start_ = fmt::format("podman run{} {} {}", volumes_, image_, start_);
+    const std::string_view start =
+        std::string_view(start_).substr(std::min(start_.find_first_not_of("@-:+!"), start_.size()));
+    if (auto commands = SplitCommands(start, unit_.environment); !commands.empty()) {
+      unit_.command = std::move(commands.front());
+      // A variable that nothing sets is no word.
+      std::erase_if(unit_.command, [](const std::string& word) {
+        return word.size() > 1 && word[0] == '$' && std::isalpha(word[1]) != 0;
+      });
+    }
+    for (const std::string& file : ContainerOptions(unit_.command, "", "--env-file")) {
+      TakeFiles(file);
+    }
+    return std::move(unit_);
+  }
+
+ private:
+  // "-/etc/default/etcd", "/etc/etcd/*.env"
+  void TakeFiles(std::string_view pattern) {
+    if (pattern.starts_with('-')) pattern.remove_prefix(1);
+    const std::string folder = ParentPath(pattern);
+    for (const std::string& name : files_.Names(folder)) {
+      const std::string file = fmt::format("{}/{}", folder, name);
+      if (::fnmatch(std::string(pattern).c_str(), file.c_str(), FNM_PATHNAME) != 0) continue;
+      for (auto& [variable, value] : ReadVariableLines(files_.Text(file).value_or(""))) {
+        unit_.environment[variable] = value;
+        unit_.places[variable] = file;
+      }
+    }
+  }
+
+  // "etcd.volume:/data" names another of Quadlet's files, and podman's volume has a name of its own.
+  std::string VolumeOf(const std::string& volume) const {
+    const std::size_t end = volume.find(".volume:");
+    if (end == std::string::npos) return volume;
+    Variables unit = ReadVariableLines(
+        files_.Text(fmt::format("/etc/containers/systemd/{}.volume", volume.substr(0, end)))
+            .value_or(""));
+    const std::string& name = unit["VolumeName"];
+    return (name.empty() ? "systemd-" + volume.substr(0, end) : name) +
+           volume.substr(volume.find(':'));
+  }
+
+  void TakeLine(std::string_view line) {
+    const std::size_t equals = line.find('=');
+    if (equals == std::string_view::npos) return;
+    const std::string_view key = Trimmed(line.substr(0, equals));
+    const std::string value = WithSpecifiers(Trimmed(line.substr(equals + 1)), service_, files_);
+    if (key == "ExecStart" || key == "Exec") {
+      start_ = value;
+    } else if (key == "Image") {
+      image_ = value;
+    } else if (key == "Volume") {
+      volumes_ += " -v " + VolumeOf(value);
+    } else if (key == "WorkingDirectory") {
+      unit_.directory = value.substr(value.starts_with('-') ? 1 : 0);
+    } else if (key == "User") {
+      unit_.user = value;
+    } else if (key == "StandardOutput" || key == "StandardError") {
+      const std::size_t path = value.find(":/");  // after "append", "file" or "truncate"
+      (key == "StandardError" ? unit_.log_file : output_file_) =
+          path == std::string::npos ? "" : value.substr(path + 1);
+    } else if (key == "Restart") {
+      unit_.stays_stopped = !std::ranges::contains(kRestartsAfterKill, value);
+    } else if (key == "StateDirectory") {
+      unit_.environment["STATE_DIRECTORY"] =
+          "/var/lib/" + value.substr(0, value.find_first_of(" :"));
+    } else if (key == "EnvironmentFile") {
+      value.empty() ? variable_files_.clear() : variable_files_.push_back(value);
+    } else if (key == "Environment") {
+      if (value.empty()) unit_.environment.clear();
+      for (const auto& command : SplitCommands(value, {})) {
+        for (const std::string& word : command) {
+          const std::size_t at = std::min(word.find('='), word.size());
+          unit_.environment[word.substr(0, at)] = word.substr(std::min(at + 1, word.size()));
+        }
+      }
+    }
+  }
+
+  const NodeFiles& files_;
+  std::string_view service_;
+  Unit unit_;
+  std::string start_;
+  std::string image_;
+  std::string volumes_;
+  std::string output_file_;
+  std::vector<std::string> variable_files_;
+};
+
+// OpenRC reads a file of variables, then the script, and starts what these have set.
+std::optional<Unit> ReadScript(const NodeFiles& files, std::string_view path) {
+  const auto script = files.Text(path);
+  if (!script) return std::nullopt;
+  const std::string name = LastName(path);
+  const std::string variables = fmt::format("/etc/conf.d/{}", name);
+  const auto commands =
+      SplitCommands(fmt::format("RC_SVCNAME={}\n{}\n{}\n$command $command_args", name,
+                                files.Text(variables).value_or(""), *script),
+                    {});
+  Reader reader(files, name);
+  reader.Take(
+      fmt::format("EnvironmentFile={}\nExecStart={}", variables, fmt::join(commands.back(), " ")));
+  return reader.Finish(std::string(path));
+}
+
+}  // namespace
+
+std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
+  if (service.empty()) return std::nullopt;
+  if (service.starts_with('/')) return ReadScript(files, service);
+  std::string path;
+  std::map<std::string, std::string> drop_ins;  // by name: the order in which they count
+  // "etcd@main" has a file of its own, or that of "etcd@".
+  for (const std::string_view file : {service, service.substr(0, service.find('@') + 1)}) {
+    const std::string unit_name = fmt::format("{}.service", file);
+    for (const std::string_view folder : kFolders) {
+      const auto directory = files.PathOf(folder);
+      if (!directory) continue;
+      const std::string unit = JoinPath(folder, unit_name);
+      // One that was switched off is a link to /dev/null, which a volume does not have.
+      if (path.empty() && files.view().HasEntry(*directory, unit_name)) path = unit;
+      if (!files.view().HasEntry(*directory, unit_name + ".d")) continue;
+      for (const std::string& name : files.Names(unit + ".d")) {
+        if (name.ends_with(".conf")) drop_ins.emplace(name, fmt::format("{}.d/{}", unit, name));
+      }
+    }
+    if (!service.contains('@')) break;
+  }
+  // What podman's Quadlet makes the unit from, which a volume does not have.
+  const bool is_there = !path.empty();
+  if (!is_there) path = fmt::format("/etc/containers/systemd/{}.container", service);
+  auto text = files.Text(path);
+  // The unit itself may be on another volume, that of /usr.
+  if (!is_there && !text && !drop_ins.empty()) {
+    path = drop_ins.begin()->second;
+    text = "[Service]\nRestart=on-failure\n";  // as the distributions' own units have it
+  }
+  if (!text || text->empty()) return std::nullopt;
+  Reader reader(files, service);
+  reader.Take("Restart=no");
+  reader.Take(*text);
+  for (const auto& [name, drop_in] : drop_ins) reader.Take(files.Text(drop_in).value_or(""));
+  return reader.Finish(std::move(path));
+}
+
+}  // namespace rescue::node

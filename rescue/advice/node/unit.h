@@ -1,0 +1,26 @@
+// What systemd starts a service with: its unit file, the drop-ins beside it, and the files of
+// variables that they name.
+#pragma once
+
+#include "rescue/advice/node/flags.h"
+#include "rescue/advice/node/node_files.h"
+
+namespace rescue::node {
+
+struct Unit {
+  std::string path;                  // of the unit file, or podman's .container, on the node
+  std::vector<std::string> command;  // the last ExecStart=, the program first
+  Variables environment;
+  Variables places;       // by variable: the file that sets it
+  std::string directory;  // WorkingDirectory=
+  std::string user;       // User=
+  std::string log_file;   // where StandardError=, or else StandardOutput=, writes to
+  // Its Restart= setting does not start it again after SIGKILL. False if that is not known.
+  bool stays_stopped = false;
+};
+
+// Nothing when there is no such unit, or one that was switched off for good (masked). A path is that
+// of a script of OpenRC's.
+std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service);
+
+}  // namespace rescue::node

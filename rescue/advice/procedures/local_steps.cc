@@ -1,0 +1,106 @@
+#include "rescue/advice/procedures/local_steps.h"
+
+#include "rescue/advice/causes/names.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::procedures {
+namespace {
+
+using node::LocalMember;
+
+// Returns the command with the member's data directory, which is added to a command of this program
+// that names none. Returns nullopt for any other command.
+std::optional<std::string> WithDirectory(const Step& step, const LocalMember& member) {
+  // The step that saves a report for `compare` only looks.
+  const Action verb = step.action == Action::kLook      ? Action::kDiagnose
+                      : step.action == Action::kRestore ? Action::kApply
+                                                        : step.action;
+  const std::string head = fmt::format("etcd-rescue {}", Name(verb));
+  const std::string directory = " " + ShellWord(member.directory);
+  if ((step.command + " ").contains(directory + " ")) return step.command;
+  if (!step.command.starts_with(head)) return std::nullopt;
+  const std::string arguments = step.command.substr(head.size());
+  if (!arguments.empty() && !arguments.starts_with(" -")) return std::nullopt;
+  return head + directory + arguments;
+}
+
+Step CreateContainer(const LocalMember& member, bool starts) {
+  return {.command = fmt::format("{} {} {}", member.compose_up, starts ? "-d" : "--no-start",
+                                 member.service),
+          .action = starts ? Action::kStart : Action::kOther};
+}
+
+// Returns what takes the place of a step for this member.
+Steps ForLocalMember(Step step, const LocalMember& member) {
+  if (step.action == Action::kStart || step.action == Action::kStop) {
+    if (member.lacks_container()) {
+      return step.action == Action::kStop ? Steps()
+                                          : Steps{CreateContainer(member, /*starts=*/true)};
+    }
+    if (!step.command.empty()) step.place = {};
+    return {std::move(step)};
+  }
+  const auto command = WithDirectory(step, member);
+  if (!command) return {std::move(step)};
+  step.place = {};
+  step.command = *command;
+  // Only rejoin needs the container of a volume that has data.
+  const bool rejoins = step.action == Action::kRejoin;
+  if (!member.lacks_container() || (member.has_data && !rejoins)) return {std::move(step)};
+  if (member.directory.empty()) {
+    step = {.command = "etcd-rescue next", .action = Action::kLook};
+  }
+  // etcd must not start on old data, nor on an empty volume while its cluster may have no leader.
+  return {CreateContainer(member, rejoins && !member.has_data && !member.directory.empty()),
+          std::move(step)};
+}
+
+// A member's name does not resolve because its container is gone. With its data it can be started.
+Steps RecreateListedMembers(const causes::MemberReport& report, const node::LocalCluster& cluster) {
+  Steps steps;
+  for (const raftlog::Member& other : report.others) {
+    const std::string name = causes::NameOf(other);
+    const LocalMember* const member = FindLocalMember(cluster, name);
+    if (other.id == 0 || member == nullptr || !member->lacks_container()) continue;
+    steps.push_back(Heading(fmt::format("create the container of {} again", name)));
+    const Step diagnose = {.command = "etcd-rescue diagnose", .action = Action::kDiagnose};
+    Append(steps, member->has_data ? Steps{CreateContainer(*member, /*starts=*/true)}
+                                   : ForLocalMember(diagnose, *member));
+  }
+  return steps;
+}
+
+}  // namespace
+
+const LocalMember* FindLocalMember(const node::LocalCluster& cluster, std::string_view name) {
+  const auto found = std::ranges::find_if(cluster, [&](const LocalMember& member) {
+    return member.is_configured && causes::NameOf({0, member.name, member.peer_urls, {}}) == name;
+  });
+  return found == cluster.end() ? nullptr : &*found;
+}
+
+Steps ForThisMachine(Steps steps, const node::LocalCluster& cluster) {
+  if (cluster.size() < 2) return steps;
+  Steps local;
+  for (Step& step : steps) {
+    const LocalMember* const member = step.place.kind == StepPlace::Kind::kMember
+                                          ? FindLocalMember(cluster, step.place.name)
+                                          : nullptr;
+    Append(local, member != nullptr ? ForLocalMember(step, *member) : Steps{step});
+  }
+  return local;
+}
+
+void RewriteForThisMachine(causes::Diagnosis& diagnosis, const node::LocalCluster& cluster) {
+  for (causes::Cause& cause : diagnosis.causes) {
+    if (cause.code == "peers-unresolved" && diagnosis.serves && diagnosis.report) {
+      Steps recreate = RecreateListedMembers(*diagnosis.report, cluster);
+      if (!recreate.empty()) cause.steps = std::move(recreate);
+    }
+    for (Steps* const steps : {&cause.note, &cause.if_yes, &cause.steps}) {
+      *steps = ForThisMachine(std::move(*steps), cluster);
+    }
+  }
+}
+
+}  // namespace rescue::procedures

@@ -1,0 +1,30 @@
+// How one broken member is replaced on each kind of node: by `etcd-rescue rejoin`, or by whatever
+// manages the membership there.
+#pragma once
+
+#include "rescue/advice/node/kinds.h"
+#include "rescue/etcd/raftlog/member.h"
+
+namespace rescue::procedures {
+
+// Returns whether `etcd-rescue rejoin` works on this kind of node.
+bool Rejoins(const node::NodeKind& kind);
+
+// Returns the steps that replace the member on this machine while the others have a leader:
+// "etcd-rescue rejoin WORDS" (Action::kRejoin) if that works, otherwise the distribution's procedure
+// (Action::kReplaceMember). `words` is the data directory with its options, quoted for the shell.
+// `healthy` is a member that has a leader, if one is known.
+Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
+                        std::string_view words, const raftlog::Member& healthy = {});
+
+// Returns a step for each of `others`, with the `rejoin` command that joins it to the survivor.
+// It is empty where the kind's own steps (NodeKind::others) are the way after a rescue.
+Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
+                     const std::vector<raftlog::Member>& others);
+
+// Returns the steps that join `others` to the survivor after a rescue. Where `rejoin` works, the
+// distribution's steps for a new machine follow it if `is_detailed`, and are only mentioned otherwise.
+Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
+                const std::vector<raftlog::Member>& others, bool is_detailed);
+
+}  // namespace rescue::procedures

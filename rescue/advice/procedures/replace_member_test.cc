@@ -1,0 +1,61 @@
+#include "rescue/advice/procedures/replace_member.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+namespace rescue::procedures {
+namespace {
+
+raftlog::Member MemberOnHost(unsigned host) {
+  return {host,
+          fmt::format("m{}", host),
+          {fmt::format("https://10.0.0.{}:2380", host)},
+          {"https://127.0.0.1:2379", fmt::format("https://10.0.0.{}:2379", host)}};
+}
+
+// A new kind of node fails this test until it has been decided whether `rejoin` is safe there.
+TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
+  std::set<std::string_view> rejoining;
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    const std::string step = TextOf(ReplaceMemberStep(kind, {0, "m1", {}, {}}, "/data"));
+    INFO(step);
+    CHECK(Rejoins(kind) == (step == "etcd-rescue rejoin /data"));
+    CHECK(ReplaceMemberStep(kind, {0, "m1", {}, {}}, "").front().action ==
+          (Rejoins(kind) ? Action::kRejoin : Action::kReplaceMember));
+    if (Rejoins(kind)) {
+      rejoining.insert(kind.name);
+      continue;
+    }
+    CHECK(step.find(":\n") + 2 < step.size());
+    CHECK(!step.contains("there:"));
+    CHECK(TextOf(RejoinCommands(kind, MemberOnHost(1), {MemberOnHost(2)})).empty());
+  }
+  CHECK(rejoining == std::set<std::string_view>{
+                         "bare", "bitnami", "container", "debian", "etcd-member", "etcdadm",
+                         "kubeadm", "kubespray", "kubespray-events", "microk8s", "minikube",
+                         "openrc", "plain", "rpm", "service", "statefulset", "statefulset-volume"});
+}
+
+TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {
+  const std::string step =
+      TextOf(ReplaceMemberStep(node::KindOf("k3s"), {0, "node-2-0a1b2c3d", {}, {}}, ""));
+  CHECK(
+      step.contains("\non a healthy member: k3s kubectl delete node node-2 --ignore-not-found\n"));
+  CHECK(step.contains("\nhere:  systemctl stop k3s;"));
+  CHECK(TextOf(ReplaceMemberStep(node::KindOf("gardener"), {0, "$(x)", {}, {}}, ""))
+            .ends_with("delete pod '$(x)'"));
+}
+
+TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {
+  const std::vector others = {MemberOnHost(2), MemberOnHost(3)};
+  CHECK(TextOf(RejoinCommands(node::KindOf("kubeadm"), MemberOnHost(1), others)) ==
+        "on m2: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379\n"
+        "on m3: etcd-rescue rejoin --endpoints=https://10.0.0.1:2379");
+  CHECK(TextOf(RejoinCommands(node::KindOf("bare"), MemberOnHost(1), {others[0]})) ==
+        "on m2: etcd-rescue rejoin DIR --peer-url=https://10.0.0.2:2380 "
+        "--endpoints=https://10.0.0.1:2379");
+  CHECK(TextOf(RejoinCommands(node::KindOf("debian"), {}, {})) ==
+        "on each of them: etcd-rescue rejoin");
+}
+
+}  // namespace
+}  // namespace rescue::procedures

@@ -1,0 +1,210 @@
+#include "rescue/advice/procedures/steps.h"
+
+#include <cctype>
+
+#include "rescue/advice/node/certificates.h"
+#include "rescue/advice/node/etcdctl.h"
+#include "rescue/common/base/step_list.h"
+#include "rescue/etcd/inspect/identity.h"
+
+namespace rescue::procedures {
+namespace {
+
+using raftlog::Member;
+
+bool HasPlaceholder(const Steps& steps, std::string_view word) {
+  const StandIn any[] = {{word, "-"}};
+  return FillIn(steps, any) != steps;
+}
+
+// Replaces the word N with the ordinal of the member's pod: that of etcd-1 is 1.
+std::string WithOrdinal(std::string text, std::string_view member) {
+  const std::string_view number = member.substr(member.rfind('-') + 1);
+  if (number.empty() || number.find_first_not_of("0123456789") != std::string_view::npos) {
+    return text;
+  }
+  const auto is_letter = [&](std::size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  };
+  for (std::size_t at = 0; (at = text.find('N', at)) != std::string::npos; ++at) {
+    if (!is_letter(at - 1) && !is_letter(at + 1)) text.replace(at, 1, number);
+  }
+  return text;
+}
+
+// Returns `sentence`, followed by this kind's way to start etcd.
+Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_view member_name) {
+  if (!kind.start_note.empty()) sentence += fmt::format(": {}", kind.start_note);
+  Step step = {
+      .sentence = std::move(sentence),
+      .command = std::string(kind.start),
+      .action = kind.supervisor == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
+      .is_one_line = kind.start_note.empty() && !kind.start.empty()};
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+    step.sentence = WithOrdinal(step.sentence, member_name);
+    step.command = WithOrdinal(step.command, member_name);
+  }
+  return step;
+}
+
+}  // namespace
+
+// k3s calls a member like its node, with eight random digits behind it.
+std::string NodeOf(const std::string& member) {
+  const std::size_t dash = member.rfind('-');
+  const bool is_random =
+      dash != std::string::npos && member.size() - dash == 9 &&
+      member.find_first_not_of("0123456789abcdef", dash + 1) == std::string::npos;
+  return is_random ? member.substr(0, dash) : member;
+}
+
+std::string NewNameOf(const Member& member) {
+  std::string name = member.name.empty() ? NameOf(member) : Printable(member.name, 100);
+  if (member.name.empty()) {
+    if (const std::size_t scheme = name.find("//"); scheme != std::string::npos) {
+      name.erase(0, scheme + 2);
+    }
+    std::ranges::replace_if(
+        name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '-');
+  }
+  name.erase(0, name.find_first_not_of('-'));
+  return name.empty() ? Hex16(member.id) : name;
+}
+
+std::string HostOf(const Member& member) {
+  if (member.peer_urls.empty()) return {};
+  std::string host = member.peer_urls.front();
+  if (const std::size_t scheme = host.find("://"); scheme != std::string::npos) {
+    host.erase(0, scheme + 3);
+  }
+  return Printable(host.substr(0, host.rfind(':')), 100);
+}
+
+std::string UrlsOf(const Member& member) {
+  return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
+}
+
+std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
+  // talosctl names the node, and not an address that etcd listens on.
+  const std::vector<std::string>& urls = kind.compacts ? member.client_urls : member.peer_urls;
+  return node::EtcdctlFor(kind, urls.empty() ? "" : urls.front());
+}
+
+Steps BringBack(const Member& survivor, std::vector<Member> others, const node::NodeKind& kind) {
+  // Returns what a member is called in these steps.
+  const auto called = [&](const Member& member) -> std::string {
+    if (HasPlaceholder(kind.others, "NAME")) return NewNameOf(member);
+    if (HasPlaceholder(kind.others, "NODE")) return NodeOf(NewNameOf(member));
+    return HasPlaceholder(kind.others, "ADDRESS") ? HostOf(member) : "";
+  };
+  // A StatefulSet starts its pods in the order of their ordinals.
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+    std::ranges::sort(others, {}, [](const Member& member) {
+      return std::pair(member.name.size(), member.name);
+    });
+  }
+  const std::string host = HostOf(survivor);
+  const std::string own_name = Printable(survivor.name, 100);
+  std::vector<StandIn> words = {{"HERE", host}, {"SURVIVOR", own_name}};
+  std::string name;
+  std::string node_name;
+  std::string urls;
+  std::string address;
+  Steps rest;
+  std::vector<std::string> members;
+  for (const auto& member : others) {
+    if (member.peer_urls.empty()) continue;
+    members.push_back(NameOf(member));
+    if (called(member).empty()) continue;
+    if (name.empty()) {
+      name = NewNameOf(member);
+      node_name = NodeOf(name);
+      urls = UrlsOf(member);
+      address = HostOf(member);
+      words.insert(words.end(),
+                   {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
+    } else {
+      std::string same = "then do the same with " + ShellWord(called(member));
+      if (HasPlaceholder(kind.others, "URL")) same += " and " + ShellWord(UrlsOf(member));
+      rest.push_back({.sentence = std::move(same)});
+    }
+  }
+  Steps steps = FillIn(kind.others, words);
+  Append(steps, std::move(rest));
+  return WithAction(Action::kReplaceMember, std::move(steps), members);
+}
+
+std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& removed) {
+  const std::string name = removed.empty() ? "" : NewNameOf(removed.front());
+  const StandIn word[] = {{"NAME", name}};
+  return FillIn(kind.hold_back, word);
+}
+
+Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name) {
+  if (starts_itself) {
+    return {
+        {.sentence = "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)",
+         .action = Action::kWait}};
+  }
+  if (kind.start.empty() && kind.start_note.empty()) {
+    return {{.sentence = "start etcd with its usual flags; do not use --force-new-cluster",
+             .action = Action::kStart}};
+  }
+  return {StartCommand("start etcd", kind, member_name)};
+}
+
+Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name) {
+  if (!kind.unlock.empty()) {
+    return WithAction(Action::kStart, Prefixed("start the node with this disk: ", kind.unlock));
+  }
+  if (kind.is_restarted) {
+    return {{.sentence = "start the node with this disk or copy: etcd starts automatically",
+             .action = Action::kStart}};
+  }
+  return {StartCommand("start the node with this disk, then start etcd on it", kind, member_name)};
+}
+
+Steps StopStep(const node::NodeKind& kind) {
+  Step step = {.sentence = "stop etcd", .action = Action::kStop};
+  if (kind.supervisor == node::Supervisor::kTalos) {
+    step.sentence += fmt::format(": {}", kind.stop);
+  } else if (!kind.stop.empty()) {
+    if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
+    step.command = kind.stop;
+    step.is_one_line = true;
+  }
+  return {std::move(step)};
+}
+
+Steps RestartStep(const node::NodeKind& kind) {
+  return {{.sentence = "restart etcd on this node",
+           .command = node::RestartCommand(kind),
+           .action = Action::kRestart}};
+}
+
+Member AsItListens(Member member, const node::Manifest* etcd) {
+  if (etcd != nullptr && !etcd->listen_client_urls.empty()) {
+    member.client_urls = etcd->listen_client_urls;
+  }
+  return member;
+}
+
+bool IsSame(const Member& former, const Member& now) {
+  return (!former.name.empty() && former.name == now.name) ||
+         std::ranges::any_of(former.peer_urls, [&](const std::string& url) {
+           return std::ranges::contains(now.peer_urls, url);
+         });
+}
+
+std::vector<Member> ToBringBack(std::vector<Member> removed, const std::vector<Member>& before) {
+  const auto never_started = [](const Member& member) { return member.name.empty(); };
+  if (before.empty() || std::ranges::none_of(removed, never_started)) return removed;
+  std::erase_if(removed, never_started);
+  for (const Member& former : before) {
+    const auto is_it = [&](const Member& member) { return IsSame(former, member); };
+    if (std::ranges::none_of(removed, is_it)) removed.push_back(former);
+  }
+  return removed;
+}
+
+}  // namespace rescue::procedures

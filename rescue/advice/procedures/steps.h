@@ -1,0 +1,51 @@
+// Single steps on the way back to a full cluster, with the commands of the kind of node and the
+// names of its members. "Here" is the survivor, and "there" is the node that comes back.
+#pragma once
+
+#include "rescue/advice/causes/names.h"
+#include "rescue/advice/node/kinds.h"
+#include "rescue/advice/node/manifest.h"
+
+namespace rescue::procedures {
+
+// How a member is called, and what it may be called when it is added again: nothing that a program
+// takes for an option.
+using causes::NameOf;
+using causes::NamesOf;
+std::string NewNameOf(const raftlog::Member& member);
+std::string UrlsOf(const raftlog::Member& member);
+// Returns the host at which the others reach it.
+std::string HostOf(const raftlog::Member& member);
+// Returns the name of the Kubernetes node of the member with this name.
+std::string NodeOf(const std::string& member);
+
+// With the addresses where it listens for clients, as its own arguments have them.
+raftlog::Member AsItListens(raftlog::Member member, const node::Manifest* etcd);
+// The same machine, before a rescue and after it.
+bool IsSame(const raftlog::Member& former, const raftlog::Member& now);
+// Who has to come back after a rescue that has removed `removed`. One that was added and never started
+// was nobody, with a typo in its address perhaps: `before` had been removed by the rescue before, and
+// is still missing.
+std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
+                                         const std::vector<raftlog::Member>& before);
+
+// Returns the etcdctl command, up to the verb, that is typed on this member's node.
+std::string EtcdctlOn(const node::NodeKind& kind, const raftlog::Member& member);
+
+// Returns the distribution's steps for the first of the others, and what differs for the rest.
+Steps BringBack(const raftlog::Member& survivor, std::vector<raftlog::Member> others,
+                const node::NodeKind& kind);
+// Returns the command that keeps a controller from undoing the rescue, or an empty string.
+std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Member>& removed);
+
+// The following steps are about the etcd of this node. In a StatefulSet, starting and stopping scale
+// the whole set, and the member's name gives the ordinal of its pod.
+
+// `starts_itself`: a supervisor keeps trying to start etcd, so the step is to wait.
+Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name);
+// For a disk that goes back to its node.
+Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name);
+Steps StopStep(const node::NodeKind& kind);
+Steps RestartStep(const node::NodeKind& kind);
+
+}  // namespace rescue::procedures

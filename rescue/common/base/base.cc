@@ -1,0 +1,280 @@
+#include "rescue/common/base/base.h"
+
+#include <fcntl.h>
+#include <openssl/evp.h>
+
+#include <charconv>
+#include <ctime>
+#include <system_error>
+
+#include "rescue/common/base/unique_fd.h"
+
+namespace rescue {
+namespace {
+
+constexpr std::string_view kBase64Digits =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+// The value of each base64 digit, and 0x80 for what is none.
+constexpr auto kBase64Values = [] {
+  std::array<std::uint8_t, 256> values{};
+  values.fill(0x80);
+  for (std::size_t i = 0; i < kBase64Digits.size(); ++i) {
+    values[static_cast<unsigned char>(kBase64Digits[i])] = static_cast<std::uint8_t>(i);
+  }
+  return values;
+}();
+
+}  // namespace
+
+// Here and not in the header: inlined with a view of known size, g++ 12 sees an overflow that is
+// not there (-Warray-bounds).
+void Append(Bytes& to, ByteView more) { to.insert(to.end(), more.begin(), more.end()); }
+
+std::string ToHex(ByteView bytes) {
+  const std::span numbers(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+  return fmt::format("{:02x}", fmt::join(numbers, ""));
+}
+
+bool DecodeHex(std::string_view text, std::span<std::byte> into) {
+  if (text.size() != 2 * into.size()) return false;
+  for (std::byte& byte : into) {
+    const std::string_view digits = text.substr(0, 2);
+    std::uint8_t value = 0;
+    if (std::from_chars(digits.begin(), digits.end(), value, 16).ptr != digits.end()) return false;
+    byte = static_cast<std::byte>(value);
+    text.remove_prefix(2);
+  }
+  return true;
+}
+
+std::optional<Bytes> ParseHex(std::string_view text) {
+  Bytes bytes(text.size() / 2);
+  return DecodeHex(text, bytes) ? std::optional(std::move(bytes)) : std::nullopt;
+}
+
+std::string ToBase64(ByteView bytes) {
+  std::string text(4 * ((bytes.size() + 2) / 3), '\0');
+  (void)::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                          reinterpret_cast<const unsigned char*>(bytes.data()),
+                          static_cast<int>(bytes.size()));
+  return text;
+}
+
+std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::byte> into) {
+  if (text.ends_with('=')) {
+    if (text.size() % 4 != 0) return std::nullopt;
+    text.remove_suffix(text.ends_with("==") ? 2 : 1);
+  }
+  // Bounds are checked once, not for each letter: most of a delta goes through here.
+  const std::size_t size = text.size() * 3 / 4;
+  std::byte* to = into.first(size).data();
+  const char* from = text.data();
+  std::uint32_t seen = 0;
+  std::uint32_t bits = 0;
+  const auto take = [&](std::size_t letters) {
+    bits = 0;
+    for (std::size_t i = 0; i < letters; ++i) {
+      const std::uint32_t value = kBase64Values[static_cast<unsigned char>(*from++)];
+      seen |= value;
+      bits |= value << (18 - 6 * i);
+    }
+    for (std::size_t i = 0; i + 1 < letters; ++i) {
+      *to++ = static_cast<std::byte>(bits >> (16 - 8 * i));
+    }
+  };
+  for (std::size_t left = text.size() / 4; left > 0; --left) take(4);
+  const std::size_t rest = text.size() % 4;
+  take(rest);
+  // Bits that are left over belong to no byte and must be zero.
+  const bool has_more = rest > 0 && (bits & (0xffffffU >> (8 * (rest - 1)))) != 0;
+  if (rest == 1 || (seen & 0x80) != 0 || has_more) return std::nullopt;
+  return size;
+}
+
+std::optional<Bytes> ParseBase64(std::string_view text) {
+  Bytes bytes(text.size());
+  const auto size = DecodeBase64(text, bytes);
+  if (!size) return std::nullopt;
+  bytes.resize(*size);
+  return bytes;
+}
+
+std::string Printable(ByteView bytes, std::size_t limit) {
+  std::string text;
+  for (std::byte b : bytes) {
+    if (text.size() >= limit) return text + "...";
+    const auto value = std::to_integer<unsigned>(b);
+    if (value >= 0x20 && value < 0x7f) {
+      text.push_back(static_cast<char>(value));
+    } else {
+      text += fmt::format("\\x{:02x}", value);
+    }
+  }
+  return text;
+}
+
+namespace {
+
+std::string_view CodeOf(int errno_value) {
+  constexpr std::pair<int, std::string_view> kCodes[] = {
+      {ENOENT, "not-found"}, {ENOTDIR, "not-found"}, {ENOSPC, "no-space"},   {EDQUOT, "no-space"},
+      {EEXIST, "exists"},    {EROFS, "read-only"},   {EACCES, "permission"}, {EPERM, "permission"}};
+  for (const auto& [value, code] : kCodes) {
+    if (value == errno_value) return code;
+  }
+  return "io";
+}
+
+}  // namespace
+
+Error::Error() = default;
+Error::Error(ErrorKind error_kind, std::string_view code_word, std::string text,
+             std::string_view next)
+    : kind(error_kind), code(code_word), message(std::move(text)), hint(next) {}
+Error::Error(const Error&) = default;
+Error::Error(Error&&) noexcept = default;
+Error& Error::operator=(const Error&) = default;
+Error& Error::operator=(Error&&) noexcept = default;
+Error::~Error() = default;
+
+Error& Error::Within(std::string_view operation) {
+  message = std::string(operation) + ": " + message;
+  return *this;
+}
+
+std::unexpected<Error> Fail(ErrorKind kind, std::string_view code, std::string message,
+                            std::string_view hint) {
+  return std::unexpected<Error>(std::in_place, kind, code, std::move(message), hint);
+}
+
+std::unexpected<Error> Fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+
+std::unexpected<Error> NeedsFullProgram(std::string_view what) {
+  return Fail(
+      ErrorKind::kUsage, "needs-full-program",
+      fmt::format("cannot {}: the static binary supports only local data directories and backups",
+                  what),
+      "use the Debian 13 package or the rescue image");
+}
+
+std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,
+                                 int errno_value) {
+  const std::string reason = std::generic_category().message(errno_value);
+  const bool forbidden = errno_value == EACCES || errno_value == EPERM;
+  return Fail(errno_value == ENOSPC ? ErrorKind::kRefused : ErrorKind::kOther, CodeOf(errno_value),
+              fmt::format("{} {}: {}", operation, object, reason),
+              forbidden ? "run the command as root, for example with sudo" : "");
+}
+
+std::string ShellWord(std::string_view word) {
+  const bool plain = word.find_first_not_of(
+                         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+                         "0123456789-_=+.,:/@%") == std::string::npos;
+  if (plain && !word.empty()) return std::string(word);
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+std::vector<std::string> Wrapped(std::string_view text, std::size_t width) {
+  std::vector<std::string> lines(1);
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width)
+      lines.emplace_back();
+    lines.back() += (lines.back().empty() ? "" : " ") + std::string(word);
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+  }
+  return lines;
+}
+
+std::string FormatSize(std::uint64_t bytes) {
+  if (bytes < kKiB) return fmt::format("{} B", bytes);
+  static constexpr std::array<std::string_view, 5> kUnits = {"KiB", "MiB", "GiB", "TiB", "PiB"};
+  double value = static_cast<double>(bytes) / 1024;
+  std::size_t unit = 0;
+  // 1023.95 would be shown as 1024 of the smaller unit.
+  while (value >= 1023.95 && unit + 1 < kUnits.size()) {
+    value /= 1024;
+    ++unit;
+  }
+  std::string number = fmt::format("{:.1f}", value);
+  if (number.ends_with(".0")) number.resize(number.size() - 2);
+  return fmt::format("{} {}", number, kUnits[unit]);
+}
+
+std::string FormatSeconds(std::chrono::milliseconds duration) {
+  const double seconds = std::chrono::duration<double>(duration).count();
+  return seconds < 100 ? fmt::format("{:.2f} s", seconds) : fmt::format("{:.0f} s", seconds);
+}
+
+std::string FormatTime(std::int64_t seconds, const char* format) {
+  const std::time_t time = seconds;
+  std::tm parts{};
+  std::array<char, 64> text{};
+  if (::gmtime_r(&time, &parts) == nullptr) return {};
+  return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
+}
+
+std::string Hex16(std::uint64_t id) { return fmt::format("{:016x}", id); }
+
+std::optional<std::uint64_t> ParseHex16(std::string_view text) {
+  std::uint64_t id = 0;
+  std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  if (Hex16(id) != text) return std::nullopt;
+  return id;
+}
+
+namespace {
+
+// `read` takes what is left of the buffer, and how much came before.
+template <typename Read>
+ssize_t Fill(std::span<std::byte> into, Read read) {
+  std::size_t have = 0;
+  while (have < into.size()) {
+    const ssize_t got = read(into.subspan(have), have);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return got;
+    if (got == 0) break;
+    have += static_cast<std::size_t>(got);
+  }
+  return static_cast<ssize_t>(have);
+}
+
+}  // namespace
+
+bool WriteTo(int fd, ByteView bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count = ::write(fd, bytes.data(), bytes.size());
+    if (count < 0 && errno == EINTR) continue;
+    if (count <= 0) return false;
+    bytes = bytes.subspan(static_cast<std::size_t>(count));
+  }
+  return true;
+}
+
+ssize_t ReadFrom(int fd, std::span<std::byte> into) {
+  return Fill(into, [&](std::span<std::byte> rest, std::size_t) {
+    return ::read(fd, rest.data(), rest.size());
+  });
+}
+
+ssize_t ReadFromAt(int fd, std::span<std::byte> into, std::uint64_t offset) {
+  return Fill(into, [&](std::span<std::byte> rest, std::size_t have) {
+    return ::pread(fd, rest.data(), rest.size(), static_cast<off_t>(offset + have));
+  });
+}
+
+Result<std::optional<Bytes>> ReadSmallFile(const std::string& path, std::size_t limit) {
+  const UniqueFd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
+  if (!fd && errno == ENOENT) return std::nullopt;
+  Bytes content(limit + 1);
+  const ssize_t size = fd ? ReadFrom(fd.get(), content) : -1;
+  if (size < 0) return FailErrno("read", Printable(path), errno);
+  if (static_cast<std::size_t>(size) > limit) return FailErrno("read", Printable(path), EFBIG);
+  content.resize(static_cast<std::size_t>(size));
+  return std::optional(std::move(content));
+}
+
+}  // namespace rescue

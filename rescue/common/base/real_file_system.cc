@@ -1,0 +1,490 @@
+#include "rescue/common/base/real_file_system.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <linux/openat2.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+
+#include <climits>
+#include <cstdio>
+#include <thread>
+
+namespace rescue {
+namespace {
+
+constexpr std::uint32_t kPermissionBits = 07777;
+constexpr std::size_t kMaxXattrs = 65536;  // XATTR_LIST_MAX, XATTR_SIZE_MAX (linux/limits.h)
+constexpr std::uint64_t kStatBlock = 512;  // of st_blocks, stat(3type)
+constexpr std::string_view kSelinuxLabel = "security.selinux";
+// A FIFO in place of a file must not hang us; it changes nothing for files.
+constexpr int kToAttributes = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
+
+std::unexpected<Error> Errno(std::string_view operation, std::string_view path) {
+  return FailErrno(operation, path.empty() ? "." : Printable(path), errno);
+}
+
+Status CheckPath(std::string_view path) {
+  if (IsCleanPath(path)) return {};
+  return Fail(ErrorKind::kRefused, "bad-path",
+              fmt::format("invalid path {}: it must be a relative path inside the directory",
+                          Printable(path)));
+}
+
+UniqueFd OpenAt(int root, std::string_view path, int flags, mode_t mode = 0,
+                std::uint64_t resolve = RESOLVE_BENEATH) {
+  const std::string name(path.empty() ? "." : path);
+  open_how how{};
+  how.flags = static_cast<std::uint64_t>(flags | O_CLOEXEC);
+  how.mode = mode;
+  how.resolve = resolve | RESOLVE_NO_MAGICLINKS;
+  while (true) {
+    const long fd = ::syscall(SYS_openat2, root, name.c_str(), &how, sizeof(how));
+    // Before Linux 5.6. Only disks are hostile, and this program opens none.
+    if (kIsOneFile && fd < 0 && errno == ENOSYS) {
+      return UniqueFd(::openat(root, name.c_str(), flags | O_CLOEXEC, mode));
+    }
+    // EAGAIN: a rename raced with the kernel's check that the path stays below.
+    if (fd >= 0 || (errno != EAGAIN && errno != EINTR)) return UniqueFd(static_cast<int>(fd));
+  }
+}
+
+FileType TypeOf(mode_t mode) {
+  if (S_ISREG(mode)) return FileType::kRegular;
+  if (S_ISDIR(mode)) return FileType::kDirectory;
+  if (S_ISLNK(mode)) return FileType::kSymlink;
+  return FileType::kOther;
+}
+
+class RealFile final : public ReadableFile {
+ public:
+  RealFile(UniqueFd fd, const struct stat& status, std::string name)
+      : fd_(std::move(fd)),
+        size_(static_cast<std::uint64_t>(status.st_size)),
+        allocated_(static_cast<std::uint64_t>(status.st_blocks) * kStatBlock),
+        name_(std::move(name)) {}
+
+  int descriptor() const override { return fd_.get(); }
+  std::uint64_t size() const override { return size_; }
+  std::uint64_t allocated() const override { return allocated_; }
+  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override;
+  unsigned CountReaders() const override;
+
+  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
+    const ssize_t got = ReadFromAt(fd_.get(), into, offset);
+    if (got < 0) return Errno("read", name_);
+    return static_cast<std::size_t>(got);
+  }
+
+ private:
+  UniqueFd fd_;
+  std::uint64_t size_;
+  std::uint64_t allocated_;
+  std::string name_;
+};
+
+// Copying out of the page cache is work for processors; a disk is quickest with one reader, front to
+// back. A few places tell which of the two it is.
+unsigned RealFile::CountReaders() const {
+  constexpr std::uint64_t kWorthThreads = 32 * kMiB;
+  constexpr std::uint64_t kPlaces = 8;
+  constexpr unsigned kMostReaders = 4;
+  if (size_ < kWorthThreads) return 1;
+  for (std::uint64_t i = 0; i < kPlaces; ++i) {
+    std::byte byte{};
+    const iovec into{&byte, 1};
+    // Not at the end: etcd lets its files grow ahead of what it writes.
+    const auto at = static_cast<off_t>(size_ / (kPlaces + 2) * (i + 1));
+    if (::preadv2(fd_.get(), &into, 1, at, RWF_NOWAIT) != 1) return 1;
+  }
+  return std::clamp(std::thread::hardware_concurrency(), 1U, kMostReaders);
+}
+
+// The first piece of the kernel's map of a file that reaches into a range; of length 0 when there
+// is none. Nothing when the file system keeps no such map. Preallocated blocks, and those that wait
+// for their place, are in the map, holes are not (SEEK_HOLE takes preallocated ones for holes).
+// Documentation/filesystems/fiemap.rst
+std::optional<fiemap_extent> FirstExtent(int fd, std::uint64_t offset, std::uint64_t length) {
+  alignas(fiemap) std::array<std::byte, sizeof(fiemap) + sizeof(fiemap_extent)> request{};
+  fiemap head{};
+  head.fm_start = offset;
+  head.fm_length = length;
+  head.fm_extent_count = 1;
+  std::memcpy(request.data(), &head, sizeof(head));
+  if (::ioctl(fd, FS_IOC_FIEMAP, request.data()) != 0) return std::nullopt;
+  std::memcpy(&head, request.data(), sizeof(head));
+  fiemap_extent extent{};
+  if (head.fm_mapped_extents > 0) {
+    std::memcpy(&extent, request.data() + sizeof(head), sizeof(extent));
+  }
+  return extent;
+}
+
+std::uint64_t RealFile::unallocated(std::uint64_t offset, std::uint64_t length) const {
+  std::uint64_t missing = 0;
+  const std::uint64_t end = offset + length;
+  for (std::uint64_t at = offset; at < end;) {
+    const auto extent = FirstExtent(fd_.get(), at, end - at);
+    if (!extent) return 0;
+    const std::uint64_t first = std::clamp<std::uint64_t>(extent->fe_logical, at, end);
+    const std::uint64_t last =
+        std::clamp<std::uint64_t>(extent->fe_logical + extent->fe_length, first, end);
+    if (last == first) return missing + (end - at);
+    missing += first - at;
+    if ((extent->fe_flags & FIEMAP_EXTENT_SHARED) != 0) missing += last - first;
+    at = last;
+  }
+  return missing;
+}
+
+Result<std::map<std::string, Bytes>> ReadXattrs(int fd, std::string_view path) {
+  std::map<std::string, Bytes> xattrs;
+  if (::flistxattr(fd, nullptr, 0) == 0) return xattrs;
+  std::string names(kMaxXattrs, '\0');
+  const ssize_t length = ::flistxattr(fd, names.data(), names.size());
+  if (length < 0) {
+    if (errno == ENOTSUP) return xattrs;
+    return Errno("list extended attributes of", path);
+  }
+  names.resize(static_cast<std::size_t>(length));
+  Bytes value(kMaxXattrs);
+  for (std::size_t at = 0; at < names.size();) {
+    const std::string key(names.c_str() + at);
+    at += key.size() + 1;
+    const ssize_t size = ::fgetxattr(fd, key.c_str(), value.data(), value.size());
+    if (size < 0) {
+      if (errno == ENODATA) continue;
+      return Errno("read extended attribute of", path);
+    }
+    xattrs[key] = Bytes(value.begin(), value.begin() + size);
+  }
+  return xattrs;
+}
+
+Status SetXattrs(int fd, const std::map<std::string, Bytes>& wanted, std::string_view path) {
+  ASSIGN_OR_RETURN(const auto present, ReadXattrs(fd, path));
+  for (const auto& [key, value] : present) {
+    if (wanted.contains(key) || ::fremovexattr(fd, key.c_str()) == 0) continue;
+    // Where SELinux is active, the kernel labels every new file and lets nobody take a label away.
+    if (key == kSelinuxLabel && (errno == EACCES || errno == EPERM)) continue;
+    return Errno("remove extended attribute of", path);
+  }
+  for (const auto& [key, value] : wanted) {
+    const auto it = present.find(key);
+    if (it != present.end() && it->second == value) continue;
+    if (::fsetxattr(fd, key.c_str(), value.data(), value.size(), 0) != 0) {
+      return Errno("set extended attribute of", path);
+    }
+  }
+  return {};
+}
+
+// Error: "`operation` PATH: ...".
+Result<UniqueFd> OpenPath(std::string_view operation, int root, std::string_view path, int flags,
+                          mode_t mode = 0, std::uint64_t resolve = RESOLVE_BENEATH) {
+  RETURN_IF_ERROR(CheckPath(path));
+  UniqueFd fd = OpenAt(root, path, flags, mode, resolve);
+  if (!fd) return Errno(operation, path);
+  return fd;
+}
+
+struct Parent {
+  UniqueFd fd;
+  std::string name;
+};
+
+Result<Parent> OpenParent(int root, std::string_view path) {
+  RETURN_IF_ERROR(CheckPath(path));
+  if (path.empty()) {
+    return Fail(ErrorKind::kRefused, "bad-path", "cannot modify the top-level directory itself");
+  }
+  const std::string directory = ParentPath(path);
+  Parent parent{OpenAt(root, directory, O_PATH | O_DIRECTORY), {}};
+  if (!parent.fd) return Errno("open", directory);
+  parent.name = std::string(path.substr(directory.empty() ? 0 : directory.size() + 1));
+  return parent;
+}
+
+Status Sync(int root, std::string_view path, int flags) {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root, path, O_RDONLY | flags));
+  if (::fsync(fd.get()) != 0) return Errno("sync", path);
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RealFileSystem>> RealFileSystem::OpenRoot(const std::string& directory) {
+  UniqueFd fd(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!fd) return Errno("open", directory);
+  return std::unique_ptr<RealFileSystem>(new RealFileSystem(std::move(fd)));
+}
+
+Result<std::unique_ptr<RealFileSystem>> RealFileSystem::OpenBelow(std::string_view path) const {
+  ASSIGN_OR_RETURN(UniqueFd fd, OpenPath("open", root_.get(), path, O_PATH | O_DIRECTORY));
+  return std::unique_ptr<RealFileSystem>(new RealFileSystem(std::move(fd)));
+}
+
+Result<std::unique_ptr<RealFileSystem>> RealFileSystem::OpenAsRoot(std::string_view path) const {
+  ASSIGN_OR_RETURN(UniqueFd fd, OpenPath("open", root_.get(), path, O_PATH | O_DIRECTORY, 0,
+                                         RESOLVE_IN_ROOT | RESOLVE_NO_XDEV));
+  return std::unique_ptr<RealFileSystem>(new RealFileSystem(std::move(fd)));
+}
+
+Result<std::string> RealFileSystem::ReadLink(std::string_view path) const {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, O_PATH | O_NOFOLLOW));
+  std::string text(PATH_MAX, '\0');
+  const ssize_t length = ::readlinkat(fd.get(), "", text.data(), text.size());
+  if (length < 0) return Errno("read link", path);
+  text.resize(static_cast<std::size_t>(length));
+  return text;
+}
+
+Result<RealFileSystem::Identity> RealFileSystem::IdentityOf(std::string_view path) const {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("stat", root_.get(), path, O_PATH | O_NOFOLLOW));
+  struct stat st{};
+  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("stat", path);
+  return Identity{st.st_dev, st.st_ino};
+}
+
+Result<std::vector<RealFileSystem::Identity>> RealFileSystem::WayTo(std::string_view path) const {
+  RETURN_IF_ERROR(CheckPath(path));
+  std::vector<Identity> way;
+  std::string there(path);
+  UniqueFd fd = OpenAt(root_.get(), there, O_PATH | O_DIRECTORY);
+  while (!fd && !there.empty() && (errno == ENOENT || errno == ENOTDIR)) {
+    if (const auto file = IdentityOf(there)) way.push_back(*file);
+    there = ParentPath(there);
+    fd = OpenAt(root_.get(), there, O_PATH | O_DIRECTORY);
+  }
+  while (fd) {
+    struct stat st{};
+    if (::fstat(fd.get(), &st) != 0) return Errno("stat", path);
+    const Identity here{st.st_dev, st.st_ino};
+    if (!way.empty() && way.back() == here) return way;  // above the root is the root
+    way.push_back(here);
+    fd = UniqueFd(::openat(fd.get(), "..", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  }
+  return Errno("open", path);
+}
+
+Result<UniqueFd> RealFileSystem::OpenDescriptor(std::string_view path, int flags) const {
+  // A FIFO in place of a file must not hang us; it changes nothing for files.
+  const int patience = (flags & O_PATH) != 0 ? 0 : O_NONBLOCK;
+  return OpenPath("open", root_.get(), path, flags | patience);
+}
+
+Result<std::unique_ptr<ReadableFile>> RealFileSystem::Open(std::string_view path) const {
+  ASSIGN_OR_RETURN(UniqueFd fd, OpenDescriptor(path, O_RDONLY));
+  struct stat st{};
+  if (::fstat(fd.get(), &st) != 0) return Errno("stat", path);
+  if (!S_ISREG(st.st_mode)) {
+    return Fail(ErrorKind::kDataDamaged, "not-a-file",
+                fmt::format("open {}: not a regular file", Printable(path)));
+  }
+  return std::make_unique<RealFile>(std::move(fd), st, std::string(path));
+}
+
+Result<FileStatus> RealFileSystem::Stat(std::string_view path) const {
+  ASSIGN_OR_RETURN(UniqueFd fd, OpenPath("stat", root_.get(), path, O_PATH | O_NOFOLLOW));
+  struct stat st{};
+  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("stat", path);
+  FileStatus status;
+  status.type = TypeOf(st.st_mode);
+  if (status.type == FileType::kRegular) status.size = static_cast<std::uint64_t>(st.st_size);
+  status.attributes.mode = st.st_mode & kPermissionBits;
+  status.attributes.uid = st.st_uid;
+  status.attributes.gid = st.st_gid;
+  status.modified = st.st_mtim.tv_sec * kNsPerSecond + st.st_mtim.tv_nsec;
+  // A descriptor that only names a file has no calls for these. (Of a link, etcd keeps none.)
+  if (status.type != FileType::kRegular && status.type != FileType::kDirectory) return status;
+  ASSIGN_OR_RETURN(fd, OpenPath("open", root_.get(), path, kToAttributes));
+  ASSIGN_OR_RETURN(status.attributes.xattrs, ReadXattrs(fd.get(), path));
+  return status;
+}
+
+Result<std::vector<DirectoryEntry>> RealFileSystem::List(std::string_view path) const {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("list", root_.get(), path, O_RDONLY | O_DIRECTORY));
+  const int raw = ::dup(fd.get());
+  if (raw < 0) return Errno("list", path);
+  const std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(raw), ::closedir);
+  if (!dir) {
+    (void)::close(raw);
+    return Errno("list", path);
+  }
+  std::vector<DirectoryEntry> entries;
+  while (true) {
+    errno = 0;
+    const dirent* entry = ::readdir(dir.get());
+    if (entry == nullptr) {
+      if (errno != 0) return Errno("list", path);
+      break;
+    }
+    const std::string name = entry->d_name;
+    if (name == "." || name == "..") continue;
+    auto mode = static_cast<mode_t>(DTTOIF(entry->d_type));
+    if (entry->d_type == DT_UNKNOWN) {
+      struct stat st{};
+      if (::fstatat(fd.get(), name.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0) {
+        if (errno == ENOENT) continue;
+        return Errno("stat", JoinPath(path, name));
+      }
+      mode = st.st_mode;
+    }
+    entries.push_back({name, TypeOf(mode)});
+  }
+  std::ranges::sort(entries, {}, &DirectoryEntry::name);
+  return entries;
+}
+
+Status RealFileSystem::WriteAt(std::string_view path, std::uint64_t offset, ByteView bytes) {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, O_WRONLY | O_NONBLOCK));
+  std::size_t done = 0;
+  while (done < bytes.size()) {
+    const ssize_t put = ::pwrite(fd.get(), bytes.data() + done, bytes.size() - done,
+                                 static_cast<off_t>(offset + done));
+    if (put < 0 && errno == EINTR) continue;
+    if (put == 0) errno = EIO;  // no progress would mean no end
+    if (put <= 0) return Errno("write", path);
+    done += static_cast<std::size_t>(put);
+  }
+  return {};
+}
+
+Status RealFileSystem::CreateFile(std::string_view path, const Attributes& attributes) {
+  RETURN_IF_ERROR(
+      OpenPath("create", root_.get(), path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600));
+  return SetAttributes(path, attributes);
+}
+
+Status RealFileSystem::MakeDirectory(std::string_view path, const Attributes& attributes) {
+  ASSIGN_OR_RETURN(const Parent parent, OpenParent(root_.get(), path));
+  if (::mkdirat(parent.fd.get(), parent.name.c_str(), 0700) != 0) return Errno("create", path);
+  return SetAttributes(path, attributes);
+}
+
+Status RealFileSystem::Truncate(std::string_view path, std::uint64_t size) {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, O_WRONLY | O_NONBLOCK));
+  if (::ftruncate(fd.get(), static_cast<off_t>(size)) != 0) return Errno("truncate", path);
+  return {};
+}
+
+Status RealFileSystem::Rename(std::string_view from, std::string_view to) {
+  ASSIGN_OR_RETURN(const Parent source, OpenParent(root_.get(), from));
+  ASSIGN_OR_RETURN(const Parent target, OpenParent(root_.get(), to));
+  if (::renameat2(source.fd.get(), source.name.c_str(), target.fd.get(), target.name.c_str(),
+                  RENAME_NOREPLACE) != 0) {
+    return Errno("rename", from);
+  }
+  return {};
+}
+
+Status RealFileSystem::Remove(std::string_view path) {
+  ASSIGN_OR_RETURN(const Parent parent, OpenParent(root_.get(), path));
+  if (::unlinkat(parent.fd.get(), parent.name.c_str(), 0) == 0) return {};
+  if (errno == EISDIR && ::unlinkat(parent.fd.get(), parent.name.c_str(), AT_REMOVEDIR) == 0) {
+    return {};
+  }
+  return Errno("remove", path);
+}
+
+Status RealFileSystem::Exchange(std::string_view first, std::string_view second) {
+  ASSIGN_OR_RETURN(const Parent one, OpenParent(root_.get(), first));
+  ASSIGN_OR_RETURN(const Parent other, OpenParent(root_.get(), second));
+  if (::renameat2(one.fd.get(), one.name.c_str(), other.fd.get(), other.name.c_str(),
+                  RENAME_EXCHANGE) == 0) {
+    return {};
+  }
+  if (errno == EINVAL || errno == ENOSYS) return FileSystem::Exchange(first, second);
+  return Errno("exchange", first);
+}
+
+Status RealFileSystem::SetAttributes(std::string_view path, const Attributes& attributes) {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, kToAttributes));
+  // Owner before mode: chown clears the set-id bits.
+  // Only root can give a file to root, who can use it anyway. A volume that Kubernetes shares with a
+  // pod's fsGroup belongs to root.
+  const bool stays_ours = attributes.uid == 0 && attributes.gid != 0 && ::geteuid() != 0;
+  if (::fchown(fd.get(), stays_ours ? ::geteuid() : attributes.uid, attributes.gid) != 0) {
+    return Errno("set owner of", path);
+  }
+  if (::fchmod(fd.get(), attributes.mode & kPermissionBits) != 0) {
+    return Errno("set mode of", path);
+  }
+  return SetXattrs(fd.get(), attributes.xattrs, path);
+}
+
+Status RealFileSystem::SetModified(std::string_view path, TimeNs modified) {
+  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("open", root_.get(), path, O_PATH | O_NOFOLLOW));
+  const std::int64_t seconds = SecondsOf(modified);
+  const auto nanoseconds = static_cast<long>(modified - seconds * kNsPerSecond);
+  const struct timespec times[2] = {{0, UTIME_OMIT}, {seconds, nanoseconds}};
+  if (::utimensat(fd.get(), "", times, AT_EMPTY_PATH) == 0) return {};
+  const int error = errno;
+  // Only the owner may choose a time. In a volume of root's that our group may change, the time of
+  // a file stays that of its last change.
+  struct stat status{};
+  const bool is_shared = error == EPERM && ::fstat(fd.get(), &status) == 0 && status.st_uid == 0 &&
+                         status.st_gid != 0 && (status.st_mode & S_IWGRP) != 0 &&
+                         (status.st_gid == ::getegid() || ::group_member(status.st_gid) != 0) &&
+                         ::geteuid() != 0;
+  if (is_shared) return {};
+  errno = error;
+  return Errno("set modification time of", path);
+}
+
+Status RealFileSystem::SyncFile(std::string_view path) { return Sync(root_.get(), path, 0); }
+
+Status RealFileSystem::SyncDirectory(std::string_view path) {
+  return Sync(root_.get(), path, O_DIRECTORY);
+}
+
+std::uint64_t RealFileSystem::StorageOf(std::string_view /*path*/) const {
+  const auto identity = IdentityOf("");
+  return identity ? identity->device : 0;
+}
+
+Result<std::uint64_t> RealFileSystem::FreeSpace() const {
+  const UniqueFd fd = OpenAt(root_.get(), "", O_RDONLY | O_DIRECTORY);
+  struct statvfs st{};
+  if (!fd || ::fstatvfs(fd.get(), &st) != 0) return Errno("get the free space of", "");
+  return std::uint64_t{st.f_bavail} * st.f_frsize;
+}
+
+bool RealFileSystem::CopiesOnWrite() const {
+  struct statfs st{};
+  return ::fstatfs(root_.get(), &st) == 0 && st.f_type == BTRFS_SUPER_MAGIC;
+}
+
+std::uint64_t RealFileSystem::CopyRange(const ReadableFile& from, std::string_view path,
+                                        std::uint64_t offset, std::uint64_t length) {
+  const UniqueFd to = OpenAt(root_.get(), path, O_WRONLY);
+  std::uint64_t done = 0;
+  while (to && from.descriptor() >= 0 && done < length) {
+    auto read_at = static_cast<off_t>(offset + done);
+    auto write_at = read_at;
+    const ssize_t copied =
+        ::copy_file_range(from.descriptor(), &read_at, to.get(), &write_at, length - done, 0);
+    if (copied < 0 && errno == EINTR) continue;
+    if (copied <= 0) break;
+    done += static_cast<std::uint64_t>(copied);
+  }
+  return done;
+}
+
+void RealFileSystem::StartWriting(std::string_view path, std::uint64_t offset,
+                                  std::uint64_t length) {
+  const UniqueFd fd = OpenAt(root_.get(), path, O_WRONLY);
+  if (!fd) return;
+  (void)::sync_file_range(fd.get(), static_cast<off_t>(offset), static_cast<off_t>(length),
+                          SYNC_FILE_RANGE_WRITE);
+}
+
+}  // namespace rescue

@@ -1,0 +1,12 @@
+// Work that mostly waits (for disks), done side by side.
+#pragma once
+
+#include "rescue/common/base/base.h"
+
+namespace rescue {
+
+// Calls act(0) to act(count - 1), up to sixteen at a time, and returns when all have returned.
+// Signals that wait for this thread (signals_wait.h) have to be held back by the caller.
+void SideBySide(std::size_t count, const std::function<void(std::size_t)>& act);
+
+}  // namespace rescue

@@ -1,0 +1,75 @@
+#include "rescue/common/base/step.h"
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/common/base/step_list.h"
+
+namespace rescue {
+namespace {
+
+std::string PrefixOf(const StepPlace& place) {
+  switch (place.kind) {
+    case StepPlace::Kind::kHere:
+      return "here:  ";
+    case StepPlace::Kind::kThere:
+      return "there: ";
+    case StepPlace::Kind::kMember:
+      return fmt::format("on {}: ", ShellWord(place.name));
+    case StepPlace::Kind::kOther:
+      return place.name + ": ";
+    case StepPlace::Kind::kLocal:
+      break;
+  }
+  return {};
+}
+
+std::string PlaceInJson(const StepPlace& place) {
+  if (place.kind == StepPlace::Kind::kThere) return "there";
+  return place.name.empty() ? "here" : place.name;
+}
+
+}  // namespace
+
+std::string_view Name(Action action) {
+  return WordFor(action, {"other", "nothing", "look", "wait", "start", "stop", "restart",
+                          "remove-member", "replace-member", "diagnose", "compare", "plan", "apply",
+                          "restore", "rejoin", "undo"});
+}
+
+void Append(Steps& steps, Steps more) { std::ranges::move(more, std::back_inserter(steps)); }
+
+std::vector<StepLine> Render(const Steps& steps) {
+  std::vector<StepLine> lines;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const Step& step = steps[i];
+    const std::string prefix = PrefixOf(step.place);
+    if (step.command.empty()) {
+      lines.push_back({prefix + step.sentence + (IsHeading(steps, i) ? ":" : "")});
+    } else if (step.is_one_line && !step.sentence.empty()) {
+      lines.push_back({fmt::format("{}{}: {}", prefix, step.sentence, step.command), true});
+    } else {
+      if (!step.sentence.empty()) lines.push_back({step.sentence + ":"});
+      lines.push_back({prefix + step.command, true});
+    }
+  }
+  return lines;
+}
+
+std::string TextOf(const Steps& steps) {
+  std::string text;
+  for (const StepLine& line : Render(steps)) text += (text.empty() ? "" : "\n") + line.text;
+  return text;
+}
+
+nlohmann::json ToJson(const Steps& steps) {
+  nlohmann::json array = nlohmann::json::array();
+  for (const Step& step : steps) {
+    array.push_back({{"place", PlaceInJson(step.place)},
+                     {"command", step.command},
+                     {"sentence", step.sentence},
+                     {"action", Name(step.action)}});
+  }
+  return array;
+}
+
+}  // namespace rescue

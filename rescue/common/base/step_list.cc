@@ -1,0 +1,112 @@
+#include "rescue/common/base/step_list.h"
+
+namespace rescue {
+
+Step Heading(std::string sentence) {
+  return {.sentence = std::move(sentence), .is_one_line = true};
+}
+
+bool IsHeading(const Steps& steps, std::size_t index) {
+  const Step& step = steps[index];
+  if (!step.command.empty()) return false;
+  if (step.is_one_line) return true;
+  if (step.place != StepPlace() || index + 1 == steps.size()) return false;
+  const Step& next = steps[index + 1];
+  return next.sentence.empty() || (next.command.empty() && next.place != StepPlace());
+}
+
+Steps Prefixed(std::string_view words, Steps steps) {
+  if (steps.empty()) return steps;
+  if (Step& first = steps.front(); !first.sentence.empty() && first.place == StepPlace()) {
+    first.sentence.insert(0, words);
+    return steps;
+  }
+  Step heading = Heading(std::string(words.substr(0, words.find_last_not_of(":, ") + 1)));
+  heading.action = steps.front().action;
+  steps.insert(steps.begin(), std::move(heading));
+  return steps;
+}
+
+Steps WithAction(Action action, Steps steps, const std::vector<std::string>& members) {
+  for (Step& step : steps) {
+    step.action = action;
+    step.members = members;
+  }
+  return steps;
+}
+
+Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there) {
+  for (Step& step : steps) {
+    if (step.place == StepPlace::Here()) {
+      step.place = here;
+    } else if (step.place == StepPlace::There()) {
+      step.place = there;
+    }
+  }
+  return steps;
+}
+
+Steps FillIn(Steps steps, std::span<const StandIn> words) {
+  for (Step& step : steps) {
+    step.sentence = FillIn(step.sentence, words);
+    step.command = FillIn(step.command, words);
+    if (step.place.kind == StepPlace::Kind::kOther) {
+      step.place.name = FillIn(step.place.name, words);
+    }
+  }
+  return steps;
+}
+
+std::string InOneLine(const Steps& steps) {
+  Steps joined = steps;
+  for (Step& step : joined) step.is_one_line = step.is_one_line || !step.command.empty();
+  const std::vector<StepLine> lines = Render(joined);  // one for each step
+  std::string text;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    if (i > 0) text += IsHeading(joined, i - 1) ? " " : "; ";
+    text += lines[i].text;
+  }
+  return text;
+}
+
+std::string AsScript(const Steps& steps) {
+  const auto has_command = [](const Step& step) { return !step.command.empty(); };
+  if (std::ranges::none_of(steps, has_command)) return TextOf(steps);
+  std::vector<std::string> lines;
+  for (std::size_t i = IsHeading(steps, 0) ? 1 : 0; i < steps.size(); ++i) {
+    Step step = steps[i];
+    if (step.place == StepPlace::Here()) step.place = {};
+    for (const StepLine& line : Render({step})) {
+      const bool is_local_command = line.has_command && line.text == step.command;
+      lines.push_back(is_local_command ? line.text : "# " + line.text);
+    }
+  }
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps) {
+  failure.error().steps = std::move(steps);
+  return failure;
+}
+
+std::unexpected<Error> WithRetry(std::unexpected<Error> failure, std::vector<RetryOption> options) {
+  failure.error().retry = std::move(options);
+  return failure;
+}
+
+std::unexpected<Error> Overridable(std::unexpected<Error> failure) {
+  failure.error().retry.push_back({"--accept", failure.error().code});
+  return failure;
+}
+
+std::string FormatOptions(std::span<const RetryOption> options) {
+  std::vector<std::string> words;
+  for (const RetryOption& option : options) {
+    words.push_back(option.name);
+    if (option.value.empty()) continue;
+    words.push_back(ShellWord(Printable(option.value, 4 * option.value.size())));
+  }
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+}  // namespace rescue

@@ -1,0 +1,37 @@
+// Builds and rearranges lists of steps (step.h), and attaches them to errors.
+#pragma once
+
+#include "rescue/common/base/command.h"
+
+namespace rescue {
+
+// Returns a sentence that introduces the following steps, and so always ends with a colon.
+Step Heading(std::string sentence);
+// Returns whether steps[index] is rendered as a sentence with a final colon, and nothing else.
+bool IsHeading(const Steps& steps, std::size_t index);
+
+// Puts `words`, such as "first ", before the first sentence. If the first step has no sentence or
+// has a stated place, the words become a heading.
+Steps Prefixed(std::string_view words, Steps steps);
+Steps WithAction(Action action, Steps steps, const std::vector<std::string>& members = {});
+// Replaces the places "here" and "there".
+Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there);
+// Replaces the placeholders in sentences, commands and places.
+Steps FillIn(Steps steps, std::span<const StandIn> words);
+
+// Renders the steps for a hint, which has no line breaks.
+std::string InOneLine(const Steps& steps);
+// Renders steps for this machine as a shell script, without the heading, and with other sentences
+// as comments. Steps without any command are rendered as usual.
+std::string AsScript(const Steps& steps);
+
+// Each sets a field of the error that Fail() returned.
+std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps);
+std::unexpected<Error> WithRetry(std::unexpected<Error> failure, std::vector<RetryOption> options);
+// For a refusal that `--accept CODE` overrides, where CODE is the error's own code.
+std::unexpected<Error> Overridable(std::unexpected<Error> failure);
+
+// "--strategy restore --keep-ids", with the values quoted for a shell.
+std::string FormatOptions(std::span<const RetryOption> options);
+
+}  // namespace rescue

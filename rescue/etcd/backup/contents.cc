@@ -1,0 +1,162 @@
+// Answers what a store's names leave open by reading as little as tells it.
+
+#include <deque>
+
+#include "rescue/common/base/watched_view.h"
+#include "rescue/etcd/backup/events.h"
+#include "rescue/etcd/backup/keyspace_writer.h"
+#include "rescue/etcd/backup/survey.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/key_record.h"
+
+namespace rescue::backup {
+namespace {
+
+// A full of which the pages are read that tell something.
+struct OpenSnapshot {
+  StoreObject object;
+  std::unique_ptr<WatchedView> files;
+  std::unique_ptr<ReadableFile> file;
+  std::optional<bolt::Database> database;
+  etcd::RevisionBounds bounds;
+};
+
+// The writes that two objects are compared by: the last ones that both should have.
+constexpr std::size_t kCompared = 64;
+struct KnownWrite {
+  etcd::Revision revision;
+  bool tombstone = false;
+  std::string record;
+};
+
+// The last events of a delta up to `last`.
+Result<std::deque<KnownWrite>> LastWrites(const FileView& files, const StoreObject& delta,
+                                          std::uint64_t last) {
+  std::deque<KnownWrite> writes;
+  RETURN_IF_ERROR(ForEachEvent(files, delta, [&](const Event& event) -> Status {
+    if (event.main > last) return {};
+    if (writes.size() == kCompared) writes.pop_front();
+    auto& write = writes.emplace_back();
+    write.revision = {event.main, event.sub};
+    write.tombstone = event.tombstone;
+    EncodeKeyRecord(event, write.record);
+    return {};
+  }));
+  return writes;
+}
+
+Kinship KinshipIf(bool is_same) { return is_same ? Kinship::kSamePast : Kinship::kLeftPast; }
+
+Result<Kinship> CompareDeltas(const FileView& files, const StoreObject& one,
+                              const StoreObject& other) {
+  const std::uint64_t last = std::min(one.name.last, other.name.last);
+  ASSIGN_OR_RETURN(const auto ours, LastWrites(files, one, last));
+  ASSIGN_OR_RETURN(const auto theirs, LastWrites(files, other, last));
+  // Both end with the same revision, and so with the same writes.
+  return KinshipIf(ours.empty() || theirs.empty() ||
+                   (ours.back().revision == theirs.back().revision &&
+                    IsSameWrite(AsBytes(ours.back().record), AsBytes(theirs.back().record))));
+}
+
+class Snapshots {
+ public:
+  explicit Snapshots(const FileView& files) : files_(files) {}
+
+  Result<std::uint64_t> Held(const StoreObject& full) {
+    ASSIGN_OR_RETURN(const auto snapshot, Open(full));
+    return snapshot->bounds.latest;
+  }
+
+  Result<Kinship> Compare(const StoreObject& one, const StoreObject& other) {
+    const bool is_full = one.name.kind == ObjectKind::kFull;
+    if (is_full != (other.name.kind == ObjectKind::kFull)) {
+      return is_full ? CompareWithDelta(one, other) : CompareWithDelta(other, one);
+    }
+    if (!is_full) {
+      return ReadAll(files_,
+                     [&](const FileView& files) { return CompareDeltas(files, one, other); });
+    }
+    ASSIGN_OR_RETURN(const auto ours, Open(one));
+    ASSIGN_OR_RETURN(const auto theirs, Open(other));
+    return Ask(*ours, *theirs, [&] { return backup::Compare(*ours->database, *theirs->database); });
+  }
+
+ private:
+  using Shared = std::shared_ptr<const OpenSnapshot>;
+
+  // A read error goes before what was made of it.
+  template <typename Work>
+  static auto Ask(const OpenSnapshot& one, const OpenSnapshot& other, Work work)
+      -> decltype(work()) {
+    auto answer = work();
+    RETURN_IF_ERROR(one.files->WasRead());
+    RETURN_IF_ERROR(other.files->WasRead());
+    return answer;
+  }
+
+  Result<Shared> Open(const StoreObject& full) {
+    for (const Shared& each : last_) {
+      if (each && each->object == full) return each;
+    }
+    auto snapshot = std::make_shared<OpenSnapshot>();
+    snapshot->object = full;
+    snapshot->files = std::make_unique<WatchedView>(files_);
+    const Status opened = Read(*snapshot);
+    RETURN_IF_ERROR(snapshot->files->WasRead());
+    RETURN_IF_ERROR(opened);
+    // The first one is what all others are compared with.
+    last_[last_[0] ? 1 : 0] = snapshot;
+    return snapshot;
+  }
+
+  static Status Read(OpenSnapshot& snapshot) {
+    const std::string& path = snapshot.object.path;
+    ASSIGN_OR_RETURN(snapshot.file, OpenFull(*snapshot.files, path));
+    ASSIGN_OR_RETURN(const auto found, JudgeSnapshot(*snapshot.file, {.read = false}));
+    if (found.verdict != Verdict::kNoTrailer) {
+      RETURN_IF_ERROR(
+          Accept(found, {.hash_mismatch = true, .in_store = !snapshot.object.is_loose}, path));
+    }
+    ASSIGN_OR_RETURN(snapshot.database, bolt::Database::Open(*snapshot.file));
+    ASSIGN_OR_RETURN(snapshot.bounds, etcd::ReadRevisionBounds(*snapshot.database));
+    return {};
+  }
+
+  Result<Kinship> CompareWithDelta(const StoreObject& full, const StoreObject& delta) {
+    ASSIGN_OR_RETURN(const auto snapshot, Open(full));
+    ASSIGN_OR_RETURN(const auto writes, ReadAll(files_, [&](const FileView& files) {
+                       return LastWrites(files, delta, snapshot->bounds.latest);
+                     }));
+    return Ask(*snapshot, *snapshot, [&]() -> Result<Kinship> {
+      ASSIGN_OR_RETURN(const auto records,
+                       snapshot->database->FindBucket(AsBytes(etcd::kKeyBucket)));
+      for (auto write = writes.rbegin(); records && write != writes.rend(); ++write) {
+        const auto key = etcd::EncodeRevision(write->revision);
+        ASSIGN_OR_RETURN(const auto held,
+                         records->Get(ByteView(key).first(write->tombstone ? etcd::kTombstoneSize
+                                                                           : etcd::kRevisionSize)));
+        if (held) return KinshipIf(IsSameWrite(*held, AsBytes(write->record)));
+        // What was compacted may be gone.
+        if (write->revision.main > snapshot->bounds.compacted) return Kinship::kLeftPast;
+      }
+      return Kinship::kSamePast;
+    });
+  }
+
+  const FileView& files_;
+  std::array<Shared, 2> last_;
+};
+
+}  // namespace
+
+Contents ReadContents(const FileView& files, std::string root, std::string named) {
+  const auto snapshots = std::make_shared<Snapshots>(files);
+  return {
+      .held = [snapshots](const StoreObject& full) { return snapshots->Held(full); },
+      .compare = [snapshots](const StoreObject& one,
+                             const StoreObject& other) { return snapshots->Compare(one, other); },
+      .name = [root = std::move(root), named = std::move(named)](
+                  const StoreObject& object) { return NameBelow(named, root, object.path); }};
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,123 @@
+#include "rescue/etcd/backup/moment.h"
+
+#include <cctype>
+#include <cstdlib>
+#include <ctime>
+
+namespace rescue::backup {
+namespace {
+
+std::string AgeText(std::int64_t seconds) {
+  constexpr std::int64_t kMinute = 60;
+  constexpr std::int64_t kHour = 60 * kMinute;
+  constexpr std::int64_t kDay = 24 * kHour;
+  if (seconds < 2 * kMinute) return "taken just now";
+  if (seconds < 2 * kHour) return fmt::format("{} minutes old", seconds / kMinute);
+  if (seconds < 2 * kDay) return fmt::format("{} hours old", seconds / kHour);
+  return fmt::format("{} days old", seconds / kDay);
+}
+
+bool IsDigit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; }
+
+// So many digits, and moves behind them.
+std::optional<int> TakeNumber(std::string_view text, std::size_t& at, std::size_t digits) {
+  const std::string_view number = text.substr(std::min(at, text.size()), digits);
+  if (number.size() < digits || !std::ranges::all_of(number, IsDigit)) return std::nullopt;
+  at += digits;
+  int value = 0;
+  for (const char digit : number) value = 10 * value + (digit - '0');
+  return value;
+}
+
+struct Date {
+  int month = 0;
+  int day = 0;
+};
+std::optional<Date> DateOf(std::optional<int> month, std::optional<int> day) {
+  if (!month || !day || *month < 1 || *month > 12 || *day < 1 || *day > 31) return std::nullopt;
+  return Date{*month, *day};
+}
+
+// "2026-11-21", "20261121": the year ends at `at`, which moves behind the day. What stands between
+// the numbers is the same, or "29-11-2026_02-15" would be of February.
+std::optional<Date> DateAfter(std::string_view path, std::size_t& at) {
+  const bool has_separator = at < path.size() && !IsDigit(path[at]);
+  std::size_t next = at + (has_separator ? 1 : 0);
+  const auto month = TakeNumber(path, next, 2);
+  if (has_separator) {
+    if (next >= path.size() || path[next] != path[at]) return std::nullopt;
+    ++next;
+  }
+  const auto date = DateOf(month, TakeNumber(path, next, 2));
+  if (date) at = next;
+  return date;
+}
+
+// "29-11-2026": the year starts at `at`. Where only the month can be first, it is.
+std::optional<Date> DateBefore(std::string_view path, std::size_t at) {
+  constexpr std::size_t kLength = 6;
+  if (at < kLength || (at > kLength && IsDigit(path[at - kLength - 1]))) return std::nullopt;
+  std::size_t next = at - kLength;
+  const auto first = TakeNumber(path, next, 2);
+  if (!first || IsDigit(path[next]) || path[next] != path[at - 1]) return std::nullopt;
+  ++next;
+  const auto second = TakeNumber(path, next, 2);
+  const auto date = DateOf(second, first);
+  return date ? date : DateOf(first, second);
+}
+
+}  // namespace
+
+std::string Describe(const Moment& moment, std::int64_t now) {
+  std::string text = "backup";
+  if (moment.at > 0) {
+    const bool this_year = FormatTime(moment.at, "%Y") == FormatTime(now, "%Y");
+    text += FormatTime(moment.at, this_year ? " of %-d %B %H:%M UTC" : " of %-d %B %Y %H:%M UTC");
+    if (moment.by_file) text += " (file modification time)";
+  }
+  if (moment.revision > 0) text += fmt::format(", revision {}", moment.revision);
+  if (moment.at > 0 && moment.at <= now) text += ", " + AgeText(now - moment.at);
+  return text;
+}
+
+std::int64_t TimeIn(std::string_view path) {
+  std::int64_t time = 0;
+  for (std::size_t at = 0; at < path.size(); ++at) {
+    if (path[at] != '1' && path[at] != '2') continue;
+    if (at > 0 && IsDigit(path[at - 1])) continue;
+    constexpr std::size_t kUnixDigits = 10;
+    const std::size_t end = std::min(path.find_first_not_of("0123456789", at), path.size());
+    if (end - at == kUnixDigits && path[at] == '1') {
+      time = std::strtoll(std::string(path.substr(at, kUnixDigits)).c_str(), nullptr, 10);
+      continue;
+    }
+    std::size_t next = at;
+    const auto year = TakeNumber(path, next, 4);
+    if (!year || *year < 2000) continue;
+    auto date = DateAfter(path, next);
+    if (!date) date = DateBefore(path, at);
+    if (!date) continue;
+    std::tm parts{};
+    parts.tm_year = *year - 1900;
+    parts.tm_mon = date->month - 1;
+    parts.tm_mday = date->day;
+    for (int* const field : {&parts.tm_hour, &parts.tm_min, &parts.tm_sec}) {
+      std::size_t behind = next;
+      if (behind < path.size() && !IsDigit(path[behind])) ++behind;
+      const auto number = TakeNumber(path, behind, 2);
+      if (!number) break;
+      *field = *number;
+      next = behind;
+    }
+    time = ::timegm(&parts);
+    at = next - 1;
+  }
+  return time;
+}
+
+Moment MomentOf(const FileStatus& file, std::string_view path) {
+  const std::int64_t named = TimeIn(path);
+  return {named != 0 ? named : SecondsOf(file.modified), named == 0};
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,26 @@
+// When a backup was made, and how old that is.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/file.h"
+
+namespace rescue::backup {
+
+// What a restore goes back to.
+struct Moment {
+  std::int64_t at = 0;         // seconds since 1970-01-01 UTC; 0: not known
+  bool by_file = false;        // only the file's time says so: that of a copy may be later
+  std::uint64_t revision = 0;  // 0: not known yet
+};
+
+// As people speak of it: "backup of 21 November 08:55 UTC, revision 1234, 3 days old".
+std::string Describe(const Moment& moment, std::int64_t now);
+
+// The last time that a path names: "snapshot_2026-11-21_090812.db", "on-demand-cp-0-1795252080",
+// "2026-11-21T09:08:12Z-000001/etcd.backup.gz"; 0: none.
+std::int64_t TimeIn(std::string_view path);
+
+// Of a single file, by its whole path.
+Moment MomentOf(const FileStatus& file, std::string_view path);
+
+}  // namespace rescue::backup

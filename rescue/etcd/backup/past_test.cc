@@ -1,0 +1,61 @@
+#include "rescue/etcd/backup/past.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/etcd/backup/store_testing.h"
+
+namespace rescue::backup {
+namespace {
+
+using etcd::testing::Compaction;
+using etcd::testing::MakeBackend;
+using testing::History;
+using testing::SampleHistory;
+
+Kinship KinshipOf(const History& member, const History& backup, const Compaction& compaction = {}) {
+  const auto member_file = MakeBackend(member);
+  const auto backup_file = MakeBackend(backup, compaction);
+  const bolt::testing::ViewFile ours(member_file.bytes());
+  const bolt::testing::ViewFile theirs(backup_file.bytes());
+  const auto kinship =
+      Compare(bolt::Database::Open(ours).value(), bolt::Database::Open(theirs).value());
+  REQUIRE(kinship);
+  return *kinship;
+}
+
+TEST_CASE("A backup that goes on from what a member holds is of its past") {
+  const History all = SampleHistory(900);
+  for (const std::uint64_t revision : {1U, 2U, 63U, 64U, 65U, 500U, 900U}) {
+    CHECK(KinshipOf(all.Until(revision), all) == Kinship::kSamePast);
+    CHECK(KinshipOf(all, all.Until(revision)) == Kinship::kSamePast);
+    CHECK(KinshipOf(all.Until(revision), all, {.finished = 850}) == Kinship::kSamePast);
+  }
+}
+
+TEST_CASE("Another cluster's backup, and one from before a former restore, are of another past") {
+  const History all = SampleHistory(900);
+  History other;
+  while (other.revision() < 300)
+    other.Put("/registry/pods/other", std::to_string(other.revision()));
+  CHECK(KinshipOf(other, all) == Kinship::kOtherCluster);
+  CHECK(KinshipOf(all, other) == Kinship::kOtherCluster);
+  // The member went back to revision 300, and has written since.
+  History restored = SampleHistory(300);
+  for (int i = 0; i < 100; ++i) restored.Put("/registry/since", std::to_string(i));
+  CHECK(KinshipOf(restored, all) == Kinship::kLeftPast);
+  CHECK(KinshipOf(restored, all, {.finished = 305}) == Kinship::kLeftPast);
+  CHECK(KinshipOf(restored, all, {.finished = 380}) != Kinship::kSamePast);
+}
+
+TEST_CASE("A lease that a restore has lost makes no other write of it") {
+  History leased;
+  History restored;
+  for (int i = 0; i < 100; ++i) {
+    leased.Put("/registry/events/" + std::to_string(i), "seen", 0x2bad);
+    restored.Put("/registry/events/" + std::to_string(i), "seen");
+  }
+  CHECK(KinshipOf(leased, restored) == Kinship::kSamePast);
+}
+
+}  // namespace
+}  // namespace rescue::backup

@@ -1,0 +1,238 @@
+#include "rescue/etcd/backup/restore_builder.h"
+
+#include "rescue/common/base/mounted_file_system.h"
+#include "rescue/etcd/backup/compacted_restore.h"
+#include "rescue/etcd/backup/copy.h"
+#include "rescue/etcd/backup/encryption_finder.h"
+#include "rescue/etcd/backup/keyspace_writer.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/plan/new_member.h"
+
+namespace rescue::backup {
+namespace {
+
+// So many leases of deltas are looked up; more are only said to be many.
+constexpr std::size_t kMostLeases = 100'000;
+
+// A member directory that stands somewhere else while it is being built, shown as the data
+// directory that it will be part of: member/... is at the given place, and nothing else is there.
+class MemberAt final : public RedirectedFileSystem {
+ public:
+  MemberAt(FileSystem& data, std::string place) : data_(data), place_(std::move(place)) {}
+
+  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
+    if (!path.empty()) return RedirectedFileSystem::List(path);
+    return std::vector<DirectoryEntry>{{"member", FileType::kDirectory}};
+  }
+  Result<std::uint64_t> FreeSpace() const override { return data_.FreeSpace(); }
+
+ private:
+  Result<Place> Find(std::string_view path) const override {
+    if (path.empty()) return Place{&data_, ""};
+    if (path == "member") return Place{&data_, place_};
+    if (path.starts_with("member/")) {
+      return Place{&data_, JoinPath(place_, path.substr(path.find('/') + 1))};
+    }
+    return Fail(
+        ErrorKind::kOther, "not-found",
+        fmt::format("open {}: the path is not part of the restored member", Printable(path)));
+  }
+
+  FileSystem& data_;
+  std::string place_;
+};
+
+// Leases that the restored backend does not hold.
+Result<std::uint64_t> CountUnknown(const FileView& data, const std::string& backend,
+                                   const std::set<std::uint64_t>& leases) {
+  if (leases.empty()) return std::uint64_t{0};
+  ASSIGN_OR_RETURN(const auto file, data.Open(backend));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes("lease")));
+  std::uint64_t unknown = 0;
+  for (const std::uint64_t lease : leases) {
+    const ub64 key(lease);
+    if (bucket) {
+      ASSIGN_OR_RETURN(const auto value, bucket->Get(BytesOf(key)));
+      if (value) continue;
+    }
+    ++unknown;
+  }
+  return unknown;
+}
+
+std::unexpected<Error> RejectMember(Error error) {
+  error.kind = ErrorKind::kDataDamaged;
+  if (error.hint.empty()) error.hint = "use another backup";
+  return Fail(std::move(error.Within("verify the restored member")));
+}
+
+}  // namespace
+
+Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit) {
+  const std::string snap = JoinPath(edit.path, "snap");
+  // A compaction writes the member's database itself, from this one.
+  const std::string backend = JoinPath(snap, plan_.options.compact ? "db.restored" : "db");
+  RETURN_IF_ERROR(data.MakeDirectory(snap, edit.attributes));
+  Source all = source_;
+  // The log was found to lead on from this base.
+  if (plan_.carries_log) all.store = nullptr;
+  bool is_copied = false;
+  Source used;
+  RETURN_IF_ERROR(ReadSound(all, [&](const Source& source, StoreObject& reading) -> Status {
+    if (std::exchange(is_copied, false)) RETURN_IF_ERROR(data.Remove(backend));
+    used = source;
+    built_ = {};
+    built_.notes = source.avoided;
+    ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, plan_));
+    if (is_direct) return VerifyInPlace(source, reading);
+    RETURN_IF_ERROR(data.CreateFile(backend, plan_.file));
+    is_copied = true;
+    RETURN_IF_ERROR(CopyBase(source, data, backend));
+    return ApplyDeltas(source, data, backend, reading);
+  }));
+  const Status finished = FinishMember(
+      data, edit.path, [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });
+  RETURN_IF_ERROR(used.files->WasRead());
+  RETURN_IF_ERROR(finished);
+  if (is_copied && plan_.options.compact) RETURN_IF_ERROR(data.Remove(backend));
+  return CheckMember(data, edit.path);
+}
+
+// What CopyBase and ApplyDeltas prove, for a backup that is not copied.
+Status RestoreBuilder::VerifyInPlace(const Source& source, StoreObject& reading) {
+  ASSIGN_OR_RETURN(const auto base, OpenPlainBase(source));
+  JudgeOptions options;
+  options.progress = [&](std::uint64_t done, std::uint64_t total) {
+    if (progress_) progress_(LastName(source.base_path), done, total);
+  };
+  ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*base, options));
+  RETURN_IF_ERROR(AcceptBase(source, judged));
+  built_.digest_matches = judged.verdict == Verdict::kTrailerMatches;
+  if (!judged.encryption.empty()) built_.notes.push_back(DescribeEncryption(judged.encryption));
+  FollowOptions follow;
+  follow.last = source.options.to_revision.value_or(follow.last);
+  ASSIGN_OR_RETURN(static_cast<Followed&>(built_),
+                   FollowDeltas(*source.files, *base, {}, follow, reading));
+  if (!plan_.carries_log && built_.revision < source.target) {
+    return Unreached(source, built_.revision);
+  }
+  return {};
+}
+
+Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
+                                const std::string& backend) {
+  ASSIGN_OR_RETURN(const auto stored, source.files->Open(source.base_path));
+  const std::string name = LastName(source.base_path);
+  Copied copied;
+  if (source.base.is_bare() && stored->size() == source.base_size) {
+    const auto progress = [&](std::uint64_t done) {
+      if (progress_) progress_(name, done, source.stored_bytes());
+    };
+    ASSIGN_OR_RETURN(copied, CopyFileHashed(*stored, data, backend, progress));
+  } else {
+    const auto stream = OpenObject(*stored, source.base);
+    const auto progress = [&](std::uint64_t) {
+      if (progress_) progress_(name, stream->stored_position(), source.stored_bytes());
+    };
+    ASSIGN_OR_RETURN(copied, CopyHashed(*stream, data, backend, progress));
+  }
+  built_.digest_matches =
+      etcd::HasSnapshotTrailer(copied.size) && copied.without_last == copied.last;
+  if (!built_.digest_matches) {
+    // It says itself what it is worth; this reads it once more.
+    ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
+    ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*plain));
+    RETURN_IF_ERROR(AcceptBase(source, judged));
+  }
+  if (!copied.encryption.empty()) built_.notes.push_back(DescribeEncryption(copied.encryption));
+  built_.copied_bytes = copied.size;
+  if (!etcd::HasSnapshotTrailer(copied.size)) return {};
+  built_.copied_bytes -= kSha256Size;
+  return data.Truncate(backend, built_.copied_bytes);
+}
+
+Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
+                                   const std::string& backend, StoreObject& reading) {
+  ASSIGN_OR_RETURN(KeyspaceWriter writer, KeyspaceWriter::Open(data, backend));
+  ASSIGN_OR_RETURN(const auto base, data.Open(backend));
+  std::set<std::uint64_t> leases;
+  FollowOptions follow;
+  follow.last = source.options.to_revision.value_or(follow.last);
+  follow.progress = ProgressOf(source, progress_);
+  follow.apply = [&](const Event& event) {
+    if (event.lease != 0 && leases.size() < kMostLeases) leases.insert(event.lease);
+    return writer.Apply(event);
+  };
+  const auto none = std::vector<StoreObject>();
+  ASSIGN_OR_RETURN(static_cast<Followed&>(built_),
+                   FollowDeltas(*source.files, *base, plan_.carries_log ? none : source.deltas,
+                                follow, reading));
+  if (plan_.carries_log) return {};
+  RETURN_IF_ERROR(writer.Finish());
+  built_.applied = writer.applied();
+  built_.delta_bytes = writer.bytes_written();
+  if (built_.revision < source.target) return Unreached(source, built_.revision);
+  ASSIGN_OR_RETURN(built_.unknown_leases, CountUnknown(data, backend, leases));
+  return {};
+}
+
+// Membership, log and .snap, as a restore of a survivor's own backend makes them.
+Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
+  ASSIGN_OR_RETURN(auto findings, etcd::Inspect(both, QuickInspection(plan_)));
+  ASSIGN_OR_RETURN(auto made, etcd::PlanNewMember(both, findings, plan_.options));
+  // As etcdutl does: before 3.6 etcd reads it there, and refuses one that is newer than itself. The
+  // new cluster finds its own within seconds.
+  if (!plan_.carries_log) made.snapshot.store.cluster_version.clear();
+  built_.carried_entries = made.plan.carried_entries;
+  if (made.plan.compaction) {
+    built_.compaction = made.plan.compaction;
+    RETURN_IF_ERROR(BuildCompactedDatabase(both, std::exchange(made.backend, {}), plan_.file,
+                                           member, *built_.compaction));
+    built_.copied_bytes = built_.compaction->size_after;
+    built_.delta_bytes = 0;
+  }
+  RETURN_IF_ERROR(etcd::BuildNewMember(member, both, findings, made));
+  built_.restored = std::move(findings);
+  ASSIGN_OR_RETURN(const auto backend, member.Open(etcd::kBackendPath));
+  built_.node = NewestNode(*backend);
+  return {};
+}
+
+Status RestoreBuilder::FinishMember(FileSystem& data, const std::string& place,
+                                    const BackendWithLog::OpenBackend& open_restored) {
+  MemberAt member(data, place);
+  return MakeMember(member, BackendWithLog(plan_.carries_log ? &data : nullptr, open_restored));
+}
+
+// Then the member is inspected and booted where it stands.
+Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
+  const MemberAt member(data, place);
+  etcd::InspectOptions whole = QuickInspection(plan_);
+  whole.check_backend = true;
+  whole.progress = [&](std::uint64_t done, std::uint64_t total) {
+    if (progress_) progress_("verifying the restored member", done, total);
+  };
+  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(member, whole));
+  const auto verdict = etcd::Verify(findings);
+  return verdict ? Status() : RejectMember(verdict.error());
+}
+
+Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore) {
+  const BackendWithLog both(restore.carries_log ? &data : nullptr,
+                            [&] { return OpenPlainBase(source); });
+  etcd::InspectOptions whole = QuickInspection(restore);
+  whole.check_backend = true;
+  ASSIGN_OR_RETURN(etcd::Findings findings, etcd::Inspect(both, whole));
+  // The new WAL begins after this database, so nothing is compared with the old one.
+  findings.full_replay.reset();
+  if (const Status intact = etcd::VerifyBackend(findings); !intact) {
+    return RejectMember(intact.error());
+  }
+  findings.check.reset();
+  RETURN_IF_ERROR(etcd::PlanNewMember(both, findings, restore.options));
+  return {};
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,309 @@
+// The plan of a restore from a backup; the building is in restore_builder.cc.
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/etcd/backup/compacted_restore.h"
+#include "rescue/etcd/backup/member_base.h"
+#include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/backup/restore_loss.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/loss.h"
+#include "rescue/etcd/plan/new_member.h"
+#include "rescue/etcd/plan/plan_steps.h"
+
+namespace rescue::backup {
+namespace {
+
+constexpr std::string_view kMember = "member";
+constexpr std::string_view kAside = "member.before-restore";
+// A short text in the restored member: what it was restored from. It also tells the two members
+// apart while they change places.
+constexpr std::string_view kMarker = "restored";
+
+// Whose name and URLs the restored member gets.
+Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etcd::Plan& plan) {
+  if (old != nullptr && old->backend) {
+    if (const auto identity = etcd::Identify(*old, options.name)) {
+      if (options.name.empty()) options.name = identity->self.name;
+      if (options.peer_urls.empty()) options.peer_urls = identity->self.peer_urls;
+      plan.former_cluster_id = identity->cluster_id;
+      plan.former_member_id = identity->self.id;
+      plan.removed = identity->others;
+    }
+  }
+  if (options.name.empty()) {
+    return Fail(ErrorKind::kUsage, "no-name",
+                "plan restore: cannot determine the member's name from the data directory",
+                "specify this member's name and peer URL; with kubeadm, use --name $(hostname) "
+                "--peer-url https://ADDRESS:2380, where ADDRESS is this node's address");
+  }
+  if (options.peer_urls.empty()) {
+    return Fail(
+        ErrorKind::kUsage, "no-peer-url",
+        "plan restore: cannot determine the member's peer URL from the data directory",
+        "specify --peer-url (the value of etcd's --initial-advertise-peer-urls on this node)");
+  }
+  ASSIGN_OR_RETURN(options.peer_urls, etcd::CheckPeerUrls(options.peer_urls));
+  return {};
+}
+
+std::string Recipe(const Source& source, const RestorePlan& restore) {
+  const etcd::PlanOptions& options = restore.options;
+  nlohmann::json recipe = {{"base", source.base_path},
+                           {"size", source.base_size},
+                           {"from", source.label},
+                           {"name", options.name},
+                           {"peer-urls", options.peer_urls},
+                           {"token", options.token},
+                           {"bump-revision", options.bump()},
+                           {"mark-compacted", options.mark_compacted},
+                           {"clear-alarms", options.clear_alarms},
+                           {"accept-hash-mismatch", source.options.accept_hash_mismatch}};
+  if (options.compact) recipe["compact"] = true;
+  if (source.options.to_revision) recipe["to-revision"] = *source.options.to_revision;
+  if (restore.carries_log) recipe["log-through"] = restore.plan.commit_after;
+  for (const StoreObject& delta : source.deltas) {
+    recipe["deltas"].push_back({delta.path, delta.size});
+  }
+  return recipe.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+}
+
+Result<edit::EditList> MakeEdits(const FileView& data, const Source& source, bool keeps_old,
+                                 const Attributes& directory, const RestorePlan& restore) {
+  const std::string fresh(kFreshMember);
+  RETURN_IF_ERROR(etcd::NeedFree(data, fresh));
+  edit::EditList edits;
+  edits.push_back(edit::BuildDirectory{fresh, Recipe(source, restore), restore.bytes, directory});
+  ASSIGN_OR_RETURN(const std::string marker,
+                   etcd::FreeName(data, {keeps_old ? kMember : fresh}, kMarker));
+  const std::string text =
+      fmt::format("restored from {}{}\n", source.label,
+                  source.target == 0 ? std::string() : fmt::format(", revision {}", source.target));
+  Attributes plain = restore.file;
+  plain.mode = 0600;
+  edits.push_back(edit::CreateFile{JoinPath(fresh, marker), ToBytes(AsBytes(text)), plain});
+  if (!keeps_old) {
+    edits.push_back(edit::Rename{fresh, std::string(kMember)});
+    return edits;
+  }
+  ASSIGN_OR_RETURN(const std::string aside, etcd::FreeName(data, {""}, kAside));
+  edits.push_back(edit::Exchange{std::string(kMember), fresh, marker});
+  edits.push_back(edit::Rename{fresh, aside});
+  return edits;
+}
+
+std::string DescribeSource(const Source& source) {
+  std::string text =
+      fmt::format("all keys in {} ({})", source.base_path, FormatSize(source.base_size));
+  if (!source.deltas.empty()) {
+    text += fmt::format(" and {} delta snapshots (revisions {} to {})", source.deltas.size(),
+                        source.deltas.front().name.start, source.deltas.back().name.last);
+  }
+  if (source.reached() != 0) text += fmt::format(", up to revision {}", source.reached());
+  return text;
+}
+
+// Plans with the member's WAL after the backup if that works, and otherwise says why not. `both`
+// shows the two as one member, and `findings` describe that.
+Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wal_behind,
+                RestorePlan& restore) {
+  const std::string reason =
+      findings.backend_error ? findings.backend_error->message : etcd::WhyNotCarried(findings);
+  if (!reason.empty()) {
+    restore.plan.warnings.push_back("this member's WAL cannot be replayed on top of the backup: " +
+                                    reason);
+    return {};
+  }
+  // Clients have seen the revisions that only the corrupt database has.
+  if (is_wal_behind && !restore.options.bump_revision) {
+    restore.options.mark_compacted = true;
+  }
+  ASSIGN_OR_RETURN(const bool names_bumped, etcd::WasRaisedSince(both, findings));
+  const std::uint64_t rescued_at =
+      std::max(findings.LedAloneFrom(), etcd::LastEntryBeforeRescue(*findings.log));
+  if (names_bumped || (rescued_at != 0 && rescued_at >= findings.ConsistentIndex())) {
+    restore.options.bump_revision.reset();
+    restore.options.mark_compacted = restore.options.wal_spans_bumps = true;
+  }
+  ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(both, findings, restore.options));
+  RETURN_IF_ERROR(etcd::SummarizeLoss(both, findings, member.plan));
+  restore.plan = std::move(member.plan);
+  restore.carries_log = true;
+  restore.plan.warnings.insert(
+      restore.plan.warnings.begin(),
+      fmt::format("this member's database is corrupt or missing, so the backup replaces it; the {} "
+                  "later entries of this member's WAL are replayed on top of the backup",
+                  restore.plan.carried_entries));
+  restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
+  restore.options.mark_compacted = restore.plan.lists_again && restore.options.bump() > 0;
+  restore.options.name = restore.plan.survivor.name;
+  restore.options.peer_urls = restore.plan.survivor.peer_urls;
+  restore.bytes += member.tail_bytes + etcd::kMostFrame * restore.plan.carried_entries;
+  return {};
+}
+
+// A compressed snapshot file has to be read for it.
+Result<std::uint64_t> RevisionOf(const Source& source) {
+  if (source.reached() != 0) return source.reached();
+  ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*plain));
+  ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
+  return bounds.latest;
+}
+
+// Clients of the old cluster must not see a revision again that they know with another content.
+void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
+  etcd::PlanOptions& options = restore.options;
+  if (options.bump() > 0) return;
+  // What is wrong with a backup is reported when all of it is read.
+  const bool needs_revision = recommend && !options.bump_revision;
+  const std::uint64_t revision = needs_revision ? RevisionOf(source).value_or(0) : source.reached();
+  const std::uint64_t bump = etcd::ChooseRevisionBump(revision, options.bump_basis);
+  const std::string flags =
+      fmt::format("--bump-revision {}{}", bump, options.mark_compacted ? "" : " --mark-compacted");
+  if (needs_revision) {
+    options.bump_revision = bump;
+    options.mark_compacted = true;
+    restore.added = flags;
+    return;
+  }
+  restore.plan.warnings.push_back(
+      fmt::format("the restore moves the revision backwards, so clients that watched the old "
+                  "cluster would miss changes; the recommended options are {}",
+                  flags));
+  options.bump_revision = 0;
+}
+
+void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
+  plan.kept.push_back(DescribeSource(source));
+  plan.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
+  plan.misleads_clients = !plan.lists_again;
+  if (options.bump() > 0) {
+    plan.kept.push_back(fmt::format(
+        "every key with its revisions; the revision is bumped by {}{}", options.bump(),
+        plan.lists_again ? ", and older revisions are marked compacted so that watchers relist"
+                         : ""));
+  }
+  plan.warnings.emplace_back(
+      "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
+  if (source.deltas.empty()) return;
+  plan.warnings.emplace_back(
+      "delta snapshots do not contain leases: if a key's lease was granted after the full "
+      "snapshot, the key keeps its lease ID and never expires");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ReadableFile>> BackendWithLog::Open(std::string_view path) const {
+  if (path == etcd::kBackendPath) return backend_();
+  return data_ != nullptr ? data_->Open(path) : FailErrno("open", path, ENOENT);
+}
+
+Result<FileStatus> BackendWithLog::Stat(std::string_view path) const {
+  FileStatus status;
+  if (path != etcd::kBackendPath) {
+    if (data_ != nullptr) return data_->Stat(path);
+    if (path != kMember) return FailErrno("stat", path, ENOENT);
+    status.type = FileType::kDirectory;
+    return status;
+  }
+  ASSIGN_OR_RETURN(const auto file, backend_());
+  status.type = FileType::kRegular;
+  status.size = file->size();
+  return status;
+}
+
+Result<std::vector<DirectoryEntry>> BackendWithLog::List(std::string_view path) const {
+  if (path != etcd::kSnapDirectory) {
+    return data_ != nullptr ? data_->List(path) : FailErrno("list", path, ENOENT);
+  }
+  return std::vector<DirectoryEntry>{{LastName(etcd::kBackendPath), FileType::kRegular}};
+}
+
+void ExplainRestored(const etcd::Findings& restored, const RestorePlan& restore, etcd::Plan& plan) {
+  // With the survivor's log all of it was said already.
+  if (restore.carries_log) return;
+  plan.ends_downgrade = etcd::DowngradeIsOver(restored);
+  etcd::ExplainState(restored, restore.options, plan);
+}
+
+etcd::InspectOptions QuickInspection(const RestorePlan& restore) {
+  return {.check_backend = false, .progress = {}, .recover = false, .node = restore.node};
+}
+
+Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
+                                    const Source& source, const etcd::PlanOptions& options,
+                                    bool recommend, const etcd::NodeEtcd& node) {
+  if (options.keep_ids) {
+    return Fail(ErrorKind::kUsage, "not-for-strategy",
+                "plan restore: a restore from a backup cannot keep the cluster and member IDs",
+                "omit --keep-ids");
+  }
+  if (options.mark_compacted && options.bump() == 0 && !recommend) {
+    return Fail(ErrorKind::kUsage, "bad-bump", "--mark-compacted requires a revision bump",
+                "also specify --bump-revision");
+  }
+  RestorePlan restore;
+  restore.options = options;
+  restore.options.strategy = etcd::Strategy::kRestore;
+  restore.bytes = source.restored_bytes();
+  restore.node = node;
+  etcd::BumpBasis& basis = restore.options.bump_basis;
+  basis.predates_rescues = true;
+  if (old != nullptr && old->backend && old->backend->latest.main < etcd::kRevisionLimit) {
+    basis.highest_revision = std::max(basis.highest_revision, old->backend->latest.main);
+  }
+  etcd::Plan& plan = restore.plan;
+  // An operator who names a revision, or whose member is intact, wants to go back.
+  std::optional<etcd::Findings> joined;
+  if (NeedsBase(old) && !source.options.to_revision) {
+    const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
+    ASSIGN_OR_RETURN(joined, etcd::Inspect(both, QuickInspection(restore)));
+    const bool is_wal_behind = CountEntriesBeyondWal(data, *old) > 0;
+    RETURN_IF_ERROR(CarryLog(both, *joined, is_wal_behind, restore));
+  }
+  if (restore.carries_log) {
+    RETURN_IF_ERROR(ExplainEntriesBeyondWal(data, *old, restore));
+  } else {
+    // Without its own database, the member is named by the backup's member list.
+    const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
+    RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, restore.options, plan));
+    plan.strategy = etcd::Strategy::kRestore;
+    plan.survivor.name = restore.options.name;
+    plan.survivor.peer_urls = restore.options.peer_urls;
+    plan.survivor.id = etcd::DeriveMemberId(plan.survivor.peer_urls, restore.options.token);
+    plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
+    plan.token = restore.options.token;
+    RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
+    ChooseBump(source, recommend, restore);
+    plan.revision_after = source.reached() + restore.options.bump();
+  }
+  if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));
+
+  ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));
+  ASSIGN_OR_RETURN(const Attributes directory,
+                   etcd::AttributesLike(data, "", {std::string(kMember)}, "", 0700));
+  ASSIGN_OR_RETURN(restore.file, etcd::AttributesLike(data, "", {std::string(etcd::kBackendPath)},
+                                                      has_member ? kMember : "", 0600));
+  ASSIGN_OR_RETURN(plan.edits, MakeEdits(data, source, has_member, directory, restore));
+  plan.fingerprint = edit::Fingerprint(plan.edits);
+  plan.backend_pages = 1;  // a backend that has to be checked afterwards
+
+  if (restore.carries_log) {
+    plan.kept.insert(plan.kept.begin(),
+                     fmt::format("{}, plus all later writes from this member's WAL", source.label));
+  } else {
+    ExplainBackup(source, restore.options, plan);
+  }
+  for (const std::string& note : source.notes) plan.warnings.push_back(note);
+  if (has_member) {
+    plan.kept.push_back(
+        fmt::format("the old member directory, renamed to {}; the undo command needs it, so delete "
+                    "it only when the cluster is healthy",
+                    std::get<edit::Rename>(plan.edits.back()).to));
+  }
+  return restore;
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,284 @@
+#include "rescue/etcd/backup/restore_source.h"
+
+#include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/encryption_finder.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/key_record.h"
+
+namespace rescue::backup {
+namespace {
+
+// By how much a copied backend may be longer than its pages in use: bbolt grows files of up to
+// 16 MiB to a power of two, larger ones in steps of 16 MiB (db.go, DB.grow).
+constexpr std::uint64_t kGrowth = std::uint64_t{32} << 20;
+// Deltas are JSON with base64 in it: what they say takes less as records. Compressed ones are taken
+// to be this much longer; a store that shrank more runs into a full disk, which is taken back.
+constexpr std::uint64_t kMostRatio = 12;
+constexpr std::uint64_t kLogAndSnap = std::uint64_t{1} << 20;
+
+Status SetBase(const std::string& path, Source& source) {
+  source.base_path = path;
+  ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
+  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, source.label));
+  source.base_size = stored->size();
+  ASSIGN_OR_RETURN(source.backend_bytes, DeclaredBackendSize(*stored, source.base));
+  if (!source.base.is_bare()) {
+    source.base.limit = source.backend_bytes + kGrowth;
+    return {};
+  }
+  // Without reading all of it; nothing where the file does not tell.
+  const auto database = bolt::Database::Open(*stored);
+  const auto bounds = database ? etcd::ReadRevisionBounds(*database) : Fail(database.error());
+  if (bounds) source.base_revision = bounds->latest;
+  return {};
+}
+
+// The chain's objects as the source. A full whose first bytes are damaged is one that was read.
+Status TakeChain(const Chain& chain, Source& source) {
+  std::vector<std::string> order = {chain.full.path};
+  for (const StoreObject& delta : chain.deltas) order.push_back(delta.path);
+  source.files->WillRead(order);
+  source.in_store = !chain.full.is_loose;
+  source.deltas = chain.deltas;
+  source.target = chain.target;
+  source.moment = MomentOf(chain, chain.target);
+  source.notes = chain.warnings;
+  if (chain.newest > chain.target) {
+    source.notes.push_back(
+        fmt::format("the backups reach revision {}; the restore stops at revision {}, as requested",
+                    chain.newest, chain.target));
+  }
+  Status set = SetBase(chain.full.path, source);
+  if (set || !SpeaksOfBackup(set.error())) return set;
+  ASSIGN_OR_RETURN(source, Avoid(source, chain.full, set.error()));
+  return {};
+}
+
+Result<Chain> Choose(const Source& source, const Store& store) {
+  return ChooseChain(store, source.options.to_revision,
+                     ReadContents(*source.beside, source.root, source.label));
+}
+
+// What else lies there, of a folder of snapshots.
+Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, Source& source) {
+  const auto count = std::ranges::count(source.store->objects, ObjectKind::kFull,
+                                        [](const auto& object) { return object.name.kind; });
+  if (chain.full.is_loose && count > 1) {
+    source.notes.push_back(fmt::format(
+        "{} has the latest data among the {} snapshots that were found", chain.full.path, count));
+  }
+  std::vector<PassedOver> passed_over = chain.passed_over;
+  if (chain.full.is_loose) std::ranges::copy(unlisted, std::back_inserter(passed_over));
+  for (const auto& [object, reason] : passed_over) {
+    if (object.name.created <= chain.full.name.created) continue;
+    if (IsReadError(reason)) return Fail(reason);
+    source.notes.push_back(
+        fmt::format("skipped the newer backup {}: {}", object.path, reason.message));
+  }
+  return {};
+}
+
+Status OpenStore(const std::string& path, Source& source) {
+  ASSIGN_OR_RETURN(Catalogue catalogue, ListStore(*source.beside, path, source.label));
+  const std::vector<PassedOver> unlisted = catalogue.passed_over;
+  ASSIGN_OR_RETURN(Store store, OnlyStore(std::move(catalogue)));
+  source.root = path;
+  source.store = std::make_shared<const Store>(std::move(store));
+  ASSIGN_OR_RETURN(const Chain chain, Choose(source, *source.store));
+  RETURN_IF_ERROR(TakeChain(chain, source));
+  return NoteOthers(unlisted, chain, source);
+}
+
+// A copy of the data directory that was saved together with a snapshot.
+void NoteMember(const std::string& path, Source& source) {
+  const std::string backend = JoinPath(path, "member/snap/db");
+  const auto latest = ReadAll(*source.beside, [&](const FileView& files) -> Result<std::uint64_t> {
+    ASSIGN_OR_RETURN(const auto file, files.Open(backend));
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+    ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
+    return bounds.latest;
+  });
+  if (!latest && IsReadError(latest.error())) {
+    source.notes.push_back("cannot read the member/ directory next to the backup: " +
+                           latest.error().message);
+  }
+  const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
+  if (!latest || *latest <= taken || source.base_path == backend) return;
+  source.notes.push_back(fmt::format(
+      "the member/ directory next to the backup has newer data (revision {} plus its WAL); to keep "
+      "that data, recover from that directory instead: etcd-rescue plan {}",
+      *latest, ShellWord(source.label)));
+}
+
+Status OpenPath(const std::string& path, Source& source) {
+  const auto status = source.files->Stat(path);
+  if (!status && !IsNotFound(status.error())) return Fail(status.error());
+  if (status && status->type == FileType::kDirectory) {
+    RETURN_IF_ERROR(RefuseDataDirectory(*source.files, path, source.label));
+    RETURN_IF_ERROR(OpenStore(path, source));
+    NoteMember(path, source);
+    return {};
+  }
+  if (!status || status->type != FileType::kRegular) {
+    return Fail(ErrorKind::kUsage, "not-found",
+                fmt::format("restore from {}: no such file or directory", source.label),
+                "specify a snapshot file, a copy of member/snap/db, or a directory of backups");
+  }
+  RETURN_IF_ERROR(SetBase(path, source));
+  source.moment = MomentOf(*status, source.label);
+  const auto& wanted = source.options.to_revision;
+  if (!wanted || source.base_revision == wanted) return {};
+  return Fail(ErrorKind::kUsage, "revision-in-snapshot",
+              fmt::format("cannot restore {} to revision {}: a snapshot file can only be restored "
+                          "to its own revision{}",
+                          source.label, *wanted,
+                          source.base_revision ? fmt::format(", {}", *source.base_revision)
+                                               : std::string()),
+              "omit --to-revision, or specify a backup store that has delta snapshots");
+}
+
+Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
+                           StoreObject& reading) {
+  Verified verified;
+  verified.source = std::make_shared<const Source>(source);
+  verified.notes = source.avoided;
+  ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
+  JudgeOptions options;
+  options.progress = [&](std::uint64_t done, std::uint64_t total) {
+    if (progress) progress(LastName(source.base_path), done, total);
+  };
+  ASSIGN_OR_RETURN(verified.base, JudgeSnapshot(*plain, options));
+  RETURN_IF_ERROR(AcceptBase(source, verified.base));
+  ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
+  verified.node = NewestNode(*plain);
+  if (!verified.base.encryption.empty()) {
+    verified.notes.push_back(DescribeEncryption(verified.base.encryption));
+  }
+  FollowOptions follow;
+  follow.last = source.options.to_revision.value_or(follow.last);
+  follow.progress = ProgressOf(source, progress);
+  ASSIGN_OR_RETURN(static_cast<Followed&>(verified),
+                   FollowDeltas(*source.files, *plain, source.deltas, follow, reading));
+  if (verified.revision < source.target) return Unreached(source, verified.revision);
+  return verified;
+}
+
+}  // namespace
+
+std::string NewestNode(const ReadableFile& backend) {
+  constexpr int kMostRecords = 5000;
+  std::string node;
+  const auto database = bolt::Database::Open(backend);
+  const auto records =
+      database ? database->FindBucket(AsBytes(etcd::kKeyBucket)) : Fail(database.error());
+  if (!records || !*records) return node;
+  (void)(*records)->ForEachBack(
+      [&, left = kMostRecords](ByteView key, ByteView value, bool) mutable {
+        const auto record = etcd::DecodeKeyRecord(key, value);
+        if (record && AsText(record->key).contains("/minions/")) node = AsText(record->value);
+        return node.empty() && --left > 0;
+      });
+  return node;
+}
+
+std::uint64_t Source::stored_bytes() const {
+  std::uint64_t bytes = base_size;
+  for (const StoreObject& delta : deltas) bytes += delta.size;
+  return bytes;
+}
+
+std::uint64_t Source::restored_bytes() const {
+  std::uint64_t bytes = backend_bytes + kLogAndSnap;
+  if (base.is_bare()) bytes = std::max(bytes, base_size + kLogAndSnap);
+  for (const StoreObject& delta : deltas) {
+    bytes += delta.name.compression == Compression::kNone ? delta.size : delta.size * kMostRatio;
+  }
+  return bytes;
+}
+
+Result<Source> OpenSource(const FileView& files, const std::string& path, std::string label,
+                          const SourceOptions& options) {
+  Source source;
+  source.files = std::make_shared<const WatchedView>(files);
+  source.beside = &files;
+  source.label = std::move(label);
+  source.options = options;
+  const Status opened = OpenPath(path, source);
+  RETURN_IF_ERROR(source.files->WasRead());
+  RETURN_IF_ERROR(opened);
+  if (source.moment.revision == 0) source.moment.revision = source.base_revision.value_or(0);
+  return source;
+}
+
+bool SpeaksOfBackup(const Error& error) {
+  return error.kind == ErrorKind::kDataDamaged || error.code.starts_with("snapshot-") ||
+         error.code.starts_with("object-") || error.code.starts_with("delta-");
+}
+
+Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Error& reason) {
+  Store others = *source.store;
+  std::erase_if(others.objects,
+                [&](const StoreObject& object) { return object.path == damaged.path; });
+  const auto chain = Choose(source, others);
+  if (chain && chain->target >= source.target) {
+    Source sound = source;
+    sound.store = std::make_shared<const Store>(std::move(others));
+    sound.avoided.push_back(
+        fmt::format("{} is corrupt but not needed, because the backups starting with {} reach the "
+                    "same revision ({})",
+                    damaged.path, chain->full.path, reason.message));
+    RETURN_IF_ERROR(TakeChain(*chain, sound));
+    return sound;
+  }
+  Error error = reason;
+  // What is whole, and of another past, says itself where to end.
+  if (reason.code == "delta-other-past" || reason.code == "delta-disagrees") return Fail(error);
+  const auto left = NewestChain(others, ReadContents(*source.beside, source.root, source.label));
+  if (!source.options.to_revision && left && left->reachable > 0) {
+    const StoreObject& full = left->full;
+    error.hint = fmt::format(
+        "download the file again, or restore to revision {} with {}", left->reachable,
+        full.is_loose ? "--from " + ShellWord(NameBelow(source.label, source.root, full.path))
+                      : fmt::format("--to-revision {}", left->reachable));
+  }
+  return Fail(std::move(error));
+}
+
+std::function<void(const StoreObject&, std::uint64_t)> ProgressOf(const Source& source,
+                                                                  const SourceProgress& progress) {
+  if (!progress) return {};
+  return [&source, &progress, done = source.base_size, last = std::string(),
+          size = std::uint64_t{0}](const StoreObject& delta, std::uint64_t read) mutable {
+    if (delta.path != last) {
+      done += size;
+      last = delta.path;
+      size = delta.size;
+    }
+    progress(LastName(delta.path), done + read, source.stored_bytes());
+  };
+}
+
+Status AcceptBase(const Source& source, const SnapshotFile& judged) {
+  return Accept(judged, {source.options.accept_hash_mismatch, source.in_store}, source.base_path);
+}
+
+std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision) {
+  return Fail(
+      ErrorKind::kDataDamaged, "revision-not-reached",
+      fmt::format("read {}: the backup ends at revision {}, but revision {} was expected",
+                  source.label, revision, source.target),
+      "list the backups with the backups command, then choose a revision with --to-revision");
+}
+
+Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source) {
+  ASSIGN_OR_RETURN(auto stored, source.files->Open(source.base_path));
+  return OpenSeekable(std::move(stored), source.base);
+}
+
+Result<Verified> Verify(const Source& source, const SourceProgress& progress) {
+  return ReadSound(source, [&](const Source& sound, StoreObject& reading) {
+    return VerifyAll(sound, progress, reading);
+  });
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,129 @@
+#include "rescue/etcd/backup/survey.h"
+
+#include "rescue/common/base/watched_view.h"
+#include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/events.h"
+
+namespace rescue::backup {
+namespace {
+
+// How many stored bytes of an object were read.
+using ObjectProgress = std::function<void(std::uint64_t)>;
+
+Status SurveyFull(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
+  const StoreObject& full = found.object;
+  ASSIGN_OR_RETURN(const auto file, OpenFull(files, full.path));
+  JudgeOptions judge;
+  judge.progress = [&](std::uint64_t done, std::uint64_t size) {
+    // The digest, then perhaps the pages: no more than what is stored.
+    progress(size == 0 ? 0
+                       : static_cast<std::uint64_t>(static_cast<double>(full.size) *
+                                                    static_cast<double>(done) /
+                                                    static_cast<double>(size)));
+  };
+  ASSIGN_OR_RETURN(found.snapshot, JudgeSnapshot(*file, judge));
+  RETURN_IF_ERROR(
+      Accept(*found.snapshot, {.hash_mismatch = false, .in_store = !full.is_loose}, full.path));
+  if (found.snapshot->revision >= full.name.last) return {};
+  return Fail(
+      ErrorKind::kDataDamaged, "full-short",
+      fmt::format(
+          "the full snapshot {} ends at revision {}, but its file name indicates revision {}",
+          full.path, found.snapshot->revision, full.name.last),
+      "download the file again; if the error persists, the file is misnamed, so use an "
+      "earlier full snapshot");
+}
+
+Status SurveyDelta(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
+  const auto count = [&](const Event& event) -> Status {
+    ++found.events;
+    if (event.tombstone) ++found.deletions;
+    return {};
+  };
+  return ForEachEvent(files, found.object, count, progress);
+}
+
+// What ends the way to where the names lead, if they lead further than what is whole.
+std::optional<Error> FindObstacle(const StoreSurvey& survey) {
+  const auto problem_of = [&](const StoreObject& object) {
+    const auto found = std::ranges::find(survey.objects, object, &SurveyedObject::object);
+    return found == survey.objects.end() ? std::nullopt : found->problem;
+  };
+  // Names alone, for damaged fulls cannot be asked.
+  const auto promised = NewestChain(survey.store);
+  if (!promised) return promised.error();
+  if (promised->reachable > survey.reachable || !survey.chain) {
+    if (auto problem = problem_of(promised->full)) return problem;
+    for (const StoreObject& delta : promised->deltas) {
+      if (auto problem = problem_of(delta)) return problem;
+    }
+  }
+  return std::nullopt;
+}
+
+// How far the objects that are whole lead, and what ends it.
+void FollowChain(const Contents& contents, StoreSurvey& survey) {
+  Store whole;
+  for (const SurveyedObject& found : survey.objects) {
+    if (!found.problem) whole.objects.push_back(found.object);
+  }
+  const auto chain = NewestChain(whole, contents);
+  if (chain) {
+    survey.reachable = chain->reachable;
+    survey.chain = *chain;
+  }
+  survey.obstacle = FindObstacle(survey);
+  if (survey.obstacle) return;
+  if (!chain) {
+    survey.obstacle = chain.error();
+  } else if (const Status sound = RefuseGap(*chain); !sound) {
+    survey.obstacle = sound.error();
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path) {
+  ASSIGN_OR_RETURN(auto file, files.Open(path));
+  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, path, path));
+  if (!options.is_bare()) {
+    ASSIGN_OR_RETURN(const std::uint64_t declared, DeclaredBackendSize(*file, options));
+    if (declared > kMaxFullSize) {
+      return Fail(
+          ErrorKind::kRefused, "object-too-large",
+          fmt::format("read {}: the database header declares a size of {}, which is too large",
+                      path, FormatSize(declared)),
+          "check where the file came from; etcd does not support a database of this size");
+    }
+    // bbolt allocates at most as much ahead: up to 16 MiB it doubles the file, then it adds 16 MiB
+    // (bolt_unix.go, mmap sizes; db.go, DB.grow).
+    options.limit = 2 * declared + 64 * kMiB;
+  }
+  return OpenSeekable(std::move(file), std::move(options));
+}
+
+Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const Contents& contents,
+                                const JudgeOptions& options) {
+  StoreSurvey survey;
+  survey.store = store;
+  std::uint64_t total = 0;
+  for (const auto& object : store.objects) total += object.size;
+  std::uint64_t done = 0;
+  const ObjectProgress progress = [&](std::uint64_t more) {
+    if (options.progress) options.progress(std::min(done + more, total), total);
+  };
+  for (const auto& object : store.objects) {
+    SurveyedObject& found = survey.objects.emplace_back(object, options.read);
+    if (!found.read) continue;
+    const auto look = object.name.kind == ObjectKind::kFull ? SurveyFull : SurveyDelta;
+    Status read =
+        ReadAll(view, [&](const FileView& files) { return look(files, found, progress); });
+    if (!read) found.problem = std::move(read).error();
+    done += object.size;
+    progress(0);
+  }
+  FollowChain(options.read ? contents : Contents(), survey);
+  return survey;
+}
+
+}  // namespace rescue::backup

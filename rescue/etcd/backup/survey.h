@@ -1,0 +1,46 @@
+// Looks at backups before anything is decided: what each object holds, whether it is whole, and how
+// far a restore would come. Reads; decides nothing.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/backup/chain.h"
+#include "rescue/etcd/backup/snapshot_file.h"
+
+namespace rescue::backup {
+
+// Pages in use of a compressed full; etcd advises against more than 8 GiB.
+inline constexpr std::uint64_t kMaxFullSize = std::uint64_t{64} << 30;
+
+struct SurveyedObject {
+  StoreObject object;
+  bool read = false;             // whole; false: only name and size are known
+  std::optional<Error> problem;  // why it cannot be restored
+  // Of a full that was read:
+  std::optional<SnapshotFile> snapshot;
+  // Of a delta that was read:
+  std::uint64_t events = 0;
+  std::uint64_t deletions = 0;
+};
+
+struct StoreSurvey {
+  Store store;
+  std::vector<SurveyedObject> objects;  // as in the store
+  // What a restore would take, of the objects that are whole; absent without any full.
+  std::optional<Chain> chain;
+  // The last revision that it reaches: before the first hole or damaged object. 0 without a chain.
+  std::uint64_t reachable = 0;
+  // What ends it there, when later revisions exist; the hint says what can be done.
+  std::optional<Error> obstacle;
+};
+
+// Fails only when the store cannot be read at all; damage is in the survey. Memory: one event, 64
+// MiB of a compressed full, and up to 64 bytes for each of its pages when its tree is walked.
+// `contents` answers what names leave open. Progress is in bytes of stored objects.
+Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const Contents& contents,
+                                const JudgeOptions& options = {});
+
+// A full, plain or compressed, as a file that can be read anywhere. No more is decompressed than fits
+// to what its own meta pages say. Errors: those of OpenSeekable and DeclaredBackendSize.
+Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path);
+
+}  // namespace rescue::backup

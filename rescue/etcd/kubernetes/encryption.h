@@ -1,0 +1,37 @@
+// What an API server has encrypted before it gave it to etcd (Secrets, mostly), opened with the keys
+// of its EncryptionConfiguration.
+//
+// "k8s:enc:PROVIDER:v1:KEY:", and then, by provider:
+//
+//     aescbc     initialization vector 16, AES-CBC with PKCS#7
+//     aesgcm     nonce 12, text, tag 16; authenticates etcd's key, too
+//     secretbox  nonce 24, tag 16, text: XSalsa20 and Poly1305
+//     kms        only the API server's plugin can open it
+//
+// Sources: staging/src/k8s.io/apiserver/pkg/storage/value/encrypt (the same from 1.13 to 1.37).
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/secret_bytes.h"
+
+namespace rescue::kubernetes {
+
+class StorageKeys {
+ public:
+  // Adds those of an EncryptionConfiguration, a YAML file. Error "bad-encryption-configuration"
+  // (kUsage); it quotes nothing.
+  Status Add(ByteView configuration);
+  // The value that the API server gave away under this key of etcd's; one that is not encrypted
+  // stays as it is. Errors (kCannotUnlock): "object-encrypted", "object-encrypted-kms".
+  Result<Bytes> Open(std::string_view etcd_key, ByteView stored) const;
+
+ private:
+  struct Key {
+    std::string provider;
+    std::string name;
+    SecretBytes secret;
+  };
+  std::vector<Key> keys_;
+};
+
+}  // namespace rescue::kubernetes

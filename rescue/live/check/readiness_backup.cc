@@ -1,0 +1,148 @@
+#include "rescue/live/check/readiness_backup.h"
+
+#include <ctime>
+#include <ranges>
+
+namespace rescue::check {
+namespace {
+
+constexpr std::int64_t kSecondsPerHour = 3600;
+constexpr std::int64_t kSecondsPerDay = 24 * kSecondsPerHour;
+// A nightly backup takes some time.
+constexpr std::int64_t kMaxBackupAge = kSecondsPerDay + 3 * kSecondsPerHour;
+
+// Returns the path of the full snapshot that a restore would use.
+std::string RestorablePath(const session::OpenBackups& backups,
+                           const report::BackupListing& listing) {
+  return listing.survey ? listing.survey->chain->full.path : backups.path();
+}
+
+std::int64_t TimeOfRestorable(const session::OpenBackups& backups,
+                              const report::BackupListing& listing, std::int64_t now) {
+  // The names of etcd-backup-restore have exact times.
+  const bool is_exact = listing.survey && (!listing.survey->chain->full.is_loose ||
+                                           !listing.survey->chain->deltas.empty());
+  const auto status = backups.files().Stat(RestorablePath(backups, listing));
+  if (is_exact || listing.newest.by_file || !status) return listing.newest.at;
+  return BackupTime(listing.newest.at, SecondsOf(status->modified), now);
+}
+
+// Returns whether two files look like the work of one backup job: they have the same extension, or
+// their names differ only in digits.
+bool IsNamedAlike(std::string one, std::string other) {
+  const auto extension = [](const std::string& name) {
+    return name.substr(std::min(name.rfind('.'), name.size()));
+  };
+  for (std::string* const name : {&one, &other}) {
+    *name = LastName(*name);
+    std::erase_if(*name, [](char c) { return c >= '0' && c <= '9'; });
+  }
+  return one == other || (extension(one).size() > 1 && extension(one) == extension(other));
+}
+
+// Describes a backup that is newer than the restorable one, and unusable. Empty if there is none.
+std::string FindNewerFailure(const FileView& files, const report::BackupListing& listing) {
+  if (!listing.survey) return {};
+  const backup::StoreObject& full = listing.survey->chain->full;
+  for (const backup::SurveyedObject& each : listing.survey->objects | std::views::reverse) {
+    if (each.problem && each.object.name.kind == backup::ObjectKind::kFull &&
+        each.object.name.created >= full.name.created) {
+      return fmt::format("{}, is truncated or corrupt: {}", Printable(each.object.path),
+                         each.problem->message);
+    }
+  }
+  // A file that does not even start like a snapshot is not listed as a backup.
+  const auto good = files.Stat(full.path);
+  for (const backup::ForeignFile& file : listing.foreign) {
+    if (!good || !IsNamedAlike(file.path, full.path)) continue;
+    const auto status = files.Stat(file.path);
+    if (!status || status->type != FileType::kRegular) continue;
+    const std::pair made(backup::MomentOf(*status, file.path).at, status->modified);
+    if (made < std::pair(backup::MomentOf(*good, full.path).at, good->modified)) continue;
+    // Beside the objects of etcd-backup-restore, intact snapshots are not listed either.
+    if (status->size > 0 && !full.is_loose) continue;
+    return fmt::format("{}, is {}", Printable(file.path),
+                       status->size == 0 ? "empty" : "truncated, or not a snapshot");
+  }
+  return {};
+}
+
+Result<bool> HasSameHistory(const FileView& files, const std::string& snapshot,
+                            const datadir::Target& target, const std::string& backend_path) {
+  if (backend_path.empty()) return true;
+  ASSIGN_OR_RETURN(const auto full, backup::OpenFull(files, snapshot));
+  ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*full));
+  ASSIGN_OR_RETURN(const auto file, target.data->Open(backend_path));
+  ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*file));
+  ASSIGN_OR_RETURN(const auto kinship, backup::Compare(ours, theirs));
+  return kinship == backup::Kinship::kSamePast;
+}
+
+Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Target& target,
+                        const std::string& backend_path, const std::string& save,
+                        Readiness& readiness) {
+  const auto concern = [&](std::string text, std::string fix) {
+    readiness.concerns.push_back({Topic::kBackup, std::move(text), std::move(fix)});
+    return Status();
+  };
+  ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
+  if (listing.newest.revision == 0) {
+    return concern(listing.obstacle ? listing.obstacle->message : "no restorable backup was found",
+                   save);
+  }
+  const std::int64_t now = std::time(nullptr);
+  readiness.backup_revision = listing.newest.revision;
+  readiness.backup_made = TimeOfRestorable(backups, listing, now);
+  const std::string reach =
+      fmt::format("revision {} of {}", fmt::group_digits(readiness.backup_revision),
+                  fmt::group_digits(readiness.revision));
+  // A write by etcd can disturb the comparison, so an error is no concern.
+  if (!HasSameHistory(backups.files(), RestorablePath(backups, listing), target, backend_path)
+           .value_or(true)) {
+    return concern(
+        "the newest backup is from another cluster, or from a history that was discarded by an "
+        "earlier restore",
+        save);
+  }
+  if (const std::string failure = FindNewerFailure(backups.files(), listing); !failure.empty()) {
+    return concern(
+        fmt::format("the newest backup, {}. An older backup has data up to {}", failure, reach),
+        save);
+  }
+  if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
+    const bool is_days = age >= 2 * kSecondsPerDay;
+    return concern(fmt::format("the newest backup is {} {} old ({}), so newer writes would be lost "
+                               "if the disks failed",
+                               age / (is_days ? kSecondsPerDay : kSecondsPerHour),
+                               is_days ? "days" : "hours", reach),
+                   save);
+  }
+  if (listing.obstacle) return concern(listing.obstacle->message, listing.obstacle->hint);
+  readiness.fine.push_back("backup up to " + reach);
+  return {};
+}
+
+}  // namespace
+
+std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t now) {
+  // Time zones range from 14 hours ahead of UTC to 12 hours behind it.
+  const std::int64_t last = named + (named % kSecondsPerDay == 0 ? kSecondsPerDay : 0);
+  if (modified >= named - 14 * kSecondsPerHour && modified <= last + 12 * kSecondsPerHour) {
+    return modified;
+  }
+  return std::min(last, std::max(named, now));
+}
+
+void CheckBackup(const session::BackupOptions& options, const datadir::Target& target,
+                 const std::string& backend_path, const std::string& save, Readiness& readiness) {
+  const auto check = [&]() -> Status {
+    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options));
+    RETURN_IF_ERROR(CheckOpenBackups(backups, target, backend_path, save, readiness));
+    return backups.Close();
+  };
+  if (const Status checked = check(); !checked) {
+    readiness.concerns.push_back({Topic::kBackup, checked.error().message, checked.error().hint});
+  }
+}
+
+}  // namespace rescue::check

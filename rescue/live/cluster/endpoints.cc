@@ -1,0 +1,90 @@
+#include "rescue/live/cluster/endpoints.h"
+
+#include <thread>
+
+#include "rescue/live/cluster/etcd_client.h"
+#include "rescue/live/cluster/member_client.h"
+
+namespace rescue::live {
+namespace {
+
+constexpr std::size_t kMaxEndpoints = 32;
+
+Peer AskEndpoint(const datadir::Target& target, const std::string& url) {
+  Peer peer{.member = {0, url, {}, {url}}, .client_urls = {url}};
+  EtcdClient client({LoadTlsForProbe(ClientTlsFiles(target)), {}, {}});
+  const auto status = client.GetStatus(url);
+  auto members = status ? client.ListMembers(url) : Fail(status.error());
+  if (!members) {
+    peer.problem = Printable(members.error().message, 120);
+    return peer;
+  }
+  const auto own = std::ranges::find(*members, status->member_id, &raftlog::Member::id);
+  if (own == members->end()) {
+    peer.problem = "it is not in its own member list";
+    return peer;
+  }
+  peer.member = *own;
+  peer.members = *std::move(members);
+  peer.cluster_id = status->cluster_id;
+  peer.has_leader = Fact::Observed(status->leader != 0);
+  peer.is_leader = Fact::Observed(status->leader == status->member_id);
+  return peer;
+}
+
+// Each call may wait for seconds, so each gets a thread.
+std::vector<Peer> AskAll(const datadir::Target& target, std::vector<std::string> urls) {
+  urls.resize(std::min(urls.size(), kMaxEndpoints));
+  std::vector<Peer> peers(urls.size());
+  {
+    std::vector<std::jthread> threads;
+    threads.reserve(urls.size());
+    for (std::size_t i = 0; i < urls.size(); ++i) {
+      threads.emplace_back([&, i] { peers[i] = AskEndpoint(target, urls[i]); });
+    }
+  }
+  return peers;
+}
+
+// Returns whether one of the answers is this member's.
+bool TakeAnswer(const std::vector<Peer>& answers, Peer& peer) {
+  const std::vector<std::string>& urls = peer.member.peer_urls;
+  const auto answer = std::ranges::find_if(answers, [&](const Peer& each) {
+    return std::ranges::find_first_of(urls, each.member.peer_urls) != urls.end();
+  });
+  if (answer == answers.end()) return false;
+  peer.problem.clear();
+  peer.members = answer->members;
+  peer.cluster_id = answer->cluster_id;
+  peer.has_leader = answer->has_leader;
+  peer.is_leader = answer->is_leader;
+  peer.client_urls = answer->client_urls;
+  return true;
+}
+
+}  // namespace
+
+std::vector<Peer> AskEndpoints(const datadir::Target& target) {
+  return AskAll(target, target.access.endpoints);
+}
+
+void CompleteFromClientPorts(const datadir::Target& target, const std::vector<Peer>& endpoints,
+                             std::vector<Peer>& peers) {
+  std::vector<std::string> urls;
+  for (Peer& peer : peers) {
+    const bool responds = peer.contact == Contact::kRejected || !peer.has_leader.is_unknown();
+    // Its peer URL cannot be used from here, which may be why the operator has named endpoints.
+    const bool was_not_tried =
+        !endpoints.empty() && peer.contact == Contact::kUnknown && !peer.is_unreachable;
+    if (peer.contact != Contact::kAnswered && !TakeAnswer(endpoints, peer) &&
+        (responds || was_not_tried)) {
+      std::ranges::copy(peer.client_urls, std::back_inserter(urls));
+    }
+  }
+  const std::vector<Peer> answers = AskAll(target, std::move(urls));
+  for (Peer& peer : peers) {
+    if (peer.contact != Contact::kAnswered) TakeAnswer(answers, peer);
+  }
+}
+
+}  // namespace rescue::live

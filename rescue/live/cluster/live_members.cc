@@ -1,0 +1,280 @@
+#include "rescue/live/cluster/live_members.h"
+
+#include "rescue/common/host/sockets.h"
+#include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/live/cluster/endpoints.h"
+#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/network/message.h"
+
+namespace rescue::live {
+namespace {
+
+using raftlog::Member;
+
+// Configurations, logs and member lists are untrusted input, and each member can cost a timeout.
+constexpr std::size_t kMaxConfiguredMembers = 32;
+constexpr std::size_t kMaxCallers = 8;
+
+// Returns the entry of `members` that shares a peer URL with `member`, or null.
+const Member* FindAt(const std::vector<Member>& members, const Member& member) {
+  const auto found = std::ranges::find_if(members, [&](const Member& other) {
+    return std::ranges::find_first_of(other.peer_urls, member.peer_urls) != other.peer_urls.end();
+  });
+  return found == members.end() ? nullptr : &*found;
+}
+
+// Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
+etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
+                             const std::string& name) {
+  const node::Manifest* const etcd = target.manifest();
+  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
+  if (!identity) {
+    etcd::Identity cluster;
+    if (findings.backend) cluster.others = findings.backend->members;
+    return cluster;
+  }
+  const std::vector<Member> revived = FindRevivedMembers(findings);
+  std::erase_if(identity->others, [&](const Member& member) {
+    return std::ranges::contains(revived, member.id, &Member::id);
+  });
+  return *std::move(identity);
+}
+
+// Returns the URLs of which one must be local before the members in the data are probed.
+std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
+  if (!stored.self.peer_urls.empty()) return stored.self.peer_urls;
+  std::vector<std::string> urls;
+  for (const Member& member : stored.others) {
+    std::ranges::copy(member.peer_urls, std::back_inserter(urls));
+  }
+  return urls;
+}
+
+// Without a WAL and without --initial-* flags, as under K3s, etcd bootstraps a member at its default
+// URL. That is no member of the cluster, whose database still lists the real one.
+void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name ||
+      stored.self.peer_urls != std::vector<std::string>{"http://localhost:2380"} ||
+      std::ranges::any_of(own->peer_urls, etcd::IsLoopback)) {
+    return;
+  }
+  stored.self = *own;
+  std::erase(stored.others, stored.self);
+}
+
+// If the data is that of another member of this node's cluster, that member is one of the others.
+bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name || stored.self.peer_urls.empty()) {
+    return false;
+  }
+  Member owner = stored.self;
+  // Once etcd has started on the data, it has published this node's name for the owner.
+  if (owner.name == own->name) {
+    const Member* const listed = FindAt(configured.others, owner);
+    owner.name = listed != nullptr ? listed->name : owner.peer_urls.front();
+  }
+  stored.others[static_cast<std::size_t>(own - stored.others.data())] = std::move(owner);
+  return true;
+}
+
+// A member that was bootstrapped again knows nobody, but its old cluster keeps connecting to it.
+std::vector<Member> FindCallers(const Member& self, std::vector<std::string> urls) {
+  for (const std::string& own : self.peer_urls) {
+    http::Server server = http::Server::Of(own);
+    for (std::string& host :
+         host::RemoteHostsAt(static_cast<unsigned>(http::NumberIn(server.port)))) {
+      server.host = std::move(host);
+      urls.push_back(fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority()));
+    }
+  }
+  std::vector<Member> callers;
+  for (const std::string& url : urls) {
+    const Member caller = {0, "", {url}, {}};
+    if (callers.size() < kMaxCallers && !FindAt(callers, caller) && !FindAt({self}, caller)) {
+      callers.push_back(caller);
+    }
+  }
+  return callers;
+}
+
+// Adds the members that a related cluster lists, and returns whether there were any.
+bool AddListedMembers(const std::vector<Peer>& peers, const std::vector<Member>& own,
+                      std::uint64_t cluster_id, std::vector<Member>& members) {
+  const std::size_t before = members.size();
+  for (const Peer& peer : peers) {
+    const bool lists_us = std::ranges::any_of(
+        own, [&](const Member& member) { return FindAt(peer.members, member) != nullptr; });
+    if (!lists_us && cluster_id != 0 && peer.cluster_id != cluster_id) continue;
+    for (Member listed : peer.members) {
+      if (FindAt(members, listed) || FindAt(own, listed)) continue;
+      listed.id = 0;
+      if (members.size() < kMaxConfiguredMembers) members.push_back(std::move(listed));
+    }
+  }
+  return members.size() > before;
+}
+
+// Asks the nodes that the distribution's settings name. Such an address may be a load balancer's, so
+// one that does not answer is no member.
+std::vector<Peer> AskNamedNodes(const datadir::Target& target, const SurveyOptions& options) {
+  const node::Layout& layout = target.node->layout;
+  std::vector<std::string> urls = layout.pod ? options.logged_cluster : std::vector<std::string>();
+  std::ranges::transform(layout.member_hosts, std::back_inserter(urls), node::UsualPeerUrl);
+  std::vector<Member> nodes;
+  for (const std::string& url : urls) {
+    if (nodes.size() < kMaxCallers) nodes.push_back({0, "", {url}, {}});
+  }
+  return ProbePeers(target, {}, nodes);
+}
+
+// Without data, this member is the one that the others list under its name, or at this machine.
+void TakeOwnEntry(const std::vector<Peer>& peers, Member& self) {
+  for (const Peer& peer : peers) {
+    for (const Member& listed : peer.members) {
+      if (!self.peer_urls.empty()) return;
+      const bool is_own = self.name.empty() ? std::ranges::any_of(listed.peer_urls, IsLocalUrl)
+                                            : listed.name == self.name;
+      if (is_own) self = {0, listed.name, listed.peer_urls, listed.client_urls};
+    }
+  }
+}
+
+// Probes the local etcd together with the members, so that the time limit applies once.
+void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool includes_local,
+               MemberSurvey& survey) {
+  const Member local = includes_local ? AtLocalUrls(target, survey.self) : Member();
+  const bool has_local =
+      includes_local && !local.peer_urls.empty() && WhyNotProbed(target, local.peer_urls).empty();
+  if (has_local) members.push_back(local);
+  // Only the client port proves that a member whose peers hang has no leader.
+  survey.others =
+      ProbePeers(target, survey.self, members, includes_local ? Detail::kFull : Detail::kPeerPort);
+  if (!has_local) return;
+  survey.local = std::move(survey.others.back());
+  survey.others.pop_back();
+}
+
+}  // namespace
+
+etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
+  etcd::Identity cluster;
+  cluster.self.name = etcd.name;
+  cluster.self.peer_urls = etcd.initial_advertise_peer_urls;
+  for (const std::string& entry : etcd.initial_cluster) {
+    const std::size_t equals = entry.find('=');
+    if (equals == std::string::npos || cluster.others.size() == kMaxConfiguredMembers) continue;
+    const std::string name = entry.substr(0, equals);
+    std::string url = entry.substr(equals + 1);
+    Member* member = &cluster.self;
+    if (name != etcd.name && !std::ranges::contains(cluster.self.peer_urls, url)) {
+      const auto known = std::ranges::find(cluster.others, name, &Member::name);
+      member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
+    }
+    member->name = name;
+    if (!std::ranges::contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
+  }
+  return cluster;
+}
+
+std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
+  std::vector<Member> revived;
+  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+  if (!state || state->voters.empty() || etcd::LogIsForeign(findings)) return revived;
+  for (const auto& [id, member] : state->backend_store.members) {
+    if (!state->voters.contains(id) && !state->learners.contains(id)) revived.push_back(member);
+  }
+  return revived;
+}
+
+MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
+                           const SurveyOptions& options) {
+  etcd::Identity stored =
+      findings != nullptr ? StoredMembers(target, *findings, options.name) : etcd::Identity();
+  const etcd::Identity configured =
+      target.manifest() != nullptr ? ConfiguredMembers(*target.manifest()) : etcd::Identity();
+  ReplaceDefaultMember(configured, stored);
+  MemberSurvey survey;
+  survey.self = stored.self;
+  if (survey.self.name.empty()) survey.self.name = configured.self.name;
+  if (survey.self.name.empty()) survey.self.name = options.name;
+  if (survey.self.peer_urls.empty()) survey.self.peer_urls = configured.self.peer_urls;
+  survey.cluster_id = stored.cluster_id;
+  survey.is_removed = stored.self_removed;
+
+  const auto why_not = [&](const std::vector<std::string>& own_urls) {
+    return options.why_not.empty() ? WhyNotProbed(target, own_urls) : options.why_not;
+  };
+  // The two sources are judged separately: the data may be a copy from another cluster, and the
+  // node may have a new address.
+  const bool is_others_data = TakeOwnerAsOther(configured, stored);
+  // K3s writes its configuration into the data directory, so that always belongs to this data.
+  const bool is_configured_here = is_others_data || (target.places.kind->checks_own_address &&
+                                                     !configured.self.peer_urls.empty());
+  const std::string stored_skipped =
+      stored.others.empty()
+          ? ""
+          : why_not(is_configured_here ? configured.self.peer_urls : OwnUrls(stored));
+  const std::string configured_skipped =
+      configured.others.empty() ? "" : why_not(configured.self.peer_urls);
+  std::vector<Member> members;
+  if (stored_skipped.empty()) members = stored.others;
+  for (const Member& member : configured.others) {
+    if (FindAt(members, member)) continue;
+    if (configured_skipped.empty()) {
+      const Member* const known = FindAt(stored.others, member);
+      members.push_back(known != nullptr ? *known : member);
+    } else if (stored.others.empty()) {
+      survey.skipped.push_back({.member = member, .problem = configured_skipped});
+    }
+  }
+  for (const Member& member : stored.others) {
+    if (FindAt(members, member)) continue;
+    survey.skipped.push_back({.member = member, .problem = stored_skipped});
+  }
+
+  if (!options.former_members.empty() && why_not(OwnUrls(stored)).empty()) {
+    std::ranges::copy_if(options.former_members, std::back_inserter(members),
+                         [known = members](const Member& it) { return !FindAt(known, it); });
+  }
+
+  const bool may_ask = options.why_not.empty();
+  const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
+  std::vector<Peer> informants = endpoints;
+  if (may_ask && stored.others.empty() && target.node && !IsCopy(target)) {
+    std::ranges::move(AskNamedNodes(target, options), std::back_inserter(informants));
+  }
+  TakeOwnEntry(informants, survey.self);
+  const std::vector<Member> own = {survey.self, configured.self};
+  AddListedMembers(informants, own, survey.cluster_id, members);
+  if (members.empty() && !endpoints.empty()) {
+    std::ranges::copy_if(endpoints, std::back_inserter(survey.skipped),
+                         [](const Peer& peer) { return peer.members.empty(); });
+  }
+  if (stored.others.empty() && target.manifest() != nullptr) {
+    const std::vector<Member> callers = FindCallers(survey.self, options.logged_urls);
+    if (!callers.empty() && why_not(survey.self.peer_urls).empty()) {
+      std::vector<Peer> peers = ProbePeers(target, survey.self, callers);
+      std::erase_if(peers, [&](const Peer& peer) { return !FindAt(peer.members, survey.self); });
+      AddListedMembers(peers, own, survey.cluster_id, members);
+    }
+  }
+  const bool includes_local = options.includes_local && may_ask;
+  ProbeInto(target, members, includes_local, survey);
+  // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
+  if (AddListedMembers(survey.others, own, survey.cluster_id, members)) {
+    ProbeInto(target, members, includes_local, survey);
+  }
+  const auto is_here = [&](const Member& member) {
+    return HasOwnAddress(target, member.peer_urls);
+  };
+  // Without a WAL, this machine may be any of the stored members.
+  survey.is_from_elsewhere =
+      !members.empty() && (IsCopy(target) || (std::ranges::none_of(own, is_here) &&
+                                              !HasOwnAddress(target, OwnUrls(stored))));
+  if (survey.is_from_elsewhere) CompleteFromClientPorts(target, endpoints, survey.others);
+  return survey;
+}
+
+}  // namespace rescue::live

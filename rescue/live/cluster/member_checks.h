@@ -1,0 +1,25 @@
+// The questions that follow a probe: whether a member serves reads, and has the same data as the
+// others. They change nothing, and need no login.
+#pragma once
+
+#include "rescue/advice/causes/observations.h"
+#include "rescue/live/cluster/peer.h"
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::live {
+
+// Returns whether a linearizable read succeeds within five seconds. Unknown if none could be sent.
+Fact ConfirmRead(const datadir::Target& target, const Peer& peer);
+
+struct MemberHash {
+  std::optional<std::uint64_t> revision = {};  // the member's newest
+  std::optional<causes::KeyHash> hash = {};
+};
+
+// Has each member hash its keys at `revision`, or at a later one if that has been compacted. A
+// member that has not reached the revision only tells its own. Different hashes are returned only
+// if they differed twice. `database_size` sets the time limit.
+std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::vector<Peer>& peers,
+                                    std::uint64_t revision, std::uint64_t database_size);
+
+}  // namespace rescue::live

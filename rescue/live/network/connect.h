@@ -1,0 +1,25 @@
+// Opens a connection to a server: to whichever of its addresses responds first, through a proxy if
+// there is one, and with TLS for https.
+#pragma once
+
+#include <sys/socket.h>
+
+#include "rescue/live/network/proxy.h"
+#include "rescue/live/network/stream.h"
+
+namespace rescue::http {
+
+struct Address {
+  sockaddr_storage socket = {};
+  socklen_t size = 0;
+  std::string text;  // "10.0.0.1", "fd00::1"
+};
+
+// Error: failure::kUnresolved, also if the timer's total limit is over first.
+Result<std::vector<Address>> Resolve(const Server& server, const Timer& timer);
+
+// The error codes are listed in failure.h.
+Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,
+                       const TlsContext& tls, const Timer& timer);
+
+}  // namespace rescue::http

@@ -1,0 +1,175 @@
+#include "rescue/live/rejoin/answer.h"
+
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/report.h"
+
+namespace rescue::rejoin {
+namespace {
+
+using report::AnswerLine;
+
+constexpr std::string_view kKeepUnproven =
+    "keep this directory: it is not proven that the cluster has all its writes";
+
+std::string OwnName(const Plan& plan) {
+  return plan.name.empty() ? "This member" : Printable(plan.name, 40);
+}
+
+std::vector<std::string> StepsOf(const Outcome& outcome) {
+  const Plan& plan = *outcome.plan;
+  if (plan.phase == causes::RejoinPhase::kCleanUp) {
+    return {"compare its hash with the leader's", "remove the marker"};
+  }
+  std::vector<std::string> steps;
+  if (!plan.continues()) {
+    if (plan.listed) steps.emplace_back("remove the old member from the cluster");
+    if (plan.kills_etcd) steps.emplace_back("kill etcd on this machine");
+    if (plan.has_data) steps.push_back("move the old data to " + outcome.kept_directory);
+    if (outcome.kept_directory.empty()) steps.push_back("create " + outcome.directory);
+    steps.push_back(fmt::format("add a {} at {}", plan.adds_voter ? "voter" : "learner",
+                                Printable(fmt::format("{}", fmt::join(plan.peer_urls, ",")), 200)));
+  }
+  const std::string start =
+      !outcome.moved_manifest.empty()
+          ? fmt::format("move {} back to start etcd", Printable(outcome.moved_manifest, 200))
+      : !outcome.container_start.empty() ? "start etcd's container"
+      : outcome.unit.empty()             ? "wait for etcd to start"
+                                         : "start " + Printable(outcome.unit);
+  steps.push_back(fmt::format("{}, and let it copy {}", start, FormatSize(plan.db_size)));
+  steps.push_back(fmt::format("{}compare its hash with the leader's",
+                              plan.adds_voter ? "" : "promote the learner, and "));
+  return steps;
+}
+
+bool IsOldDataRedundant(const Plan& plan) {
+  return !plan.continues() && plan.loss.is_proven_none();
+}
+
+std::string Headline(const Plan& plan) {
+  const std::string others = causes::NamesOf(plan.voters, " and ");
+  if (plan.phase == causes::RejoinPhase::kCleanUp) {
+    return fmt::format("{} has already rejoined the cluster of {}.", OwnName(plan), others);
+  }
+  if (plan.loss.is_ahead) {
+    return fmt::format("{} has more writes than the cluster of {}.", OwnName(plan), others);
+  }
+  return fmt::format("{} can rejoin the cluster of {}.", OwnName(plan), others);
+}
+
+void AddLossLines(const Loss& loss, std::vector<AnswerLine>& lines) {
+  lines.push_back({"lost", DescribeLoss(loss), false, AnswerLine::Weight::kBad});
+  lines.push_back({"writes", DescribeBothSides(loss)});
+}
+
+std::string_view AdviceOnOldData(const Loss& loss) {
+  if (loss.is_proven_none()) return "delete this directory when you no longer need it";
+  if (loss.keys.count > 0 && !loss.keys.is_uncertain) {
+    return "keep this directory: it has writes that the cluster lacks";
+  }
+  return kKeepUnproven;
+}
+
+nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
+  return {{"at_least", writes.at_least},
+          {"at_most", writes.at_most ? nlohmann::json(*writes.at_most) : nlohmann::json()}};
+}
+
+// Says how far the comparison with the cluster went.
+std::string DescribeComparison(const Loss& loss) {
+  const LostWrites& lost = loss.keys;
+  if (loss.is_proven_none()) return "the cluster has all of this member's writes";
+  if (lost.compared == 0) return "nothing: " + lost.gap;
+  std::string text = lost.gap.empty() ? "all " + CountOfKeys(lost.compared)
+                                      : fmt::format("{}; {}", CountOfKeys(lost.compared), lost.gap);
+  if (lost.unproven == 0) return text;
+  return fmt::format("{}; {} probably corrupt here, or deleted or replaced in the cluster since",
+                     text, lost.unproven == 1 ? "1 is" : fmt::format("{} are", lost.unproven));
+}
+
+nlohmann::json PlanToJson(const Outcome& outcome) {
+  const Plan& plan = *outcome.plan;
+  nlohmann::json voters = nlohmann::json::array();
+  for (const raftlog::Member& voter : plan.voters) voters.push_back(voter.name);
+  nlohmann::json keys = nlohmann::json::array();
+  for (const std::string& key : plan.loss.keys.keys) keys.push_back(Printable(key, 1000));
+  const bool removes = plan.listed && !plan.continues();
+  nlohmann::json document = {
+      {"name", plan.name},
+      {"peer_urls", plan.peer_urls},
+      {"cluster_id", Hex16(plan.cluster_id)},
+      {"leader", plan.leader.name},
+      {"other_voters", std::move(voters)},
+      {"removes", removes ? nlohmann::json(Hex16(plan.listed->id)) : nlohmann::json()},
+      {"continues", plan.continues()},
+      {"reason", plan.reason},
+      {"steps", StepsOf(outcome)},
+      {"warnings", plan.warnings},
+      {"needs_accept_loss", plan.loss.needs_consent()},
+      {"lost_keys", std::move(keys)},
+      {"lost_key_count", plan.loss.keys.count},
+      {"cluster_has_all_writes", IsOldDataRedundant(plan)},
+      {"comparison", plan.continues() ? "" : DescribeComparison(plan.loss)}};
+  if (plan.loss.needs_consent()) {
+    document["writes_only_on_member"] = WritesToJson(plan.loss.only_member);
+    document["writes_only_in_cluster"] = WritesToJson(plan.loss.only_cluster);
+    document["member_has_more_writes"] = plan.loss.is_ahead;
+  }
+  return document;
+}
+
+}  // namespace
+
+std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {
+  const Plan& plan = *outcome.plan;
+  std::vector<AnswerLine> lines = {{"", Headline(plan)}, {"why", plan.reason}};
+  if (plan.loss.needs_consent()) AddLossLines(plan.loss, lines);
+  if (!plan.loss.keys.gap.empty() || plan.loss.keys.unproven > 0) {
+    lines.push_back({"compared", DescribeComparison(plan.loss)});
+  }
+  for (const std::string& warning : plan.warnings) lines.push_back({"warning", warning});
+  std::size_t number = 0;
+  for (const std::string& step : StepsOf(outcome)) {
+    ++number;
+    lines.push_back({number == 1 ? "steps" : "", fmt::format("{}. {}", number, step)});
+  }
+  return lines;
+}
+
+std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
+  std::vector<AnswerLine> lines = {
+      {"", fmt::format("{} is one of {} voters, and its hash matches the leader's.",
+                       OwnName(*outcome.plan), outcome.voters)}};
+  const Plan& plan = *outcome.plan;
+  if (outcome.has_loss_grown && plan.loss.needs_consent()) AddLossLines(plan.loss, lines);
+  for (const std::string& directory : outcome.kept) {
+    const bool was_compared = !plan.continues() && directory == outcome.kept_directory;
+    if (was_compared && !plan.has_data) continue;  // only the empty files of a failed start
+    const std::string_view advice = was_compared ? AdviceOnOldData(plan.loss) : kKeepUnproven;
+    lines.push_back({"old data", fmt::format("{}; {}", directory, advice)});
+  }
+  return lines;
+}
+
+std::vector<AnswerLine> DescribeKeptData(const Outcome& outcome) {
+  if (outcome.kept_after_failure.empty()) return {};
+  return {{"old data", fmt::format("{}; keep this directory. If the other members are lost for "
+                                   "good, `{}` finds the copy with the most writes",
+                                   Printable(outcome.kept_after_failure, 400), outcome.diagnose)}};
+}
+
+nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
+  nlohmann::json document = report::FrameJson("rejoin", status);
+  nlohmann::json& found = document["rejoin"];
+  found["data_dir"] = outcome.directory;
+  found["changed"] = outcome.has_begun;
+  found["verified"] = outcome.is_verified;
+  if (!outcome.own_way.empty()) found["own_way"] = TextOf(outcome.own_way);
+  if (outcome.plan) found["plan"] = PlanToJson(outcome);
+  if (outcome.member_id != 0) found["member_id"] = Hex16(outcome.member_id);
+  if (outcome.is_verified) found["voters"] = outcome.voters;
+  found["old_data"] =
+      outcome.kept_after_failure.empty() ? outcome.kept : std::vector{outcome.kept_after_failure};
+  return document;
+}
+
+}  // namespace rescue::rejoin

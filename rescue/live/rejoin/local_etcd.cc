@@ -1,0 +1,142 @@
+#include "rescue/live/rejoin/local_etcd.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "rescue/common/base/text_encoding.h"
+#include "rescue/common/base/whole_file.h"
+#include "rescue/common/host/network.h"
+#include "rescue/live/cluster/local_etcd.h"
+
+namespace rescue::rejoin {
+namespace {
+
+constexpr std::uint64_t kMaxManifestBytes = 16 * kMiB;
+
+bool RunQuietly(std::vector<std::string> words) {
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  ::posix_spawn_file_actions_init(&actions);
+  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    ::posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
+  }
+  pid_t child = 0;
+  const int error =
+      ::posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
+  ::posix_spawn_file_actions_destroy(&actions);
+  int status = 0;
+  return error == 0 && ::waitpid(child, &status, 0) == child && status == 0;
+}
+
+}  // namespace
+
+// bbolt retries a lock every 50 ms, so an etcd that waits for it shows at the second look.
+Status StopEtcd(const datadir::Target& target, const std::string& database,
+                const std::vector<std::string>& peer_urls, Waiter waiter) {
+  live::LocalEtcd local(target, database, peer_urls);
+  for (int unlocked = 0;;) {
+    RETURN_IF_ERROR(local.Stop(live::LocalEtcd::Scope::kAll));
+    unlocked = datadir::IsLocked(target.places, database).is_no() ? unlocked + 1 : 0;
+    if (unlocked == 2) return {};
+    const Status can_stop = local.RefuseForeignHolder();
+    RETURN_IF_ERROR(waiter.Wait(can_stop ? "the old database is still locked; if etcd runs in "
+                                           "another container, restart that container"
+                                         : can_stop.error().message));
+  }
+}
+
+std::string SystemdUnitOf(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  // The test of sd_booted(3).
+  const bool has_systemd = ::access("/run/systemd/system", F_OK) == 0;
+  const bool is_unit =
+      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kSystemd;
+  return has_systemd && is_unit ? std::string(kind.unit) : "";
+}
+
+std::string ContainerStartOf(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  const bool is_container =
+      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kContainer;
+  return is_container ? std::string(kind.start) : "";
+}
+
+// Docker and Podman allow nothing in a container's name that a shell would have to interpret.
+bool StartContainer(const std::string& command) {
+  // This thread may be in another member's network, where Podman would connect the container.
+  bool has_started = false;
+  host::RunIn(host::NetworkOf(::getpid()), [&] { has_started = RunQuietly(WordsOf(command)); });
+  return has_started;
+}
+
+bool StartUnit(const std::string& unit) {
+  (void)RunQuietly({"systemctl", "reset-failed", "--", unit});
+  // With Type=notify, the job only ends when the member has caught up.
+  return RunQuietly({"systemctl", "start", "--no-block", "--", unit});
+}
+
+// The order of writes. kubelet ignores files whose names begin with a dot.
+//  1. A hidden copy is written and synced.
+//  2. It gets the manifest's name, and its directory is synced.
+//  3. The original is removed, and its directory is synced.
+Status MoveManifestAcross(FileSystem& source, const std::string& from, FileSystem& destination,
+                          const std::string& to) {
+  ASSIGN_OR_RETURN(const Bytes content, ReadWhole(source, from, kMaxManifestBytes));
+  ASSIGN_OR_RETURN(const FileStatus status, source.Stat(from));
+  const std::string hidden = "." + to;
+  if (Status removed = destination.Remove(hidden); !removed && !IsNotFound(removed.error())) {
+    return removed;
+  }
+  RETURN_IF_ERROR(WriteWhole(destination, hidden, OwnAttributes(status.attributes.mode), content));
+  RETURN_IF_ERROR(destination.Rename(hidden, to));
+  RETURN_IF_ERROR(destination.SyncDirectory(""));
+  RETURN_IF_ERROR(source.Remove(from));
+  return source.SyncDirectory("");
+}
+
+Status MoveManifestBack(const std::string& from, const std::string& to) {
+  ASSIGN_OR_RETURN(const auto destination, RealFileSystem::OpenRoot(ParentPath(to) + "/"));
+  ASSIGN_OR_RETURN(const bool is_back, Exists(*destination, LastName(to)));
+  if (is_back) return {};
+  ASSIGN_OR_RETURN(const auto source, RealFileSystem::OpenRoot(ParentPath(from) + "/"));
+  std::error_code error;
+  std::filesystem::rename(from, to, error);
+  if (error == std::errc::cross_device_link) {
+    return MoveManifestAcross(*source, LastName(from), *destination, LastName(to));
+  }
+  if (error) return FailErrno("rename", from, error.value());
+  RETURN_IF_ERROR(destination->SyncDirectory(""));
+  return source->SyncDirectory("");
+}
+
+Step HowToStart(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  const auto with_command = [&](std::string sentence) {
+    return Step{.sentence = std::move(sentence),
+                .command = std::string(kind.start),
+                .action = Action::kStart,
+                .is_one_line = true};
+  };
+  if (kind.supervisor == node::Supervisor::kWorker) {
+    return with_command("start etcd without kubelet's back-off of up to 5 minutes");
+  }
+  if (datadir::StartsPod(target)) {
+    return {"kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off"};
+  }
+  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+    return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
+  }
+  if (kind.start.empty()) {
+    return {"start etcd with its usual flags, unless a supervisor restarts it"};
+  }
+  return with_command("start etcd, unless a supervisor restarts it");
+}
+
+}  // namespace rescue::rejoin

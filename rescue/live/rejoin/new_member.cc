@@ -1,0 +1,238 @@
+#include "rescue/live/rejoin/new_member.h"
+
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/live/rejoin/local_etcd.h"
+
+namespace rescue::rejoin {
+namespace {
+
+// Reading the WAL takes time, and the client port usually answers sooner.
+constexpr std::chrono::seconds kBetweenWalReads{2};
+// Without the bump, `apply` finds nothing to do on a single member.
+constexpr std::string_view kRestoreInPlace = "--strategy restore --keep-ids --bump-revision 1";
+constexpr int kTimesBehindToBelieve = 8;
+// An empty database is smaller, so a larger file is data from the leader.
+constexpr std::uint64_t kEmptyDatabaseBytes = 128 * kKiB;
+
+// Returns the size of the database, or of the snapshot that is being received.
+std::uint64_t ReceivedBytes(const FileView& data) {
+  std::uint64_t largest = 0;
+  for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kSnapDirectory)) {
+    const auto file = data.Stat(JoinPath(etcd::kSnapDirectory, entry.name));
+    if (file) largest = std::max(largest, file->size);
+  }
+  return largest;
+}
+
+std::unexpected<Error> ListedAsVoter() {
+  return Fail(ErrorKind::kVerificationFailed, kFalseVoter,
+              "rejoin: `etcdctl member update` has cleared the new member's learner flag, so etcd "
+              "cannot promote it, and the cluster is too small to add a voter safely",
+              "keep etcd's start script from running `member update`, or let that script add the "
+              "member to an empty data directory");
+}
+
+// etcd's --force-new-cluster drops WAL entries that its database has already applied. A new member
+// is built from the WAL as long as the leader has no snapshot, and a restore writes one.
+std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target& target,
+                                   std::uint64_t revision, std::uint64_t leader_revision) {
+  const std::string leader = causes::NameOf(cluster.leader().member);
+  Error error(ErrorKind::kVerificationFailed, "log-diverges",
+              fmt::format("rejoin: the Raft log of {} leads to revision {}, but its database is at "
+                          "{}, as happens after --force-new-cluster",
+                          leader, revision, leader_revision),
+              fmt::format("recover {} with `etcd-rescue apply {}`, which keeps its "
+                          "database, then rejoin the other members",
+                          leader, kRestoreInPlace));
+  const StepPlace there = StepPlace::On(leader);
+  const node::NodeKind& kind = *target.places.kind;
+  const auto is_voter = [](const ClusterMember& each) { return !each.member.is_learner; };
+  // With further voters, that recovery would remove serving members.
+  if (std::ranges::count_if(cluster.members, is_voter) > 1) {
+    error.hint =
+        fmt::format("make another member the leader with `etcdctl move-leader`, or {}", error.hint);
+    error.steps = {
+        {.command = "etcd-rescue diagnose", .place = there, .action = Action::kDiagnose}};
+    return Fail(std::move(error));
+  }
+  const auto step = [&](std::string_view command, std::string_view sentence, Action action) {
+    const bool is_known =
+        !command.empty() && target.manifest() != nullptr && !command.contains('\n');
+    return Step{std::string(is_known ? "" : sentence), std::string(is_known ? command : ""), there,
+                action};
+  };
+  const node::NodeKind& usual = node::KindOf(kind.name);
+  error.steps = {
+      step(usual.stop, "stop etcd", Action::kStop),
+      {.command = fmt::format("etcd-rescue apply {} {}", ShellWord(target.name), kRestoreInPlace),
+       .place = there,
+       .action = Action::kApply},
+      step(usual.start, "start etcd", Action::kStart)};
+  return Fail(std::move(error));
+}
+
+}  // namespace
+
+Result<ClusterMember> NewMember::FindIn(const Cluster& cluster) {
+  if (const ClusterMember* const found = cluster.Find(id_)) return *found;
+  return Fail(ErrorKind::kRefused, "plan-stale",
+              "rejoin: the new member has been removed from the cluster",
+              "find out who or what removed the new member, then run the same command again");
+}
+
+void NewMember::NoteProgress(std::uint64_t now, std::uint64_t& most) {
+  if (now > most) membership_.waiter().Restart();
+  most = std::max(most, now);
+}
+
+std::uint64_t NewMember::LastIndexInWal() {
+  if (std::chrono::steady_clock::now() - wal_read_at_ >= kBetweenWalReads) {
+    const auto log = raftlog::ReadLog(*target_.data, etcd::kLogDirectory);
+    // Once the goal is reached, the leader's further writes are no progress.
+    const std::uint64_t enough = goal_ ? goal_->commit_index : log ? log->last_index() : 0;
+    if (log) NoteProgress(std::min(log->last_index(), enough), last_index_);
+    wal_read_at_ = std::chrono::steady_clock::now();
+  }
+  return last_index_;
+}
+
+Status NewMember::CheckIsRunning() {
+  if (datadir::IsLocked(target_.places).is_yes()) {
+    has_run_ = true;
+    return {};
+  }
+  if (has_run_) {
+    return NotYet("etcd has started and exited again; its log says why",
+                  {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
+  }
+  const Steps start = {HowToStart(target_)};
+  return NotYet("etcd is not running: " + TextOf(start), start);
+}
+
+// The quota of an etcd in another container is not known beforehand.
+Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+                             bool always_list_alarms) {
+  const MemberStatus& leader = *cluster.leader().status;
+  bool is_too_small = own && own->quota != 0 && own->quota <= leader.db_size;
+  if (!is_too_small && (!leader.errors.empty() || always_list_alarms)) {
+    ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(cluster.leader().endpoint));
+    is_too_small = std::ranges::contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
+  }
+  if (!is_too_small) return {};
+  Error error(ErrorKind::kVerificationFailed, "quota-too-small",
+              fmt::format("rejoin: the database of {} exceeds the new member's quota, which would "
+                          "stop all writes",
+                          FormatSize(leader.db_size)),
+              "set this member's --quota-backend-bytes to the value of the other members");
+  error.steps = {{.sentence = error.hint}};
+  return Fail(std::move(error));
+}
+
+Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
+  ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
+  const MemberStatus& leader = *cluster.leader().status;
+  const std::uint64_t bytes = ReceivedBytes(*target_.data);
+  if (!goal_) NoteProgress(bytes, most_bytes_);
+  RETURN_IF_ERROR(CheckQuota(cluster, std::nullopt));
+  RETURN_IF_ERROR(CheckIsRunning());
+  // etcd publishes its name through the leader, and then begins to serve clients.
+  if (!own.member.name.empty()) {
+    if (!goal_) goal_ = leader;
+    NoteProgress(std::min(bytes, goal_->db_size), most_bytes_);
+    if (!own.status) watcher_.AskMember(own);
+    RETURN_IF_ERROR(CheckQuota(cluster, own.status));
+  }
+  if (own.status) {
+    NoteProgress(std::min(own.status->applied_index, goal_->commit_index), most_applied_);
+    if (own.status->applied_index < goal_->commit_index) {
+      return NotYet(fmt::format("etcd has applied {} of {} Raft entries", own.status->applied_index,
+                                goal_->commit_index));
+    }
+    if (own.status->revision >= goal_->revision) return true;
+    // The fields of one status are read at different moments, so a single one proves nothing.
+    if (++times_behind_ < kTimesBehindToBelieve) return NotYet("etcd is behind the leader");
+    return LogDiverges(cluster, target_, own.status->revision, leader.revision);
+  }
+  // A start script may keep the client port closed until the member is a voter.
+  const std::uint64_t last_index = LastIndexInWal();
+  const bool is_applying = own.error && own.error->code == http::failure::kTimeout;
+  if (goal_ && last_index >= goal_->commit_index && !is_applying) return true;
+  if (last_index == 0 && bytes <= kEmptyDatabaseBytes) {
+    return NotYet("etcd is running, but has received nothing from the leader",
+                  {{.sentence = fmt::format(
+                        "check the firewall and the peer certificates between the other "
+                        "members and {}",
+                        Printable(fmt::format("{}", fmt::join(own.member.peer_urls, ",")), 200))}});
+  }
+  return NotYet(
+      fmt::format("etcd is running, and has received {} of the leader's {} database",
+                  FormatSize(std::min(bytes, leader.db_size)), FormatSize(leader.db_size)),
+      {{.sentence = "check etcd's log, and the network between this node and the leader"}});
+}
+
+Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
+  ASSIGN_OR_RETURN(const ClusterMember own, FindIn(cluster));
+  RETURN_IF_ERROR(CheckQuota(cluster, std::nullopt));
+  if (own.member.is_learner) {
+    // etcd would promote a learner that has just died, and a cluster of one would lose its quorum.
+    RETURN_IF_ERROR(CheckIsRunning());
+    // Success means that Raft has applied the change. The leader refuses while the learner lags.
+    RETURN_IF_ERROR(client_.PromoteMember(cluster.leader().endpoint, id_));
+    return true;
+  }
+  const auto findings =
+      etcd::Inspect(*target_.data, {.check_backend = false, .progress = {}, .partial = true});
+  const RaftRoles roles = findings ? FindRaftRoles(*findings) : RaftRoles();
+  if (roles.false_voters.contains(id_)) return ListedAsVoter();
+  if (roles.voters.contains(id_)) return true;
+  return NotYet("the member list shows a voter, but the member's WAL does not yet");
+}
+
+// A false voter catches up too, because only a connected etcd learns of its removal and exits.
+Status NewMember::MakeVoter() {
+  membership_.waiter().Say("waiting for etcd to start and catch up");
+  RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) { return IsCaughtUp(cluster); }));
+  membership_.waiter().Say("promoting it to a voter");
+  return membership_.Repeat([&](const Cluster& cluster) { return IsPromoted(cluster); });
+}
+
+Result<std::size_t> NewMember::Verify() {
+  membership_.waiter().Say("comparing the new member's hash with the leader's");
+  std::size_t voters = 0;
+  RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) -> Result<bool> {
+    ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
+    if (!own.status) watcher_.AskMember(own);
+    RETURN_IF_ERROR(CheckQuota(cluster, own.status));
+    if (own.error) return Fail(*own.error);
+    ClusterMember reference = cluster.leader();
+    voters = 0;
+    for (const ClusterMember& each : cluster.members) {
+      if (each.member.is_learner) continue;
+      ++voters;
+      // The new member may have been elected in the meantime.
+      if (each.member.id == id_ || (reference.member.id != id_ && reference.status)) continue;
+      reference = each;
+      watcher_.AskMember(reference);
+    }
+    if (reference.member.id == id_ || !reference.status) return NotYet("no other voter responds");
+    // After a promotion that did not use the client port, it may still be applying its WAL.
+    if (goal_ && own.status->applied_index < goal_->commit_index) {
+      NoteProgress(own.status->applied_index, most_applied_);
+      return NotYet("etcd is still applying the leader's log");
+    }
+    ASSIGN_OR_RETURN(const bool matches, watcher_.HashesMatch(own.endpoint, reference.endpoint));
+    if (matches) {
+      // etcd raises NOSPACE in the background, after it has applied the write.
+      RETURN_IF_ERROR(CheckQuota(cluster, own.status, /*always_list_alarms=*/true));
+      return true;
+    }
+    return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",
+                fmt::format("rejoin: the new member's hash differs from that of {}",
+                            causes::NameOf(reference.member)),
+                "one of the two members is corrupt: `etcdctl endpoint hashkv` on each running "
+                "member shows which members agree. Run rejoin on the member whose hash differs");
+  }));
+  return voters;
+}
+
+}  // namespace rescue::rejoin

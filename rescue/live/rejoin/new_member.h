@@ -1,0 +1,53 @@
+// Follows the member that `rejoin` has added until it is a voter with the leader's data.
+#pragma once
+
+#include "rescue/live/rejoin/membership.h"
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::rejoin {
+
+// The member list shows the learner as a voter, so etcd will never promote it (raft_roles.h).
+inline constexpr std::string_view kFalseVoter = "learner-listed-as-voter";
+
+class NewMember {
+ public:
+  // All references must outlive this object.
+  NewMember(std::uint64_t id, const datadir::Target& target, EtcdClient& client,
+            ClusterWatcher& watcher, Membership& membership)
+      : id_(id), target_(target), client_(client), watcher_(watcher), membership_(membership) {}
+
+  // Waits for it to catch up, and promotes it. Errors: "rejoin-timeout"; kVerificationFailed
+  // kFalseVoter, "log-diverges", "quota-too-small".
+  Status MakeVoter();
+  // Returns the number of voters. Errors: kVerificationFailed "hash-mismatch", "quota-too-small".
+  Result<std::size_t> Verify();
+
+  // Whether its etcd has been seen running.
+  bool has_run() const { return has_run_; }
+
+ private:
+  Result<ClusterMember> FindIn(const Cluster& cluster);
+  Result<bool> IsCaughtUp(const Cluster& cluster);
+  Result<bool> IsPromoted(const Cluster& cluster);
+  Status CheckIsRunning();
+  Status CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+                    bool always_list_alarms = false);
+  std::uint64_t LastIndexInWal();
+  void NoteProgress(std::uint64_t now, std::uint64_t& most);
+
+  const std::uint64_t id_;
+  const datadir::Target& target_;
+  EtcdClient& client_;
+  ClusterWatcher& watcher_;
+  Membership& membership_;
+
+  bool has_run_ = false;
+  int times_behind_ = 0;  // its revision was below the goal although it had applied the entries
+  std::optional<MemberStatus> goal_;  // the leader's state when the member first connected
+  std::uint64_t most_bytes_ = 0;
+  std::uint64_t most_applied_ = 0;
+  std::uint64_t last_index_ = 0;
+  std::chrono::steady_clock::time_point wal_read_at_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace rescue::rejoin

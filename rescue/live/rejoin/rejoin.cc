@@ -1,0 +1,307 @@
+#include "rescue/live/rejoin/rejoin.h"
+
+#include "rescue/advice/procedures/replace_member.h"
+#include "rescue/live/cluster/local_etcd.h"
+#include "rescue/live/cluster/member_client.h"
+#include "rescue/live/rejoin/local_etcd.h"
+#include "rescue/live/rejoin/member_files.h"
+#include "rescue/live/rejoin/new_member.h"
+
+namespace rescue::rejoin {
+namespace {
+
+// Returns where the manifest of etcd's static pod is, if it was moved away to stop etcd.
+std::string MovedManifestOf(const datadir::Target& target) {
+  if (!target.node || target.node->layout.data_directory.starts_with("host/")) return {};
+  return target.node->layout.moved_manifest.empty() ? "" : "/" + target.node->layout.manifest;
+}
+
+void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Progress& progress) {
+  if (!outcome.unit.empty() && !StartUnit(outcome.unit)) {
+    progress(fmt::format("systemctl could not start {}", Printable(outcome.unit)));
+  }
+  if (!outcome.container_start.empty() && !StartContainer(outcome.container_start)) {
+    progress(fmt::format("could not run `{}`", Printable(outcome.container_start)));
+  }
+  if (outcome.moved_manifest.empty()) return;
+  const Status moved =
+      MoveManifestBack(outcome.moved_manifest, std::string(target.places.kind->manifest));
+  if (!moved) {
+    progress(fmt::format("could not move {} back: {}", Printable(outcome.moved_manifest),
+                         moved.error().message));
+  }
+}
+
+std::string DiagnoseCommand(const datadir::Target& target) {
+  const std::string access = live::FormatAccess(target.access);
+  return fmt::format("etcd-rescue diagnose {}{}{}", target.words, access.empty() ? "" : " ",
+                     access);
+}
+
+// For a refusal after the old member has been removed.
+Error WithFilesTakenBack(Error refusal, MemberFiles& files, const Plan& plan) {
+  const Result<bool> is_back = files.TakeBack();
+  if (plan.listed) refusal.message += "; the old member has already been removed from the cluster";
+  if (!is_back) {
+    refusal.message += "; etcd cannot start on its data: " + is_back.error().message;
+  } else if (*is_back) {
+    refusal.message += "; its data is in place, and its etcd has been stopped";
+  }
+  return refusal;
+}
+
+}  // namespace
+
+Status Rejoin::StateLoss(const Cluster& cluster, const ClusterMember* own, Plan& plan) {
+  const LocalMember& local = machine_.local;
+  ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(machine_.data, local, cluster, *client_));
+  compared_ = machine_.data.Position();
+  const bool serves_alone = own != nullptr && own->status && own->status->leader == own->member.id;
+  const bool is_apart = serves_alone || local.cluster_id != cluster.id || plan.loss.needs_consent();
+  plan.may_lose_more = plan.has_data && local.is_running && is_apart && !plan.was_serving;
+  if (plan.may_lose_more && plan.loss.keys.gap.empty()) {
+    plan.loss.keys.gap = "etcd is running here, and may accept further writes";
+  }
+  stated_ = plan.loss;
+  return {};
+}
+
+Status Rejoin::CompareAgain(Plan& plan, Membership& membership, bool even_if_unchanged) {
+  ASSIGN_OR_RETURN(const OldData data, ReadOldData(machine_.target));
+  if (!even_if_unchanged && data.Position() == compared_) return {};
+  RETURN_IF_ERROR(membership.Repeat([&](Cluster cluster) -> Result<bool> {
+    // This run's own removal of the member is no sign of another history.
+    if (plan.listed && cluster.Find(plan.listed->id) == nullptr) {
+      cluster.members.push_back({*plan.listed});
+    }
+    ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(data, machine_.local, cluster, *client_));
+    return true;
+  }));
+  compared_ = data.Position();
+  plan.has_data = plan.has_data || compared_.last_index > 0 || compared_.revision > 1;
+  outcome_.has_loss_grown = outcome_.has_loss_grown || ExceedsConsent(plan.loss, stated_, false);
+  // A script could otherwise never replace a member that keeps accepting writes.
+  const bool accepts_more = consent_.accepts_loss && !consent_.was_prompted && plan.may_lose_more;
+  if (!ExceedsConsent(plan.loss, stated_, accepts_more)) return {};
+  Error refusal = RefuseLoss(plan.loss, outcome_.diagnose);
+  refusal.message += "; that is more than the plan has stated";
+  if (datadir::IsLocked(machine_.target.places).is_yes()) {
+    refusal.hint = "stop etcd here, so that it accepts no further writes; " + refusal.hint;
+  }
+  return Fail(std::move(refusal));
+}
+
+Status Rejoin::Observe(SecretBytes password) {
+  ASSIGN_OR_RETURN(machine_, ReadMachine(request_));
+  const datadir::Target& target = machine_.target;
+  LocalMember& local = machine_.local;
+  outcome_.directory = target.name;
+  outcome_.diagnose = DiagnoseCommand(target);
+  if (!procedures::Rejoins(*target.places.kind)) {
+    outcome_.own_way = procedures::ReplaceMemberStep(
+        *target.places.kind, {local.id, local.name, local.peer_urls, {}}, {});
+    return Fail(ErrorKind::kRefused, "managed-membership",
+                fmt::format("rejoin: on a {} node, the distribution manages etcd's membership",
+                            target.places.kind->name),
+                "use the distribution's own procedure");
+  }
+  ASSIGN_OR_RETURN(auto tls, live::LoadTls(live::ClientTlsFiles(target)));
+  ASSIGN_OR_RETURN(auto endpoints, FindEndpoints(request_, machine_));
+  client_.emplace(Credentials{std::move(tls), request_.user, std::move(password)});
+  watcher_.emplace(*client_, local);
+  ASSIGN_OR_RETURN(Cluster cluster, watcher_->Find(std::move(endpoints)));
+  ProbePeerPorts(machine_, cluster);
+  local.serves_other_cluster = watcher_->ServesOtherCluster();
+
+  const ClusterMember* const own = FindOwnMember(local, cluster);
+  if (own != nullptr) ObserveSite(machine_, own->member.peer_urls);
+  Health health = Health::kDown;
+  if (own != nullptr &&
+      causes::PhaseOf(GatherFacts(local, cluster, own)) != causes::RejoinPhase::kPromote) {
+    ASSIGN_OR_RETURN(health, watcher_->CheckHealth(cluster, *own));
+  }
+  ASSIGN_OR_RETURN(Plan plan, MakePlan(local, cluster, health));
+  if (!plan.continues()) {
+    RETURN_IF_ERROR(StateLoss(cluster, own, plan));
+    if (target.data) {
+      ASSIGN_OR_RETURN(const datadir::KeptData kept, NextKeptData(target));
+      outcome_.kept_directory = kept.path;
+    }
+  }
+  machine_.data = {};
+  local.peer_urls = plan.peer_urls;
+  outcome_.unit = SystemdUnitOf(target);
+  outcome_.container_start = ContainerStartOf(target);
+  outcome_.moved_manifest = MovedManifestOf(target);
+  outcome_.plan = std::move(plan);
+  return {};
+}
+
+Status Rejoin::WithAdvice(Status status) {
+  if (status) return status;
+  Error& error = status.error();
+  const datadir::Target& target = machine_.target;
+  if (target.data && error.code != "would-lose-writes" &&
+      (outcome_.has_begun || machine_.local.has_marker)) {
+    const std::vector<datadir::KeptData> kept = datadir::FindKeptData(target);
+    if (!kept.empty()) outcome_.kept_after_failure = kept.front().path;
+  }
+  if (error.code == "access-denied" && client_ && client_->lacks_login()) {
+    error.steps = {{.command = fmt::format("{} --user {}", request_.command, live::kRootUser),
+                    .action = Action::kRejoin}};
+  }
+  // The same command continues once the cause is removed.
+  const bool can_continue = error.code == "rejoin-timeout" ||
+                            (error.kind == ErrorKind::kVerificationFailed && !error.steps.empty());
+  if (can_continue && (error.steps.empty() || error.steps.back().action != Action::kDiagnose)) {
+    error.steps.push_back({.command = request_.command, .action = Action::kRejoin});
+  }
+  return status;
+}
+
+Status Rejoin::Prepare(SecretBytes password) {
+  network_ = FindNetwork(request_);
+  Status status;
+  host::RunIn(network_, [&] { status = Observe(std::move(password)); });
+  return WithAdvice(std::move(status));
+}
+
+std::vector<std::string> Rejoin::KnownPeerUrls(const Plan& plan) const {
+  std::vector<std::string> urls = plan.peer_urls;
+  for (const auto& member : {plan.listed, machine_.local.in_data}) {
+    if (member) std::ranges::copy(member->peer_urls, std::back_inserter(urls));
+  }
+  return urls;
+}
+
+Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
+  Membership membership(*client_, *watcher_, machine_.local, plan,
+                        Waiter(progress, request_.timeout));
+  RETURN_IF_ERROR(membership.WaitForTurn());
+  if (!machine_.target.data) return {};
+  RETURN_IF_ERROR(live::LocalEtcd(machine_.target, etcd::kBackendPath, KnownPeerUrls(plan))
+                      .RefuseForeignHolder());
+  // The files of a member that follows the leader change all the time, by the cluster's writes.
+  if (plan.was_serving && !consent_.was_prompted) return {};
+  return CompareAgain(plan, membership, /*even_if_unchanged=*/consent_.was_prompted);
+}
+
+Result<std::uint64_t> Rejoin::ReplaceMember(Plan& plan, Membership& membership,
+                                            const Progress& progress) {
+  const datadir::Target& target = machine_.target;
+  ASSIGN_OR_RETURN(const datadir::KeptData kept, NextKeptData(target));
+  MemberFiles files(target, kept);
+  RETURN_IF_ERROR(files.Begin({plan.name, plan.peer_urls, watcher_->endpoints()}));
+  RETURN_IF_ERROR(membership.RemoveOldMember());
+  const auto stop = [&](const datadir::Target& holder, const std::string& database) {
+    return StopEtcd(holder, database, KnownPeerUrls(plan), Waiter(progress, request_.timeout));
+  };
+  RETURN_IF_ERROR(files.PlaceGuard(stop));
+  if (const Status compared = CompareAgain(plan, membership, /*even_if_unchanged=*/false);
+      !compared) {
+    const Error& error = compared.error();
+    return Fail(error.code == "would-lose-writes" ? WithFilesTakenBack(error, files, plan) : error);
+  }
+  if (plan.has_data) progress("moving the old data to " + kept.path);
+  RETURN_IF_ERROR(files.MoveAside(stop));
+  ASSIGN_OR_RETURN(const std::uint64_t id, membership.AddMember());
+  RETURN_IF_ERROR(files.Seed({id, plan.cluster_id}));
+  return id;
+}
+
+// Returns the plan that replaces the new member once more, this time by a voter.
+Result<Plan> Rejoin::PlanForFalseVoter() {
+  LocalMember& local = machine_.local;
+  ASSIGN_OR_RETURN(const Cluster cluster, watcher_->Survey());
+  if (local.cluster_id != cluster.id) local.false_voters.clear();
+  local.id = outcome_.member_id;
+  local.cluster_id = cluster.id;
+  local.false_voters.insert(local.id);
+  local.in_data.reset();
+  local.is_configured = local.has_data = true;
+  stated_ = {};
+  ObserveSite(machine_, {});
+  return MakePlan(local, cluster, Health::kDown);
+}
+
+Status Rejoin::Join(Plan& plan, const Progress& progress) {
+  const datadir::Target& target = machine_.target;
+  Membership membership(*client_, *watcher_, machine_.local, plan,
+                        Waiter(progress, request_.timeout));
+  if (plan.continues()) {
+    outcome_.member_id = plan.listed->id;
+  } else {
+    ASSIGN_OR_RETURN(outcome_.member_id, ReplaceMember(plan, membership, progress));
+  }
+  NewMember member(outcome_.member_id, target, *client_, *watcher_, membership);
+  if (plan.phase == causes::RejoinPhase::kCleanUp) {
+    ASSIGN_OR_RETURN(outcome_.voters, member.Verify());
+    return {};
+  }
+  StartEtcd(outcome_, target, progress);
+  Status status = member.MakeVoter();
+  if (!status && status.error().code == kFalseVoter && !plan.adds_voter) {
+    Result<Plan> again = PlanForFalseVoter();
+    if (again && again->adds_voter) {
+      progress("`etcdctl member update` has cleared the learner flag, so etcd cannot promote it");
+      return Join(*again, progress);
+    }
+    return Fail(membership.Withdraw(outcome_.member_id, again ? status.error() : again.error()));
+  }
+  // A learner whose etcd has not run yet stays, so that it can join as soon as it is started.
+  // Without a leader, it is the cluster that is stuck.
+  const bool is_stuck = !status && member.has_run() && status.error().code == "rejoin-timeout" &&
+                        watcher_->AskLeader().has_value();
+  const Result<std::size_t> voters = status ? member.Verify() : Fail(status.error());
+  if (voters) {
+    outcome_.voters = *voters;
+    return {};
+  }
+  const Error& error = voters.error();
+  if (is_stuck || error.code == "log-diverges" || error.code == "quota-too-small") {
+    return Fail(membership.Withdraw(outcome_.member_id, error));
+  }
+  return Fail(error);
+}
+
+// The cluster keeps its quorum after each step, because a learner does not vote:
+//  1. The marker is written, so that a later run knows the member and the cluster.
+//  2. The old member is removed. The others have been checked to be a majority.
+//  3. etcd is stopped. Its data is compared again if it has changed, and is moved aside
+//     (member_files.cc).
+//  4. A learner is added, and the data directory gets its IDs.
+//  5. The learner catches up, and is promoted. If it cannot be, it is removed again.
+//  6. Its hash is compared with the leader's, and the marker is removed.
+// A later run starts again at 1, 5 or 6, as causes::PhaseOf decides.
+Status Rejoin::Replace(const Progress& progress) {
+  Plan& plan = *outcome_.plan;
+  datadir::Target& target = machine_.target;
+  UniqueFd lock;
+  if (target.data) {
+    ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
+  }
+  if (!plan.continues()) RETURN_IF_ERROR(CheckBeforeFirstChange(plan, progress));
+  outcome_.has_begun = true;
+  RETURN_IF_ERROR(CreateMemberDirectory(target));
+  if (!target.data) {
+    ASSIGN_OR_RETURN(target, datadir::OpenDirectory(target.name, {}, request_.wal_directory));
+    ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
+  }
+  const Status joined = Join(plan, progress);
+  // A member whose hash differs has joined, and is now a corrupt member like any other.
+  if (!joined && joined.error().code != "hash-mismatch") return joined;
+  auto kept = FinishRejoins(target);
+  if (!kept) return joined ? Fail(std::move(kept).error()) : joined;
+  outcome_.kept = *std::move(kept);
+  outcome_.is_verified = joined.has_value();
+  return joined;
+}
+
+Status Rejoin::Execute(const Consent& consent, const Progress& progress) {
+  consent_ = consent;
+  Status status;
+  host::RunIn(network_, [&] { status = Replace(progress); });
+  return WithAdvice(std::move(status));
+}
+
+}  // namespace rescue::rejoin

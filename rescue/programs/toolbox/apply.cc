@@ -1,0 +1,71 @@
+#include <filesystem>
+
+#include "rescue/common/base/json.h"
+#include "rescue/programs/toolbox/at_boot.h"
+#include "rescue/programs/toolbox/conversation.h"
+
+namespace rescue::cli {
+namespace {
+
+// `apply FILE`: what `plan --out FILE` has planned. That it may be done was said by whoever gives
+// the file; another file is left to MakeRequest, which knows what it may be.
+Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
+  PlaceWords& places = words.places;
+  std::error_code error;
+  if (places.directories.size() != 1 ||
+      !std::filesystem::is_regular_file(places.directories.front(), error)) {
+    return {};
+  }
+  const std::string file = places.directories.front();
+  const auto text = ReadSmallFile(file, kLargestJob);
+  if (!text || !*text || !AsText(**text).starts_with('{')) return {};
+  auto document = ParseJson(AsText(**text));
+  if (!document) return Fail(std::move(document).error().Within("read " + file));
+  ASSIGN_OR_RETURN(auto job,
+                   unattended::ReadJob(*document, unattended::JobUse::kLook, places.request));
+  places.request = std::move(job.request);
+  const session::DiskRequest& disk = *places.request.disk;
+  places.directories.clear();
+  if (!places.request.data_directory.empty()) {
+    places.directories.push_back(places.request.data_directory);
+  }
+  if (!disk.consent_uuid.empty()) places.disks = {disk.name.empty() ? "auto" : disk.name};
+  std::ranges::replace(
+      line, file,
+      places.disks.empty() ? places.request.data_directory : "--disk=" + places.disks.front());
+  words.yes = true;
+  if (!places.request.change.confirmed_plan.empty()) return {};
+  return Fail(ErrorKind::kUsage, "no-plan",
+              fmt::format("cannot apply {}: the file does not contain a plan fingerprint", file),
+              "create a plan file with `etcd-rescue plan --out FILE`, or run a job file with "
+              "`etcd-rescue run`");
+}
+
+struct ApplyCommand {
+  RescueWords words;
+
+  void Declare(CLI::App& command) {
+    words.Declare(command, kPlanOptions | session::Option::kApproval);
+    words.AddYes(command,
+                 "do not ask for confirmation; at worst, the wrong directory or disk is changed "
+                 "and you must run undo");
+  }
+  int Run(Typed typed) const {
+    RescueWords complete = words;
+    complete.plan_file = TakePlan(complete, typed.words);
+    return Converse(session::Command::kApply, complete, typed);
+  }
+};
+
+}  // namespace
+
+const Command kApplyCommand = {.name = "apply",
+                               .help = "recover this node as a single-member cluster",
+                               .examples = R"(
+  etcd-rescue apply /var/lib/etcd
+  etcd-rescue apply plan.json
+  etcd-rescue apply --data-dir /var/lib/etcd --strategy restore --yes
+  etcd-rescue apply --disk auto --strategy restore --from LABEL=BACKUP:/etcd-main --yes)",
+                               .declare = Own<ApplyCommand>};
+
+}  // namespace rescue::cli

@@ -1,0 +1,56 @@
+#include "rescue/programs/toolbox/look.h"
+
+namespace rescue::cli {
+namespace {
+
+struct BackupsCommand {
+  PlaceWords places;
+
+  void Declare(CLI::App& command) {
+    places.Add(command, session::Option::kBackupPlace);
+    command.get_option("--from")->required();
+    Group(command, "Backups");
+    command.add_flag("--quick", places.request.quick,
+                     "list only names and sizes, without reading the backups");
+    places.Declare(command);
+  }
+  int Run(const Typed&) const {
+    GuardSecrets();  // of an object store
+    return ShowFound(places, "backups", /*has_written=*/false,
+                     [&](Looking& looking, Found& found) { return List(looking, found); });
+  }
+
+ private:
+  Status List(Looking& looking, Found& found) const {
+    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(places.request.change.backup));
+    ASSIGN_OR_RETURN(auto listing,
+                     session::ListBackups(backups, !places.request.quick, looking.Progress()));
+    if (!places.directories.empty() || !places.disks.empty()) {
+      const auto look = [&](const datadir::Target& target) -> Result<std::string> {
+        ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
+        listing.survivor = report::RevisionsOf(findings);
+        return fmt::format("the survivor's database is at revision {}", listing.survivor->backend);
+      };
+      RETURN_IF_ERROR(looking.Into(places, look));
+    }
+    found.TakeAll(listing);
+    RETURN_IF_ERROR(backups.Close());
+    if (listing.obstacle) return Fail(*listing.obstacle);
+    return {};
+  }
+};
+
+}  // namespace
+
+const Command kBackupsCommand = {.name = "backups",
+                                 .help = "list backups, and check them for gaps and corruption",
+                                 .examples = R"(
+  etcd-rescue backups --from /mnt/backups/etcd-main
+  etcd-rescue backups --from LABEL=BACKUP:/etcd-main --disk auto --secret master-secret.json
+  etcd-rescue backups --from s3://backups/etcd-main --store-secret /etc/etcd-backup
+  etcd-rescue backups --from snapshot.db --json
+Reads and verifies every backup. The exit code is 6 if the latest backup cannot be fully restored.
+With --data-dir or --disk, it also shows whether the backup or the survivor has the newer data.)",
+                                 .declare = Own<BackupsCommand>};
+
+}  // namespace rescue::cli

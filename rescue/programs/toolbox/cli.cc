@@ -1,0 +1,295 @@
+#include "rescue/programs/toolbox/cli.h"
+
+#include <unistd.h>
+
+#include <iostream>
+
+#include "rescue/common/base/exception.h"
+#include "rescue/common/base/json.h"
+#include "rescue/common/base/text_encoding.h"
+#include "rescue/programs/toolbox/output.h"
+#include "rescue/programs/toolbox/suggestions.h"
+#include "rescue/programs/toolbox/words.h"
+#include "rescue/repair/report/report.h"
+
+namespace rescue::cli {
+namespace {
+
+constexpr const char* kFooter = R"(
+Run `etcd-rescue help COMMAND` for a command's options and examples.
+
+Exit codes:
+  0 success, or nothing to do    6 data too corrupt for the chosen strategy
+  1 other error                  7 refused: in use, no space, not confirmed
+  2 usage error                  8 apply failed and was rolled back
+  3 disk not found or ambiguous  9 unfinished undo journal found
+  4 cannot unlock the disk      10 verification failed after apply
+  5 LUKS header or volume rejected)";
+
+// Returns the first help screen: the diagnosis, then the commands that repair.
+std::string Overview() {
+  const auto line = [](const Command& command) {
+    return fmt::format("  etcd-rescue {:<9} {}\n", command.name, command.help);
+  };
+  std::string text = "Start here:\n" + line(kDiagnoseCommand) + "\nThen repair:\n";
+  for (const Command& command : {kPlanCommand, kApplyCommand, kUndoCommand, kNextCommand,
+                                 kRejoinCommand, kDeletedCommand, kWizardCommand}) {
+    text += line(command);
+  }
+  return text +
+         "\nRun `etcd-rescue help COMMAND` for a command's options and examples.\n"
+         "Run `etcd-rescue --help-all` for all commands and the exit codes.";
+}
+
+// Returns the error message if the arguments do not begin with a command or an option.
+std::optional<std::vector<std::string>> UnknownCommand(const CLI::App& app,
+                                                       const std::vector<std::string>& arguments) {
+  if (auto suggestion = SuggestCommands(arguments); !suggestion.empty()) return suggestion;
+  std::vector<std::string> names;
+  for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+    names.push_back(command->get_name());
+  }
+  const std::string& name = arguments.front();
+  if (name.starts_with('-') || std::ranges::contains(names, name)) return std::nullopt;
+  const std::string closest = Closest(name, names);
+  return std::vector{fmt::format("error: unknown command \"{}\"; {}", Printable(name, 40),
+                                 closest.empty() ? "run `etcd-rescue help` to list the commands"
+                                                 : fmt::format("did you mean {}?", closest))};
+}
+
+// --peer-url takes several, and would take the directory behind them, too.
+void NameDirectoryAfterUrls(std::vector<std::string>& typed) {
+  bool is_url = false;
+  for (std::size_t i = 0; i < typed.size(); ++i) {
+    const std::string& word = typed[i];
+    if (word.starts_with('-')) {
+      is_url = word.starts_with("--peer-url=");
+      if (word == "--peer-url") is_url = ++i < typed.size();
+    } else if (is_url && !word.contains("://")) {
+      typed.insert(typed.begin() + static_cast<std::ptrdiff_t>(i), "--data-dir");
+      return;
+    }
+  }
+}
+
+// "help plan" and "version", as people type them.
+std::vector<std::string> ReadWords(int argc, const char* const* argv) {
+  std::vector<std::string> typed(argv + 1, argv + argc);
+  if (typed.empty()) return typed;
+  if (typed.front() == "version") typed.front() = "--version";
+  if (typed.front() == "help") {
+    typed.erase(typed.begin());
+    typed.emplace_back("--help");
+  }
+  for (const auto& option : session::kFormerOptions) {
+    if (std::erase(typed, option.name) == 0) continue;
+    Console(STDERR_FILENO)
+        .Line(fmt::format("note: {} no longer has any effect: {}", option.name, option.why));
+  }
+  NameDirectoryAfterUrls(typed);
+  return typed;
+}
+
+// As much of it as fits, up to the end of a clause; all of it when that is nothing.
+std::string FirstWords(const std::string& text, std::size_t width) {
+  if (text.size() <= width) return text;
+  for (const char* const ends : {"; ", ": ", ", ", " ("}) {
+    const std::size_t end = text.rfind(ends, width);
+    if (end != std::string::npos) return text.substr(0, end);
+  }
+  return text;
+}
+
+// Help for 80 columns, without CLI11's notes on which options exclude each other: using both says
+// so. Without --help-all it fits on a screen: what is used every day, each in a line.
+class Help final : public CLI::Formatter {
+ public:
+  explicit Help(bool all) : all_(all) {}
+
+  std::string make_help(const CLI::App* app, std::string name,
+                        CLI::AppFormatMode mode) const override {
+    if (all_) return Formatter::make_help(app, std::move(name), mode);
+    if (app->get_parent() == nullptr) return Overview() + "\n";
+    std::string lines = app->get_description() + "\n\n";
+    std::string output;  // how it is said comes last
+    for (const CLI::Option* const option : app->get_options()) {
+      if (option->get_group().empty() || option->get_group().starts_with(kForExperts) ||
+          option == app->get_help_ptr()) {
+        continue;
+      }
+      (option->get_group() == kOutput ? output : lines) +=
+          make_option(option, option->get_positional());
+    }
+    for (const CLI::App* const command : app->get_subcommands({})) {
+      lines += Described(command->get_name(), command->get_description(), 22);
+    }
+    output += Described("--help-all", "show all options with their full descriptions", 22);
+    // The examples, and not what stands below them.
+    std::string footer = app->get_footer();
+    const std::size_t last = footer.rfind("\n  ");
+    if (last != std::string::npos)
+      footer.resize(std::min(footer.find('\n', last + 1), footer.size()));
+    return fmt::format("{}{}{}\n", lines, output, footer);
+  }
+  std::string make_option(const CLI::Option* option, bool is_positional) const override {
+    std::string value = option->get_type_name();
+    if (value.starts_with("TEXT:")) value.erase(0, 5);
+    value.resize(std::min(value.find(':'), value.size()));  // how it is checked
+    std::string name = make_option_name(option, is_positional);
+    if (!is_positional && option->get_items_expected_max() > 0) name += " " + value;
+    return Described(name,
+                     option->get_description() + (option->get_required() ? " (required)" : ""),
+                     all_ ? 30 : 22);
+  }
+  std::string make_subcommand(const CLI::App* command) const override {
+    return Described(command->get_name(), command->get_description(), 16);
+  }
+
+ private:
+  std::string Described(const std::string& name, const std::string& text,
+                        std::size_t column) const {
+    std::string line = fmt::format("  {:<{}}", name, column - 2);
+    std::string lines;
+    if (line.size() > column || line.back() != ' ')
+      lines = std::exchange(line, std::string(column, ' ')) + "\n";
+    const std::size_t width = 80 - column;
+    for (const auto& part : Wrapped(all_ ? text : FirstWords(text, width), width)) {
+      lines += std::exchange(line, std::string(column, ' ')) + part + "\n";
+    }
+    return lines;
+  }
+
+  bool all_;
+};
+
+// The table as CLI11 has it; `chosen` is set by a parse. `all`: options for experts are shown, too.
+void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) {
+  app.formatter(std::make_shared<Help>(all));
+  app.footer(kFooter);
+  app.require_subcommand(1);
+  const std::pair<const char*, std::vector<Command>> groups[] = {
+      {"Recovery",
+       {kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
+        kUndoCommand, kRejoinCommand, kDeletedCommand}},
+      {"After a recovery", {kNextCommand, kReportCommand}},
+      {"Inspection",
+       {kCheckCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
+        kCompareCommand}},
+      {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
+      {"Disks", {kWizardCommand, kDisksCommand}},
+      {"", {kWatchButtonsCommand, kPowerOffCommand, kReadStoreCommand, kFetchJobCommand}},
+      {"Jobs", {kRunCommand, kServeCommand, kSealSecretCommand, kDeriveKeyCommand}}};
+  for (const auto& [group, commands] : groups) {
+    for (const Command& command : commands) {
+      std::string name = command.name;
+      CLI::App* parent = &app;
+      if (const std::size_t space = name.find(' '); space != std::string::npos) {
+        parent = app.add_subcommand(name.substr(0, space), "save a snapshot of a stopped member")
+                     ->require_subcommand(1)
+                     ->group(group);
+        name.erase(0, space + 1);
+      }
+      CLI::App* const added = parent->add_subcommand(name, command.help);
+      if (parent == &app) added->group(group);
+      if (*command.examples != '\0') added->footer(std::string("\nExamples:") + command.examples);
+      added->callback([&chosen, run = command.declare(*added)] { chosen = run; });
+      if (!all) continue;
+      for (CLI::Option* const option : added->get_options()) {
+        const std::string shown = option->get_group();
+        if (shown.starts_with(kForExperts)) option->group(shown.substr(kForExperts.size()));
+      }
+    }
+  }
+}
+
+// Pasted from the help, with a word in it that stands for something: "--journal DIR",
+// "--from s3://BUCKET/PREFIX".
+Status RefuseStandIns(const CLI::App& app) {
+  for (const CLI::App* const command : app.get_subcommands()) {
+    RETURN_IF_ERROR(RefuseStandIns(*command));
+    for (const CLI::Option* const option : command->get_options()) {
+      std::string word = option->get_type_name();
+      const auto& typed = option->results();
+      const bool names_bucket = std::ranges::any_of(
+          typed, [](const std::string& each) { return each.contains("://BUCKET"); });
+      if (names_bucket) word = "BUCKET";
+      if (word.empty() || (!names_bucket && !std::ranges::contains(typed, word))) continue;
+      return Fail(ErrorKind::kUsage, "stand-in",
+                  fmt::format("{} {}: {} is a placeholder; replace it with your own value",
+                              option->get_name(), word, word),
+                  fmt::format("{}: {}", option->get_name(), option->get_description()));
+    }
+  }
+  return {};
+}
+
+// What is wrong with what was typed; where something is missing, a line that has it.
+std::string Complaint(const CLI::App* command, const CLI::Error& error) {
+  std::string name;
+  while (!command->get_subcommands().empty()) {
+    command = command->get_subcommands().front();
+    name += " " + command->get_name();
+  }
+  std::string hint = fmt::format("run `etcd-rescue help{}` for usage", name);
+  const std::string examples = command->get_footer();
+  const std::size_t first = examples.find("\n  etcd-rescue ");
+  if (error.get_name() == "RequiredError" && first != std::string::npos) {
+    const std::size_t begin = first + 3;
+    hint = "follow this example: " + examples.substr(begin, examples.find('\n', begin) - begin);
+  }
+  return fmt::format("error: {}\n  what next: {}\n", error.what(), hint);
+}
+
+}  // namespace
+
+int Main(int argc, const char* const* argv, std::string_view commit) {
+  GuardProcess();
+  std::vector<std::string> typed = ReadWords(argc, argv);
+  const bool all = std::ranges::contains(typed, "--help-all");
+  std::ranges::replace(typed, "--help-all", "--help");
+  if (typed.empty()) {
+    Console(STDERR_FILENO).Line(Overview());
+    return static_cast<int>(ErrorKind::kUsage);
+  }
+  CLI::App app{"Finds out why etcd is down, and repairs it.", "etcd-rescue"};
+  app.set_version_flag(
+      "--version", fmt::format("etcd-rescue {}{}\n"
+                               "supports data directories and backups{}",
+                               RESCUE_VERSION, commit.empty() ? "" : fmt::format(" ({})", commit),
+                               kIsOneFile ? "" : ", encrypted disks and TPMs"));
+  app.failure_message(Complaint);
+  std::function<int(const Typed&)> chosen;
+  Declare(app, all, chosen);
+  const std::string& first = typed.front();
+  if (const auto unknown = UnknownCommand(app, typed)) {
+    Console(STDERR_FILENO).Lines(*unknown);
+    return static_cast<int>(ErrorKind::kUsage);
+  }
+  const bool as_json = std::ranges::contains(typed, "--json");
+  try {
+    app.parse(std::vector<std::string>(typed.rbegin(), typed.rend()));
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() != 0 && as_json) {
+      Console(STDOUT_FILENO)
+          .Line(JsonText(report::FrameJson(first, Fail(ErrorKind::kUsage, "usage", error.what(),
+                                                       "run `etcd-rescue help` for usage"))));
+      return static_cast<int>(ErrorKind::kUsage);
+    }
+    if (app.exit(error) != 0) return static_cast<int>(ErrorKind::kUsage);
+    return std::cout.flush() ? 0 : static_cast<int>(ErrorKind::kOther);
+  }
+  if (const Status meant = RefuseStandIns(app); !meant) {
+    return Finish(meant, /*has_written=*/false, [&](Console& out) {
+      if (as_json) out.Line(JsonText(report::FrameJson(first, meant)));
+    });
+  }
+  try {
+    return chosen({app, std::move(typed)});
+  } catch (const std::exception& error) {
+    // Whatever was open has been closed on the way.
+    Console(STDERR_FILENO).Line("error: " + ErrorFromException(error).message);
+    return static_cast<int>(ErrorKind::kOther);
+  }
+}
+
+}  // namespace rescue::cli

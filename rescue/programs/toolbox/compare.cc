@@ -1,0 +1,245 @@
+#include <filesystem>
+
+#include "rescue/advice/causes/names.h"
+#include "rescue/common/base/json.h"
+#include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/report/cluster_plan_text.h"
+#include "rescue/repair/session/survivors.h"
+
+namespace rescue::cli {
+namespace {
+
+std::string NodeOf(const etcd::Copy& survivor) {
+  return ShellWord(survivor.member_name.empty() ? "its node" : Printable(survivor.member_name, 40));
+}
+
+// What `diagnose --json` or `inspect --json` has printed on another machine.
+struct ReportFile {
+  std::string name;                            // without its directory
+  std::optional<etcd::Copy> summary;           // absent if the member has no readable data
+  std::optional<causes::MemberReport> member;  // absent for a copy, and from earlier releases
+  // The command that stops an etcd which runs there, and would go on as soon as it finds the others.
+  std::string stop;
+};
+
+// "-" reads standard input.
+Result<ReportFile> ReadReportFile(const std::string& path) {
+  constexpr std::size_t kLargest = std::size_t{64} << 20;
+  using Pointer = nlohmann::json::json_pointer;
+  ASSIGN_OR_RETURN(const auto text, ReadSmallFile(path == "-" ? "/dev/stdin" : path, kLargest));
+  auto document = ParseJson(text ? AsText(*text) : std::string_view());
+  if (!document) return Fail(document.error().Within("read " + path));
+  const auto at = [&](const char* pointer) {
+    return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : nlohmann::json();
+  };
+  const auto refuse = [&](std::string_view object, const Error& error) {
+    const std::size_t line =
+        LineOfField(AsText(*text), fmt::format("{}.{}", object, error.message));
+    return Fail(ErrorKind::kUsage, error.code,
+                fmt::format("cannot read {}: {}the file is not valid `diagnose --json` or `inspect "
+                            "--json` output of this etcd-rescue version",
+                            path, line == 0 ? "" : fmt::format("line {}: ", line)));
+  };
+  ReportFile file;
+  file.name = std::filesystem::path(path).filename();
+  if (const nlohmann::json member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
+    auto member = causes::ReadMemberReport(member_data);
+    if (!member) return refuse("diagnosis.member_data", member.error());
+    file.member = *std::move(member);
+    const bool is_unreadable = !file.member->is_repairable && at("/survivor").is_null();
+    if (!file.member->has_data || is_unreadable) return file;
+  }
+  auto summary = etcd::ReadSummary(at("/survivor"));
+  if (!summary) return refuse("survivor", summary.error());
+  summary->label = path;
+  if (const nlohmann::json stop = at("/taken_over/stop"); stop.is_string()) {
+    file.stop = fmt::format("on {}: {}", NodeOf(*summary), Printable(stop.get<std::string>()));
+  }
+  file.summary = *std::move(summary);
+  return file;
+}
+
+// Returns nothing unless every file is a report of a node itself.
+std::vector<causes::NodeReport> NodesOf(const std::vector<ReportFile>& files) {
+  std::vector<causes::NodeReport> nodes;
+  for (const ReportFile& file : files) {
+    if (!file.member) return {};
+    nodes.push_back({*file.member, file.summary.value_or(etcd::Copy()), file.name});
+    nodes.back().data.label = causes::NameOf(file.member->member);
+  }
+  return nodes;
+}
+
+std::unexpected<Error> RefuseKeep(std::string_view reason) {
+  return Fail(ErrorKind::kUsage, "no-target", fmt::format("cannot use --keep: {}", reason),
+              "give each node's `diagnose --json` output, and the name of a member that has usable "
+              "data");
+}
+
+// Adds the commands that print the plans for the other choices.
+void OfferOtherChoices(const causes::ClusterPlan& plan, const std::vector<std::string>& paths,
+                       std::vector<report::AnswerLine>& lines) {
+  std::string command = "etcd-rescue compare";
+  for (const std::string& path : paths) command += " " + ShellWord(path);
+  std::string label = "otherwise";
+  for (const etcd::Choice& choice : plan.choices) {
+    const std::string& name = plan.comparison.survivors[choice.kept].label;
+    if (name == plan.kept) continue;
+    lines.push_back({std::exchange(label, ""), command + " --keep " + ShellWord(name), true});
+  }
+}
+
+std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t directories,
+                           std::size_t local) {
+  if (!comparison.recommended) return {};
+  const std::size_t best = *comparison.recommended;
+  const etcd::Copy& survivor = comparison.survivors[best];
+  if (best >= local) return fmt::format("on {}: etcd-rescue plan", NodeOf(survivor));
+  std::string command = fmt::format("etcd-rescue plan {}{}", best >= directories ? "--disk " : "",
+                                    ShellWord(survivor.label));
+  if (const auto base = comparison.standings[best].base; base && *base < directories) {
+    command +=
+        " --from " + ShellWord(JoinPath(comparison.survivors[*base].label, etcd::kBackendPath));
+  }
+  return command;
+}
+
+// The exit code stays that of the comparison, but its message must not contradict the plan.
+Status JudgeBesidePlan(const etcd::Comparison& comparison) {
+  Status judged = etcd::Judge(comparison);
+  if (judged || judged.error().code != "different-clusters") return judged;
+  judged.error().message = "the survivors belong to different clusters, and only one can be kept";
+  judged.error().hint = "make sure that the plan keeps the right one before you follow it";
+  return judged;
+}
+
+// People know the nodes; programs get the places that were named.
+void NameByNode(std::vector<etcd::Copy>& survivors) {
+  const std::vector<etcd::Copy> all = survivors;
+  for (etcd::Copy& survivor : survivors) {
+    if (survivor.member_name.empty()) continue;
+    const bool is_alone =
+        std::ranges::count(all, survivor.member_name, &etcd::Copy::member_name) == 1;
+    const std::string name = Printable(survivor.member_name, 40);
+    survivor.label = is_alone ? name : fmt::format("{} ({})", name, survivor.label);
+  }
+}
+
+// To be run where the survivors are, so that their data is compared, too.
+void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Found& found) {
+  const bool all = std::ranges::all_of(comparison.survivors, [](const auto& survivor) {
+    return survivor.hash || !survivor.has_backend;
+  });
+  if (all || !comparison.common) return;
+  found.lines.push_back(
+      "The keys and values were not compared. To compare them, run the following command on each "
+      "machine:");
+  found.lines.push_back(fmt::format("  etcd-rescue inspect --json --hash-at {}:{}",
+                                    revision != 0 ? revision : comparison.common->revision,
+                                    comparison.common->compact_revision));
+}
+
+Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::string& keep,
+                  Looking& looking, Found& found) {
+  PlaceWords here = words;
+  const auto files = std::ranges::stable_partition(here.directories, [](const auto& path) {
+    std::error_code error;
+    return path != "-" &&
+           (std::filesystem::is_directory(path, error) || !std::filesystem::exists(path, error));
+  });
+  std::vector<ReportFile> reports;
+  std::vector<etcd::Copy> inspected;
+  std::vector<std::string> to_stop;
+  for (const std::string& path : files) {
+    ASSIGN_OR_RETURN(ReportFile report, ReadReportFile(path));
+    if (report.summary) {
+      inspected.push_back(report.member ? causes::CopyOf({*report.member, *report.summary})
+                                        : *report.summary);
+    }
+    if (!report.stop.empty()) to_stop.push_back(report.stop);
+    reports.push_back(std::move(report));
+  }
+  here.directories.erase(files.begin(), files.end());
+  ASSIGN_OR_RETURN(const auto requests, MakeRequests(here));
+  if (requests.size() + reports.size() < 2) {
+    return Fail(ErrorKind::kUsage, "no-target",
+                "cannot compare: at least two survivors are required",
+                "for each survivor, give its data directory (--data-dir), its disk (--disk), or a "
+                "file with its `diagnose --json` output");
+  }
+  ASSIGN_OR_RETURN(auto comparison,
+                   session::CompareSurvivors(requests, looking.observer, looking.outcomes));
+  if (!inspected.empty()) {
+    std::ranges::move(inspected, std::back_inserter(comparison.survivors));
+    comparison = etcd::Compare(std::move(comparison.survivors));
+  }
+  const std::string next = PlanCommandFor(comparison, here.directories.size(), requests.size());
+  if (!words.json && !words.verbose) {
+    NameByNode(comparison.survivors);
+    comparison = etcd::Compare(std::move(comparison.survivors));
+  }
+  found.Take(comparison);
+  const auto plan = requests.empty() ? causes::PlanCluster(NodesOf(reports), keep) : std::nullopt;
+  if (!keep.empty() && !plan) return RefuseKeep("there is no plan for the whole cluster");
+  if (!keep.empty() && plan->kept.empty()) {
+    return RefuseKeep(fmt::format("no report has usable data of {}", Printable(keep, 40)));
+  }
+  if (plan) {
+    found.document["plan"] = causes::ToJson(*plan);
+    if (!words.verbose) found.lines.clear();
+    std::vector<report::AnswerLine> answer = report::Answer(*plan, comparison);
+    OfferOtherChoices(*plan, words.directories, answer);
+    std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
+    return JudgeBesidePlan(comparison);
+  }
+  if (!words.verbose) found.lines = report::Brief(comparison);
+  if (!inspected.empty()) AskForHashes(revision, comparison, found);
+  if (next.empty()) return etcd::Judge(comparison);
+  for (const std::string& stop : to_stop) {
+    found.lines.push_back(fmt::format("{:<12} {}", &stop == to_stop.data() ? "first" : "", stop));
+  }
+  found.lines.push_back(fmt::format("{:<12} {}", "next", next));
+  return etcd::Judge(comparison);
+}
+
+struct CompareCommand {
+  PlaceWords places;
+  std::uint64_t revision = 0;  // 0: the newest that all have
+  std::string keep;
+
+  void Declare(CLI::App& command) {
+    places.Declare(command);
+    command.get_option("--data-dir")->allow_extra_args();
+    command
+        .add_option("--hash-at", revision,
+                    "revision at which to compare survivors on other machines; default: the latest "
+                    "revision that all of them have")
+        ->type_name("REVISION");
+    command
+        .add_option(
+            "--keep", keep,
+            "print the plan that keeps this member's data; default: the one with most writes")
+        ->type_name("MEMBER");
+    places.Add(command, session::Option::kReading);
+  }
+  int Run(const Typed&) const {
+    return ShowFound(places, "compare", /*has_written=*/false, [&](Looking& looking, Found& found) {
+      return CompareAll(places, revision, keep, looking, found);
+    });
+  }
+};
+
+}  // namespace
+
+const Command kCompareCommand = {.name = "compare",
+                                 .help = "find out which of several survivors has the best data",
+                                 .examples = R"(
+  etcd-rescue compare cp-0.json cp-1.json
+  etcd-rescue compare node-a/etcd node-b/etcd
+  etcd-rescue compare --disk /dev/vdb --disk /dev/vdc --secret master-secret.json
+  ssh node-b etcd-rescue inspect --json | etcd-rescue compare /var/lib/etcd -
+Given each node's `diagnose --json` output, it prints the plan for the whole cluster.
+The exit code is 6 if the survivors have different data, and 7 if they are from different clusters.)",
+                                 .declare = Own<CompareCommand>};
+
+}  // namespace rescue::cli

@@ -1,0 +1,181 @@
+#include <unistd.h>
+
+#include "rescue/common/base/json.h"
+#include "rescue/live/cluster/member_client.h"
+#include "rescue/programs/toolbox/access_options.h"
+#include "rescue/programs/toolbox/conversation.h"
+#include "rescue/programs/toolbox/local_diagnosis.h"
+#include "rescue/programs/toolbox/output.h"
+#include "rescue/repair/observe/observe.h"
+#include "rescue/repair/report/diagnosis_text.h"
+#include "rescue/repair/report/report.h"
+
+namespace rescue::cli {
+namespace {
+
+// The commands for a StatefulSet start and stop all of its pods, so each pod has its own diagnosis.
+std::vector<node::LocalCluster> WithPodsApart(const std::vector<node::LocalCluster>& clusters) {
+  std::vector<node::LocalCluster> apart;
+  for (const node::LocalCluster& cluster : clusters) {
+    if (cluster.front().stateful_set.empty()) {
+      apart.push_back(cluster);
+      continue;
+    }
+    for (const node::LocalMember& pod : cluster) apart.push_back({pod});
+  }
+  return apart;
+}
+
+// Advice to run diagnose on a pod is needless if that pod's diagnosis stands above it.
+void DropReferrals(std::vector<DiagnosedCluster>& all) {
+  std::vector<std::string> above;
+  for (DiagnosedCluster& cluster : all) {
+    std::optional<causes::Diagnosis>& diagnosis = cluster.members.front().outcome.diagnosis;
+    if (!diagnosis) continue;
+    causes::Cause& cause = diagnosis->causes.front();
+    const auto is_answered = [&](const Step& step) {
+      return step.action == Action::kDiagnose &&
+             std::ranges::contains(above, step.place, &StepPlace::On);
+    };
+    if (std::erase_if(cause.steps, is_answered) > 0 && cause.steps.empty()) cause.note.clear();
+    above.push_back(diagnosis->member);
+  }
+}
+
+struct DiagnoseCommand {
+  PlaceWords places;
+  datadir::ClusterAccess access;
+  std::string name;
+
+  void Declare(CLI::App& command) {
+    places.Declare(command);
+    places.Add(command, session::Option::kJournal | session::Option::kReading);
+    AddAccessOptions(command, access);
+    Group(command, "Cluster", /*for_experts=*/true);
+    command.add_option("--name", name, "etcd's --name, if neither the data nor the node tells it")
+        ->type_name("NAME");
+  }
+
+  int Run(const Typed& typed) const {
+    const std::vector<DiagnosedCluster> all =
+        is_named() ? std::vector{DiagnoseNamed(typed)} : DiagnoseAll(typed);
+    const DiagnosedEtcd& worst = all.front().members.front();
+    const int code = Finish(worst.status, /*has_written=*/false, [&](Console& out) {
+      if (places.json) return out.Line(JsonText(JsonOf(all)));
+      for (const DiagnosedCluster& cluster : all) {
+        if (&cluster != &all.front()) out.Line("");
+        if (all.size() > 1) out.Line(DirectoriesLine(cluster.local));
+        out.Lines(LinesOf(typed, cluster, /*has_others=*/all.size() > 1));
+      }
+    });
+    return code == 0 && !worst.outcome.diagnosis->is_healthy() ? 1 : code;
+  }
+
+ private:
+  bool is_named() const { return !places.directories.empty() || !places.disks.empty(); }
+
+  DiagnosedCluster DiagnoseNamed(const Typed& typed) const {
+    DiagnosedEtcd named{.directory = places.directories.empty() ? "" : places.directories.front()};
+    named.status = Diagnose(typed, places, named.outcome);
+    const std::optional<causes::Diagnosis>& diagnosis = named.outcome.diagnosis;
+    if (!places.disks.empty() || !diagnosis || diagnosis->is_healthy()) {
+      return {.members = {std::move(named)}};
+    }
+    // The other options describe the member that was named.
+    DiagnoseCommand other;
+    other.places.request.quick = places.request.quick;
+    other.access = access;
+    return DiagnoseAround(std::move(named), other.DiagnoserFor(typed));
+  }
+
+  // Returns at least one, the worst first.
+  std::vector<DiagnosedCluster> DiagnoseAll(const Typed& typed) const {
+    std::vector<DiagnosedCluster> all;
+    for (node::LocalCluster& local : WithPodsApart(FindClusters(observe::FindAllDirectories()))) {
+      all.push_back(DiagnoseCluster(std::move(local), DiagnoserFor(typed)));
+    }
+    if (all.empty()) return {DiagnoseNamed(typed)};
+    std::ranges::stable_sort(all, IsWorse, [](const DiagnosedCluster& cluster) -> const auto& {
+      return cluster.members.front();
+    });
+    DropReferrals(all);
+    return all;
+  }
+
+  Diagnoser DiagnoserFor(const Typed& typed) const {
+    return [this, &typed](const std::string& directory) {
+      PlaceWords words = places;
+      words.directories = {directory};
+      DiagnosedEtcd one{.directory = directory};
+      one.status = Diagnose(typed, std::move(words), one.outcome);
+      return one;
+    };
+  }
+
+  Status Diagnose(const Typed& typed, PlaceWords words, session::Outcome& outcome) const {
+    words.request.disk_words = WordsForSameData(typed, typed.words);
+    ASSIGN_OR_RETURN(session::Request request, MakeRequest(words));
+    request.command = session::Command::kDiagnose;
+    request.access = WithSchemes(access);
+    request.change.options.name = name;
+    if (request.disk && !access.endpoints.empty()) {
+      return Fail(ErrorKind::kUsage, "no-target", "--endpoints cannot be used with --disk",
+                  "run diagnose on a running member to see the state of the cluster");
+    }
+    if (!access.tls.cacert.empty() || !access.tls.cert.empty()) {
+      RETURN_IF_ERROR(live::LoadTls(access.tls));
+    }
+    // Stage lines would count against the ten lines of the answer.
+    Console talk(places.verbose && !places.json ? STDERR_FILENO : -1);
+    StageLines lines(talk, /*brief=*/false, !places.progress.empty());
+    return session::Run(request, lines, outcome);
+  }
+
+  std::vector<std::string> LinesOf(const Typed& typed, const DiagnosedCluster& cluster,
+                                   bool has_others) const {
+    const report::MemberOutcomes outcomes = cluster.outcomes();
+    if (cluster.plan) return report::ToText(report::Answer(outcomes, *cluster.plan));
+    const bool is_one_of_several = has_others || cluster.members.size() > 1;
+    std::string next = CommandsForSameData(typed, typed.words).way;
+    if (is_one_of_several) next += " " + ShellWord(cluster.members.front().directory);
+    std::vector<std::string> lines;
+    if (!outcomes.empty()) {
+      lines = report::ToText(report::MergeDiagnoses(outcomes), next, places.verbose);
+    }
+    for (const DiagnosedEtcd& one : cluster.members) {
+      if (one.outcome.diagnosis || !is_one_of_several) continue;
+      lines.push_back(fmt::format("{} cannot be diagnosed: {}", Printable(one.directory, 400),
+                                  one.status.error().message));
+    }
+    return lines;
+  }
+
+  static nlohmann::json JsonOf(const std::vector<DiagnosedCluster>& all) {
+    const bool are_several = all.size() > 1 || all.front().members.size() > 1;
+    std::vector<nlohmann::json> documents;
+    for (const DiagnosedCluster& cluster : all) {
+      for (const DiagnosedEtcd& one : cluster.members) {
+        nlohmann::json& document = documents.emplace_back(
+            report::ToJson(session::Command::kDiagnose, one.outcome, one.status));
+        if (are_several) document["directory"] = one.directory;
+        if (cluster.plan) document["cluster_plan"] = causes::ToJson(cluster.plan->plan);
+      }
+    }
+    return WithOtherEtcds(std::move(documents));
+  }
+};
+
+}  // namespace
+
+const Command kDiagnoseCommand = {.name = "diagnose",
+                                  .help = "show why etcd is down, and what to run next",
+                                  .examples = R"(
+  etcd-rescue diagnose
+  etcd-rescue diagnose /var/lib/etcd --json
+  etcd-rescue diagnose --disk /dev/vdb
+  etcd-rescue diagnose /bitnami/etcd/data --endpoints http://etcd-0.etcd-headless:2379
+This command is read-only. etcd may be running, crash-looping or stopped. The exit code is 0 if etcd
+is healthy, and 1 if something needs attention.)",
+                                  .declare = Own<DiagnoseCommand>};
+
+}  // namespace rescue::cli

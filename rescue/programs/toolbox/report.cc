@@ -1,0 +1,60 @@
+#include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/observe/observe.h"
+#include "rescue/repair/report/markdown.h"
+#include "rescue/repair/session/rejoin_status.h"
+
+namespace rescue::cli {
+namespace {
+
+// It ends with what `next` says.
+Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
+  const datadir::JournalPlace& journal = target.journal;
+  ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
+  const observe::Observed observed = observe::Observe(target, {.check_database = false});
+  std::optional<report::WayBack> way;
+  if (!observed.error) {
+    way =
+        session::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
+  }
+  std::string page = kept ? report::Page(*kept, way && way->runs) : "";
+  if (page.empty()) {
+    return Fail(
+        ErrorKind::kRefused, "no-report",
+        fmt::format("no recovery report was found for {}", target.name),
+        "if the undo journal and its report are in another directory, specify it with --journal");
+  }
+  while (page.ends_with("\n\n")) page.pop_back();
+  if (way) {
+    page += fmt::format(
+        "\n"
+        "## Current status\n"
+        "\n"
+        "```\n{}\n```\n",
+        fmt::join(report::ToText(report::Answer(*way)), "\n"));
+  }
+  found.document = {{"page", page}};
+  found.lines = {page.substr(0, page.size() - 1)};
+  return "read the latest report";
+}
+
+struct ReportCommand {
+  PlaceWords places;
+
+  void Declare(CLI::App& command) {
+    places.Declare(command);
+    places.Add(command, session::Option::kJournal);
+  }
+  int Run(const Typed&) const { return ShowAfterwards(places, "report", TakeReport); }
+};
+
+}  // namespace
+
+const Command kReportCommand = {
+    .name = "report",
+    .help = "print the report of the last recovery: losses, changes and remaining steps",
+    .examples = R"(
+  etcd-rescue report /var/lib/etcd
+  etcd-rescue report /var/lib/etcd > report.md)",
+    .declare = Own<ReportCommand>};
+
+}  // namespace rescue::cli

@@ -1,0 +1,6 @@
+add_subdirectory(report)
+add_subdirectory(datadir)
+add_subdirectory(observe)
+add_subdirectory(session)
+add_subdirectory(unattended)
+add_subdirectory(rpc)

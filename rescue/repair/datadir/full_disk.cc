@@ -1,0 +1,62 @@
+#include "rescue/repair/datadir/full_disk.h"
+
+#include <sys/stat.h>
+
+#include <filesystem>
+
+namespace rescue::datadir {
+namespace {
+
+// Etcd makes the next segment of its log beforehand, with all its room.
+constexpr std::uint64_t kSegment = 64'000'000;
+
+// Nobody misses these. Images are none of them: a node may not get them again.
+struct Spare {
+  std::string_view path;
+  std::string_view command;
+};
+constexpr Spare kSpares[] = {
+    {"var/cache/apt", "apt-get clean"},
+    {"var/cache/dnf", "dnf clean packages"},
+    {"var/log/journal", "journalctl --vacuum-size=50M"},
+    {"var/log/pods", "find /var/log/pods -name '*.log.*' -delete"},
+};
+
+// The highest directory that is still on the same disk.
+std::filesystem::path TopOf(const Target& target) {
+  const auto device_of = [](const std::filesystem::path& path) {
+    struct stat status{};
+    return ::stat(path.c_str(), &status) == 0 ? std::optional(status.st_dev) : std::nullopt;
+  };
+  std::error_code error;
+  std::filesystem::path top = std::filesystem::weakly_canonical(target.name, error);
+  while (top.has_relative_path() && device_of(top.parent_path()) == device_of(top)) {
+    top = top.parent_path();
+  }
+  return top;
+}
+
+}  // namespace
+
+Steps FreeDiskStep(const Target& target, const FileView& machine) {
+  const auto free = std::min(target.data->FreeSpaceAt("member/snap/db").value_or(kSegment),
+                             target.data->FreeSpaceAt("member/wal").value_or(kSegment));
+  if (free >= kSegment) return {};
+  Steps steps = {{.sentence = fmt::format("free up space on etcd's disk, but delete no etcd files: "
+                                          "only {} is free, and etcd exits if "
+                                          "it cannot allocate {}",
+                                          FormatSize(free), FormatSize(kSegment))}};
+  if (target.volume != nullptr) return steps;
+  const std::uint64_t storage = target.data->StorageOf("member");
+  for (const Spare& spare : kSpares) {
+    if (machine.StorageOf(spare.path) != storage) continue;
+    steps.push_back({.command = std::string(spare.command), .place = StepPlace::Here()});
+  }
+  steps.push_back(
+      {.command = fmt::format("du -xah {} | sort -h | tail", ShellWord(TopOf(target).string())),
+       .place = StepPlace::Here(),
+       .action = Action::kLook});
+  return steps;
+}
+
+}  // namespace rescue::datadir

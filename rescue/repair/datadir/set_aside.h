@@ -1,0 +1,33 @@
+// Copies of a member's data stored beside its member directory: moved there by hand, by `rejoin`,
+// by a restore, or by a backup sidecar.
+#pragma once
+
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::datadir {
+
+struct SetAside {
+  enum class Origin {
+    kByHand,          // member.bak, or DATA.old/member
+    kRejoin,          // before-rejoin-N
+    kRestore,         // member.before-restore
+    kPartialRestore,  // DATA.part, which etcd-backup-restore had not finished
+  };
+  Origin origin = Origin::kByHand;
+  // The directory that holds snap/. It is absolute, or for a disk a path in its volume.
+  std::string path;
+  std::string wal_path = {};  // set if the WAL is not below `path`
+  bool is_inside = true;      // the data directory, so that it is unlikely to be another etcd's
+};
+
+// The data directory itself may be missing.
+std::vector<SetAside> FindSetAside(const Target& target);
+
+// Returns a view in which the copy is member/, as in a data directory.
+Result<std::unique_ptr<FileView>> OpenSetAside(const Target& target, const SetAside& copy);
+
+// Returns the commands that make the copy this member's data again. They only rename, and keep the
+// current files. etcd must be stopped before them.
+Steps PutBackSteps(const Target& target, const SetAside& copy);
+
+}  // namespace rescue::datadir

@@ -1,0 +1,133 @@
+#include "rescue/repair/observe/commands.h"
+
+#include "rescue/advice/causes/cures.h"
+#include "rescue/advice/node/machine.h"
+#include "rescue/advice/procedures/etcdctl_steps.h"
+#include "rescue/advice/procedures/replace_member.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/command.h"
+#include "rescue/live/cluster/etcd_client.h"
+#include "rescue/live/cluster/member_client.h"
+#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/repair/datadir/full_disk.h"
+
+namespace rescue::observe {
+namespace {
+
+// The cluster's answer counts first: it may accept this node's certificate in place of a login, or
+// have other users than this data.
+bool NeedsLogin(const causes::Observations& observed, const etcd::Users& users) {
+  bool needs_login = users.are_in_force;
+  for (const causes::MemberState& other : observed.others) {
+    if (other.cluster.needs_login.is_yes()) return true;
+    if (other.cluster.needs_login.is_no()) needs_login = false;
+  }
+  return needs_login;
+}
+
+// Returns the arguments of a rejoin that finds what this run has found.
+std::string RejoinArguments(const datadir::Target& target, const raftlog::Member& self,
+                            bool needs_login) {
+  std::string words = target.words_without_journal;
+  const bool is_name_known =
+      self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
+  if (!is_name_known && !self.name.empty())
+    words += " --name=" + ShellWord(Printable(self.name, 100));
+  const std::string access = live::FormatAccess(target.access);
+  if (!access.empty()) words += " " + access;
+  return needs_login ? fmt::format("{} --user {}", words, live::kRootUser) : words;
+}
+
+std::string WithAddress(std::string_view command, const raftlog::Member& self) {
+  const std::string host = procedures::HostOf(self);
+  const StandIn address[] = {{"ADDRESS", host}};
+  return FillIn(command, address);
+}
+
+Steps ShutDownSteps(const node::NodeKind& kind, const raftlog::Member& self) {
+  if (kind.shut_down.empty()) return {};
+  return {{.command = WithAddress(kind.shut_down, self), .action = Action::kStop},
+          {.sentence = "leave it switched off until it is to be replaced"}};
+}
+
+void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
+                     const causes::Observations& observed, causes::Commands& commands) {
+  const std::string& name = observed.self.member.name;
+  commands.start = live::IsCopy(target)
+                       ? procedures::StartNodeStep(kind, name)
+                       : procedures::StartStep(kind, datadir::StartsPod(target), name);
+  const bool is_stopped_for_good =
+      target.node && target.node->layout.stays_stopped && !observed.process.is_running;
+  // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
+  const bool is_left_crashing =
+      kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
+  if (!is_stopped_for_good && !is_left_crashing && !live::IsCopy(target))
+    commands.stop = procedures::StopStep(kind);
+  // The commands for a StatefulSet scale all of it, which would stop the other members.
+  const bool may_have_running_members =
+      std::ranges::any_of(observed.others, [](const causes::MemberState& other) {
+        return other.reach != causes::Reach::kDown && other.reach != causes::Reach::kUnreachable;
+      });
+  if (kind.supervisor == node::Supervisor::kStatefulSet && may_have_running_members &&
+      !live::IsCopy(target)) {
+    commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
+                                   "pod to skip the back-off",
+                       .action = Action::kWait}};
+    if (std::ranges::contains(observed.others, causes::Reach::kHasLeader,
+                              &causes::MemberState::reach)) {
+      commands.stop = causes::Say("keep etcd from running in this member's pod", Action::kStop);
+    }
+  }
+  if (observed.process.overdue) {
+    commands.start = {{.sentence = "start etcd by restarting kubelet",
+                       .command = "systemctl restart kubelet",
+                       .action = Action::kStart,
+                       .is_one_line = true}};
+  }
+}
+
+}  // namespace
+
+causes::Commands MakeCommands(const datadir::Target& target, const causes::Observations& observed,
+                              const etcd::Findings* findings,
+                              const node::CertificateFaults& faults) {
+  const etcd::Backend backend =
+      findings != nullptr ? findings->backend.value_or(etcd::Backend()) : etcd::Backend();
+  const node::NodeKind& kind = procedures::WithUser(*target.places.kind, backend.users);
+  const raftlog::Member self = procedures::AsItListens(observed.self.member, target.manifest());
+  causes::Commands commands;
+  commands.target = target.words;
+  commands.directory = ShellWord(target.name);
+  commands.access = live::FormatAccess(target.access);
+  if (!live::IsCopy(target)) commands.launcher = WithAddress(kind.launcher, self);
+  commands.shut_down = ShutDownSteps(kind, self);
+  commands.has_etcdctl = kind.compacts;
+  commands.is_etcdctl_portable = kind.is_etcdctl_portable();
+  commands.get_etcdctl = procedures::GetEtcdctlStep(kind, self);
+  std::vector<raftlog::Member> serving;
+  raftlog::Member healthy;
+  commands.etcdctl = commands.etcdctl_of_others = procedures::EtcdctlOn(kind, self);
+  for (const causes::MemberState& other : observed.others) {
+    if (other.reach != causes::Reach::kHasLeader) continue;
+    healthy = other.member;
+    if (other.member.id != 0) serving.push_back(other.member);
+    const auto own_entry =
+        std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
+    commands.etcdctl_of_others =
+        procedures::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
+    if (other.is_leader) commands.etcdctl_of_leader = commands.etcdctl_of_others;
+  }
+  AddStartAndStop(target, kind, observed, commands);
+  commands.restart = procedures::RestartStep(kind);
+  commands.renew = node::RenewStep(kind, faults);
+  commands.rejoin = procedures::ReplaceMemberStep(
+      kind, self, RejoinArguments(target, self, NeedsLogin(observed, backend.users)), healthy);
+  if (observed.access.free_bytes) {
+    commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
+  }
+  commands.free_quota = procedures::CompactionStep(
+      kind, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);
+  return commands;
+}
+
+}  // namespace rescue::observe

@@ -1,0 +1,247 @@
+#include "rescue/repair/observe/node_state.h"
+
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <ranges>
+
+#include "rescue/advice/node/address.h"
+#include "rescue/advice/node/machine.h"
+#include "rescue/advice/node/quota.h"
+#include "rescue/common/host/sockets.h"
+#include "rescue/live/cluster/local_etcd.h"
+#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/network/message.h"
+#include "rescue/repair/datadir/rejoin_marker.h"
+
+namespace rescue::observe {
+namespace {
+
+// etcd preallocates its next WAL segment in full.
+constexpr std::uint64_t kWalSegmentSize = 64'000'000;
+
+// A container that has the node's files below /host, or a pod's volume, may have a network of its
+// own.
+bool SeesNodeFromContainer(const node::Layout& layout) {
+  return layout.data_directory.starts_with("host/") || layout.pod ||
+         layout.data_directory.contains("/kubelet/pods/");
+}
+
+// Returns an IP address that etcd is to listen on, and that this machine does not have.
+std::string FindForeignAddress(const datadir::Target& target) {
+  const node::Manifest& etcd = *target.manifest();
+  const node::NodeKind& kind = *target.places.kind;
+  const bool has_own_network =
+      !etcd.mounts.empty() && !node::IsStaticPod(kind) && !kind.checks_own_address;
+  if (live::IsCopy(target) || has_own_network || SeesNodeFromContainer(target.node->layout)) {
+    return {};
+  }
+  for (const auto* urls : {&etcd.listen_peer_urls, &etcd.listen_client_urls}) {
+    for (const std::string& url : *urls) {
+      std::string name = http::Server::Of(url).host;
+      const auto address = host::ParseIpAddress(name);
+      if (address && name != "0.0.0.0" && name != "::" && !host::IsOfThisMachine(*address)) {
+        return name;
+      }
+    }
+  }
+  return {};
+}
+
+// Reads /etc/passwd itself, because the node may be a disk.
+std::optional<std::uint32_t> FindUid(const node::NodeFiles& files, const std::string& user) {
+  const std::string passwd = files.Text("/etc/passwd").value_or("");
+  for (const auto line : std::views::split(passwd, '\n')) {
+    std::vector<std::string> fields;
+    for (const auto field : std::views::split(line, ':'))
+      fields.emplace_back(std::string_view(field));
+    if (fields.size() > 2 && (fields[0] == user || fields[2] == user)) {
+      return static_cast<std::uint32_t>(std::strtoul(fields[2].c_str(), nullptr, 10));
+    }
+  }
+  return std::nullopt;
+}
+
+bool MayReadAndWrite(std::uint32_t uid, const Attributes& file) {
+  constexpr std::uint32_t kReadWrite = 06;
+  // The user may be in the file's group, or be granted the group's bits by an ACL.
+  const std::uint32_t bits = file.uid == uid ? file.mode >> 6 : file.mode >> 3 | file.mode;
+  return uid == 0 || (bits & kReadWrite) == kReadWrite;
+}
+
+// Names the first of etcd's files that its user may not use.
+std::string FindUnusableFile(const FileView& data, const std::string& user, std::uint32_t uid) {
+  std::vector<std::string> paths = {"", "member", std::string(etcd::kSnapDirectory),
+                                    std::string(etcd::kLogDirectory),
+                                    std::string(etcd::kBackendPath)};
+  for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kLogDirectory)) {
+    if (entry.name.ends_with(".wal")) paths.push_back(JoinPath(etcd::kLogDirectory, entry.name));
+  }
+  for (const std::string& path : paths) {
+    const auto status = data.Stat(path);
+    if (!status || status->type == FileType::kSymlink || MayReadAndWrite(uid, status->attributes)) {
+      continue;
+    }
+    return fmt::format("etcd runs as {}, but {} has owner {} and mode {:04o}", Printable(user, 40),
+                       path.empty() ? "the directory" : Printable(path), status->attributes.uid,
+                       status->attributes.mode);
+  }
+  return {};
+}
+
+// A migration reads the SQLite file right after K3s has last written to it.
+bool IsSqliteRecent(const datadir::Target& target, const NodeView& node) {
+  constexpr std::chrono::nanoseconds kLongestMigration = std::chrono::hours(24);
+  std::string_view path = target.node->layout.sqlite;
+  if (path.starts_with('/')) path.remove_prefix(1);
+  const auto sqlite = node.view().Stat(path);
+  const auto database = target.data->Stat(etcd::kBackendPath);
+  return !sqlite || !database || sqlite->modified + kLongestMigration.count() > database->modified;
+}
+
+std::vector<Error> FindRefusals(const datadir::Target& target) {
+  std::vector<Error> refusals;
+  etcd::PlanOptions options;
+  for (Status allowed; !(allowed = datadir::RefuseUnused(target, options));) {
+    refusals.push_back(allowed.error());
+    if (!options.accepted.insert(allowed.error().code).second) break;
+  }
+  return refusals;
+}
+
+void NoteRejoins(const datadir::Target& target, causes::Access& access) {
+  const auto runs = datadir::FindUnfinishedRejoins(*target.data);
+  for (const std::string& name : runs.value_or(std::vector<std::string>())) {
+    access.rejoin_markers.push_back(JoinPath(JoinPath(target.name, name), datadir::kRejoinMarker));
+  }
+  access.has_rejoin_guard = target.data->Stat(datadir::kRejoinGuard).has_value();
+  if (target.volume == nullptr) access.remove_guard = datadir::RemoveGuardSteps(target);
+}
+
+// A running etcd keeps the arguments that it was started with, but its next start takes those of the
+// node's configuration.
+Steps FindForceFlag(const datadir::Target& target, bool is_running) {
+  const node::Manifest* etcd = target.manifest();
+  // A distribution that generates the flags does so again at each start.
+  const bool is_generated = !target.places.kind->edited_in.empty();
+  if (!etcd->force_new_cluster || (is_generated && !is_running)) return {};
+  node::Layout configured;
+  if (is_running) {
+    configured = node::LayoutOnMachine(*node::MachineFiles(), datadir::RealPathOf(target));
+    if (configured.etcd && !configured.etcd->shell_command) etcd = &*configured.etcd;
+  }
+  if (!etcd->force_new_cluster) return {};
+  const auto where = etcd->where.find("force-new-cluster");
+  const bool is_in_file = where != etcd->where.end() && where->second.place.starts_with('/');
+  return {{.sentence = is_in_file
+                           ? "remove " + Printable(where->second.Text(), 200)
+                           : "remove --force-new-cluster from etcd's flags, and restart etcd"}};
+}
+
+}  // namespace
+
+NodeView::NodeView(const datadir::Target& target)
+    : view_(target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles()) {
+  if (!target.node) return;
+  const node::Layout& layout = target.node->layout;
+  if (layout.is_mounted || !layout.instead.empty()) return;
+  std::optional<std::string> root;
+  if (target.volume == nullptr) root = layout.data_directory.starts_with("host/") ? "host" : "";
+  files_.emplace(*view_, *target.places.kind, root);
+  unit_ = node::ReadUnit(*files_, target.places.kind->unit);
+}
+
+LocalProcess FindProcess(const datadir::Target& target) {
+  LocalProcess process;
+  if (target.volume != nullptr || !target.data) return process;
+  live::LocalEtcd local(target);
+  const live::LocalEtcd::State state = local.Look();
+  const host::Process& found = local.process();
+  const auto age = host::AgeOf(found.id());
+  if (state == live::LocalEtcd::State::kForeignHolder) {
+    // This program holds the lock while it plans.
+    if (found.id() == ::getpid() || found.IsNamed("etcd-rescue") || !age) return process;
+    return {.observed = {.lock_holder = found.name(), .lock_holder_id = found.id()}};
+  }
+  process.id = found.id();
+  process.observed.is_running = found.id() != 0 || local.IsRunning().is_yes();
+  if (age) process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
+  return process;
+}
+
+Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
+                         const etcd::Findings* findings) {
+  if (!process.observed.is_running) return Fact::No();
+  live::LocalEtcd local(target);
+  (void)local.Look();
+  return local.IsConnectedToMember(findings);
+}
+
+causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
+                                        bool is_running) {
+  constexpr unsigned kEtcd3 = 3;
+  causes::Configuration configuration;
+  configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
+  const node::NodeKind& kind = *target.places.kind;
+  configuration.file = kind.edited_in;
+  configuration.is_generated = !kind.edited_in.empty();
+  configuration.checks_own_address = kind.checks_own_address;
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr) return configuration;
+  configuration.name = etcd->name;
+  configuration.lists_only_itself = etcd->initial_cluster.size() == 1;
+  configuration.remove_force_flag = FindForceFlag(target, is_running);
+  const std::string& file = target.node->layout.manifest;
+  if (!file.empty() && !configuration.is_generated) configuration.file = "/" + file;
+  const auto origin = etcd->where.find("initial-advertise-peer-urls");
+  configuration.is_address_set = origin != etcd->where.end() && origin->second.name == "node-ip";
+  // The tag of an image that wraps etcd is not etcd's version.
+  if (const unsigned version = etcd::MinorOf(etcd->version); version / 1000 == kEtcd3) {
+    configuration.version = version;
+  }
+  if (node::CompareAddress(*etcd, self.name, self.peer_urls) == node::Address::kMoved) {
+    configuration.new_peer_urls = etcd->initial_advertise_peer_urls;
+  }
+  if (!is_running) configuration.foreign_address = FindForeignAddress(target);
+  return configuration;
+}
+
+causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) {
+  causes::Access access;
+  if (target.node) {
+    const node::Layout& layout = target.node->layout;
+    access.sqlite = layout.sqlite;
+    access.without_etcd = layout.without_etcd;
+    access.unmounted = Printable(layout.covered_by);
+    if (!layout.instead.empty()) access.other_directory = "/" + layout.instead;
+    const node::Manifest* const etcd = target.manifest();
+    if (etcd != nullptr && !etcd->image.empty() && !etcd->data_dir.empty() &&
+        !node::HostPath(*etcd, etcd->data_dir)) {
+      access.no_volume = Printable(etcd->data_dir, 200);
+    }
+  }
+  if (!target.data) return access;
+  const std::uint64_t free =
+      std::min(target.data->FreeSpaceAt(etcd::kBackendPath).value_or(kWalSegmentSize),
+               target.data->FreeSpaceAt(etcd::kLogDirectory).value_or(kWalSegmentSize));
+  if (free < kWalSegmentSize) access.free_bytes = free;
+  struct statvfs space{};
+  access.lacks_inodes = target.volume == nullptr && ::statvfs(target.name.c_str(), &space) == 0 &&
+                        space.f_files > 0 && space.f_favail == 0;
+  access.is_sqlite_recent = !access.sqlite.empty() && IsSqliteRecent(target, node);
+  access.refusals = FindRefusals(target);
+  NoteRejoins(target, access);
+  if (const Status finished = datadir::RefuseUnfinished(target);
+      !finished && finished.error().code == "unfinished-journal") {
+    access.unfinished_apply = finished.error();
+  }
+  if (node.unit() && !node.unit()->user.empty()) {
+    access.etcd_user = node.unit()->user;
+    if (const auto uid = FindUid(*node.files(), access.etcd_user)) {
+      access.unusable = FindUnusableFile(*target.data, access.etcd_user, *uid);
+    }
+  }
+  return access;
+}
+
+}  // namespace rescue::observe

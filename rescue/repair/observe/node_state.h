@@ -1,0 +1,45 @@
+// Observes the node around the data: the etcd process, its configuration, and its access to the data
+// directory. Private to this library.
+#pragma once
+
+#include "rescue/advice/causes/observations.h"
+#include "rescue/advice/node/unit.h"
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::observe {
+
+// The files of the target's node, by their paths on that node.
+class NodeView {
+ public:
+  explicit NodeView(const datadir::Target& target);
+
+  // Null if the target is not known to be the etcd of a node whose root can be seen.
+  const node::NodeFiles* files() const { return files_ ? &*files_ : nullptr; }
+  // The view that the paths of node::Layout are in.
+  const FileView& view() const { return *view_; }
+  // The systemd unit that starts etcd, if there is one.
+  const std::optional<node::Unit>& unit() const { return unit_; }
+
+ private:
+  std::unique_ptr<FileView> view_;
+  std::optional<node::NodeFiles> files_;
+  std::optional<node::Unit> unit_;
+};
+
+struct LocalProcess {
+  causes::Process observed;
+  pid_t id = 0;  // of etcd; 0 if it is not running, or cannot be seen from here
+};
+LocalProcess FindProcess(const datadir::Target& target);
+// `findings` may be null.
+Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
+                         const etcd::Findings* findings);
+
+// `self` is this member as its data has it.
+causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
+                                        bool is_running);
+
+// Leaves Access::unreadable and Access::deleted_files to the caller.
+causes::Access CheckAccess(const datadir::Target& target, const NodeView& node);
+
+}  // namespace rescue::observe

@@ -1,0 +1,85 @@
+#include "rescue/repair/observe/repair.h"
+
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/repair/datadir/rescue_records.h"
+
+namespace rescue::observe {
+namespace {
+
+Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const FileView& data,
+                                       const etcd::Findings& findings) {
+  etcd::PlanOptions base;
+  base.token = "etcd-rescue";  // only to see whether a restore with new IDs works
+  base.keys_read_first = target.places.kind->keys_read_first;
+  if (const node::Manifest* const etcd = target.manifest(); etcd != nullptr && !findings.log) {
+    base.name = etcd->name;
+    base.peer_urls = etcd->initial_advertise_peer_urls;
+  }
+  return etcd::Advise(data, findings, base);
+}
+
+// A lost end of the WAL is not counted, because it already shortens the member's position.
+std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) {
+  if (etcd::LogIsForeign(findings)) {
+    return findings.LastIndex() - std::min(findings.LastIndex(), findings.ConsistentIndex());
+  }
+  const bool has_gaps =
+      loss.pages > 0 || loss.records > 0 || loss.diverged || loss.skipped || loss.unproven;
+  return has_gaps ? std::max<std::uint64_t>({loss.writes, loss.keys, 1}) : 0;
+}
+
+}  // namespace
+
+etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
+  etcd::Copy summary = etcd::DescribeCopy(*target.data, findings, target.name,
+                                          datadir::ReadRescueRecords(target).bumps);
+  if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
+  return summary;
+}
+
+causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings& findings,
+                            const etcd::Advice* advice, const causes::Alarms& alarms,
+                            etcd::Copy& summary) {
+  Result<etcd::Advice> made;
+  if (advice == nullptr) {
+    made = PlanEveryStrategy(target, *target.data, findings);
+    if (!made) return {};
+    advice = &*made;
+  }
+  if (!advice->recommended) {
+    // apply itself asks for what it lacks, such as the member's name.
+    const bool lacks_input =
+        std::ranges::any_of(advice->alternatives, [](const etcd::Alternative& way) {
+          return way.error && way.error->kind == ErrorKind::kUsage;
+        });
+    summary.is_beyond_repair = !lacks_input;
+    return {.is_possible = lacks_input ? Fact::Unknown() : Fact::No()};
+  }
+  const etcd::Alternative& way = advice->alternatives[*advice->recommended];
+  const etcd::PlanOptions& options = way.options;
+  summary.is_beyond_repair = false;
+  summary.repair_loss = CountGaps(findings, way.loss);
+  causes::Repair repair{.is_possible = Fact::Yes()};
+  if (!way.loss.none()) repair.loss = etcd::Describe(way.loss);
+  repair.needs_stopped_etcd = options.strategy != etcd::Strategy::kForceNewCluster;
+  if (repair.needs_stopped_etcd) {
+    repair.options.push_back({"--strategy", std::string(etcd::Name(options.strategy))});
+  }
+  if (options.keep_ids) repair.options.push_back({"--keep-ids"});
+  if (options.strategy != etcd::Strategy::kRebuild) {
+    if (!alarms.corrupt.empty()) repair.options.push_back({"--clear-alarms"});
+    if (alarms.no_space) repair.options.push_back({"--compact"});
+  }
+  if (options.accept_cut_tail) repair.consents.push_back({"--accept-cut-tail"});
+  if (options.accept_loss) repair.consents.push_back({"--accept-loss"});
+  for (const std::string& code : options.accepted) repair.consents.push_back({"--accept", code});
+  return repair;
+}
+
+void AssessCopy(const datadir::Target& target, const FileView& data, const etcd::Findings& findings,
+                etcd::Copy& copy) {
+  const auto advice = PlanEveryStrategy(target, data, findings);
+  if (advice) (void)AssessRepair(target, findings, &*advice, {}, copy);
+}
+
+}  // namespace rescue::observe

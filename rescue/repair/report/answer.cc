@@ -1,0 +1,382 @@
+#include "rescue/repair/report/answer.h"
+
+#include <cctype>
+#include <ctime>
+#include <ranges>
+
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/repair/report/compaction_text.h"
+#include "rescue/repair/report/diagnosis_text.h"
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/plan_summary.h"
+#include "rescue/repair/report/report.h"
+#include "rescue/repair/report/steps_text.h"
+
+namespace rescue::report {
+namespace {
+
+constexpr std::size_t kWidth = 80;
+constexpr std::size_t kColumn = 10;  // where what follows a label begins
+
+using Lines = std::vector<AnswerLine>;
+
+// One label for all of them.
+void Say(Lines& lines, std::string label, const std::vector<std::string>& texts) {
+  for (const auto& text : texts) lines.push_back({std::exchange(label, ""), text});
+}
+
+std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
+  const auto member = state.store.members.find(self);
+  return member == state.store.members.end() || member->second.name.empty()
+             ? "the survivor"
+             : causes::NameOf(member->second);
+}
+
+std::string SurvivorOf(const Outcome& outcome) {
+  if (outcome.plan && !outcome.plan->survivor.name.empty())
+    return causes::NameOf(outcome.plan->survivor);
+  if (outcome.verdict) return NameIn(outcome.verdict->state, outcome.verdict->self);
+  if (outcome.findings && outcome.findings->log) {
+    const etcd::Findings& findings = *outcome.findings;
+    const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+    if (state) return NameIn(*state, findings.log->metadata.node_id);
+  }
+  return "the survivor";
+}
+
+// Of a state disk: would the node boot from it?
+void SayBoot(const Outcome& outcome, Lines& lines) {
+  if (!outcome.disk) return;
+  const BootSafety& boot = outcome.disk->boot;
+  if (boot.answer == BootSafety::Answer::kYes) lines.push_back({"boot", "safe to boot: yes"});
+  if (boot.answer != BootSafety::Answer::kNo) return;
+  for (const auto& why : boot.because) lines.push_back({"WARNING", "NOT SAFE TO BOOT: " + why});
+}
+
+void SayRefusal(const Outcome& outcome, Lines& lines) {
+  if (const auto& compaction = outcome.plan->compaction) {
+    lines.push_back({"database", DescribeCompaction(*compaction)});
+    // After an apply, this is one of the numbered steps.
+    if (!outcome.applied) SaySteps("WARNING", QuotaStep(outcome), lines);
+  }
+  if (!IsFull(outcome)) return;
+  lines.push_back(
+      {"WARNING",
+       outcome.plan->refuses_writes
+           ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
+           : "the database is full: etcd will refuse writes again until space is freed"});
+}
+
+void SayBackup(const Outcome& outcome, Lines& lines) {
+  if (!outcome.backup) return;
+  lines.push_back({"from", backup::Describe(*outcome.backup, std::time(nullptr))});
+}
+
+// Whoever sets things right on this kind of node would undo the rescue.
+void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
+  const node::NodeKind& kind = *outcome.kind;
+  if (kind.undone_by.empty()) return;
+  lines.push_back({"caution", std::string(kind.undone_by)});
+  if (kind.hold_back.empty()) return;
+  lines.push_back({"first", procedures::HoldBack(kind, outcome.plan->removed), true});
+}
+
+// Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
+void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
+  if (!outcome.former) return;
+  const std::vector<Steps> steps = StepsOf(*outcome.former, !outcome.running.empty());
+  if (steps.empty()) return;
+  lines.push_back({"rescued", FormatTime(outcome.former->written_at)});
+  if (!next.report.empty()) lines.push_back({"report", next.report, true});
+  SayNumberedSteps(steps, lines);
+}
+
+// Says what apply does with the etcd that is running.
+void SayRunning(const Outcome& outcome, Lines& lines) {
+  if (outcome.running.empty()) return;
+  const auto say = [&](std::string_view text) {
+    lines.push_back({"running", fmt::format("{}: {}", outcome.running, text)});
+  };
+  const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
+  if (layout != nullptr && !layout->moved_manifest.empty()) {
+    return say(
+        fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
+                    "kills etcd with SIGKILL",
+                    Printable(layout->moved_manifest, 200)));
+  }
+  const std::string stop(outcome.kind->stop);
+  if (!CanTakeOver(*outcome.plan)) {
+    say("stop it first, because it would not notice the new WAL");
+    if (!stop.empty()) lines.push_back({"", stop, true});
+  } else if (layout != nullptr && layout->stays_stopped) {
+    say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
+  } else {
+    say("apply kills it with SIGKILL, and it restarts");
+    lines.push_back({"",
+                     stop.empty() ? "to keep undo possible, stop it first"
+                                  : "to keep undo possible, stop it first: " + stop,
+                     true});
+  }
+}
+
+void SayCause(const Outcome& outcome, Lines& lines) {
+  if (!outcome.diagnosis) return;
+  lines.push_back(
+      {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
+}
+
+// Whether a member that needs no rescue has other trouble. After a rescue etcd is stopped, and the
+// steps of that rescue say how to go on.
+bool HasOtherTrouble(const Outcome& outcome) {
+  if (!outcome.diagnosis || !outcome.plan->nothing_to_do()) return false;
+  const causes::Cause& cause = outcome.diagnosis->first();
+  return cause.severity < causes::Severity::kWarning && cause.code != "stopped" &&
+         !cause.Does(Action::kPlan);
+}
+
+// What only the operator can know about the other members. apply asks it at its prompt.
+void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
+  if (!members.caution.empty()) lines.push_back({"caution", members.caution});
+  if (members.question.empty()) return;
+  const bool were_asked = members.were_all_asked && !members.not_responding.empty();
+  lines.push_back(
+      {"question", members.question + (were_asked ? " No response is no proof: a network "
+                                                    "partition looks the same"
+                                                  : "")});
+}
+
+void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
+  const etcd::Plan& plan = *outcome.plan;
+  const std::string survivor = SurvivorOf(outcome);
+  if (HasOtherTrouble(outcome)) {
+    lines = CauseLines(*outcome.diagnosis);
+    lines.push_back(
+        {"plan", survivor + " is already a single-member cluster, so a rescue has nothing to do"});
+    Say(lines, "warning", plan.warnings);
+    return SayCure(outcome.diagnosis->first(), lines);
+  }
+  if (plan.nothing_to_do()) {
+    lines.push_back(
+        {"", survivor + " is already a single-member cluster: there is nothing to do."});
+    Say(lines, "lost", plan.lost);
+    Say(lines, "warning", plan.warnings);
+    SayCause(outcome, lines);
+    SayRefusal(outcome, lines);
+    return SayFormer(outcome, next, lines);
+  }
+  lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
+                                   plan.compaction ? "compacted and run" : "recovered",
+                                   plan.loss.none() ? "" : ", but some data is lost")});
+  std::vector<std::string> warnings = plan.warnings;
+  // The question covers members that were asked and did not respond.
+  const causes::ApplyPermit& members = outcome.members;
+  const bool is_urgent = members.is_member_running || !members.were_all_asked;
+  if (std::erase(warnings, members.warning) > 0 && is_urgent) {
+    lines.push_back({"warning", members.warning});
+  }
+  SayCause(outcome, lines);
+  SayRefusal(outcome, lines);
+  SaySteps("WARNING", outcome.full_disk, lines);
+  SayBackup(outcome, lines);
+  std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
+  Say(lines, "warning", warnings);
+  SayBoot(outcome, lines);
+  SayDoubts(members, lines);
+  SayWhoUndoesIt(outcome, lines);
+  SayRunning(outcome, lines);
+  if (outcome.disk && outcome.disk->found.unwritable) {
+    lines.push_back({"WARNING", outcome.disk->found.unwritable->message});
+    lines.push_back({"first", outcome.disk->found.unwritable->hint});
+  }
+  if (const auto& refusal = outcome.apply_refusal) {
+    lines.push_back(
+        {"note", fmt::format("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
+  } else if (command == Command::kPlan && !next.apply.empty()) {
+    lines.push_back({NextLabel(outcome.options), next.apply + AddedFlags(outcome), true});
+  }
+}
+
+// More than half of the former members serve without this one, as long as it does not tell them
+// that they were removed.
+void SayOthers(const Outcome& outcome, Lines& lines) {
+  if (outcome.ended_at == 0 || outcome.plan->removed.size() < 2) return;
+  const std::string when =
+      outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
+                                          FormatTime(outcome.started_at, "%T UTC"))
+                            : FormatTime(outcome.ended_at, "since %T UTC");
+  lines.push_back({"note", fmt::format("etcd was down on this node {}: if {} were running then, "
+                                       "the writes that they acknowledged are only on their disks",
+                                       when, causes::NamesOf(outcome.plan->removed, " and "))});
+}
+
+void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines) {
+  lines.push_back({"", SurvivorOf(outcome) + " is now a single-member cluster."});
+  lines.push_back({"checked", fmt::format("the changes were written and verified{}",
+                                          outcome.leads == true ? "; etcd is running again" : "")});
+  SayRefusal(outcome, lines);
+  SayBackup(outcome, lines);
+  // Before the steps: without the old keys an API server would start, and read no Secret.
+  if (outcome.built) Say(lines, "warning", outcome.built->notes);
+  Say(lines, "warning", outcome.lasting_warnings);
+  SayOthers(outcome, lines);
+  SayBoot(outcome, lines);
+  // What etcd has written since is not taken back.
+  if (!next.undo.empty() && outcome.leads != true) lines.push_back({"undo", next.undo, true});
+  SayNumberedSteps(NextSteps(outcome), lines);
+  // Of a disk, the node that gets it back may not have this program.
+  if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
+  if (outcome.closed && !outcome.closed->used_by.empty()) {
+    lines.push_back(
+        {"note",
+         "everything is written, but do not detach the disk while another program is using it: " +
+             outcome.closed->used_by});
+  }
+  // A rescue machine's screen is gone when the node starts.
+  if (outcome.closed) {
+    lines.push_back(
+        {"report", fmt::format("{}.txt in {}", ReportStem(outcome.applied->journal_name),
+                               outcome.journal_path)});
+  }
+}
+
+void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& lines) {
+  const etcd::Findings& findings = *outcome.findings;
+  std::vector<std::string> damage;
+  for (const auto& diagnosis : etcd::Diagnose(findings)) {
+    if (diagnosis.severity == etcd::Severity::kDamage) damage.push_back(diagnosis.text);
+  }
+  std::string what = SurvivorOf(outcome);
+  if (findings.backend) {
+    const std::size_t members = findings.backend->members.size();
+    what += members == 1 ? ", the only member" : fmt::format(", one of {} members", members);
+    what += fmt::format(", revision {}", findings.backend->latest.main);
+  }
+  what += ", " + findings.Release();
+  if (outcome.diagnosis) lines = CauseLines(*outcome.diagnosis);
+  std::erase_if(lines, [](const AnswerLine& line) { return line.label == "data"; });
+  lines.push_back(
+      {lines.empty() ? "" : "data",
+       fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
+  Say(lines, "corrupt", damage);
+  if (findings.last_written != 0) {
+    lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
+                                             FormatTime(findings.last_written))});
+  }
+  SayBoot(outcome, lines);
+  if (NewestToUndo(outcome.journals) != nullptr && !next.undo.empty()) {
+    lines.push_back({"undo", next.undo, true});
+  }
+  // Whether the members of a copy or a disk are lost is for the operator to say.
+  const bool is_for_plan =
+      !outcome.diagnosis ||
+      std::ranges::contains(outcome.diagnosis->first().if_yes, Action::kPlan, &Step::action);
+  if (!is_for_plan) {
+    SayCure(outcome.diagnosis->first(), lines);
+  } else if (!next.plan.empty()) {
+    lines.push_back({"next", next.plan, true});
+  }
+}
+
+}  // namespace
+
+const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& journals) {
+  for (const auto& journal : journals | std::views::reverse) {
+    if (journal.can_undo) return &journal;
+  }
+  return nullptr;
+}
+
+std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const NextCommands& next) {
+  Lines lines;
+  if (outcome.undone) {
+    lines.push_back({"", "Undone: every changed file is exactly as it was before the rescue."});
+  } else if (command == Command::kUndo) {
+    if (const auto* journal = NewestToUndo(outcome.journals)) {
+      lines.push_back(
+          {"", fmt::format("Undo rolls back the last rescue ({}), byte for byte.", journal->note)});
+    }
+  } else if (outcome.applied) {
+    AnswerApply(outcome, next, lines);
+  } else if (outcome.plan) {
+    AnswerPlan(command, outcome, next, lines);
+  } else if (command == Command::kVerify && outcome.verdict) {
+    lines.push_back({"", SurvivorOf(outcome) + " would start as a single-member cluster."});
+  } else if (outcome.findings) {
+    AnswerInspect(outcome, next, lines);
+  }
+  // What is typed next is for all of them.
+  for (const Outcome& other : outcome.others) {
+    Lines more = Answer(command, other);
+    if (more.empty()) continue;
+    more.front().text.insert(0, fmt::format("{}: ", other.node->layout.data_directory));
+    lines.push_back({"", ""});
+    std::ranges::move(more, std::back_inserter(lines));
+  }
+  return lines;
+}
+
+std::vector<std::string> ToText(const std::vector<AnswerLine>& answer, Emphasis emphasis) {
+  std::vector<std::string> lines;
+  std::size_t column = 0;
+  for (const AnswerLine& part : answer) {
+    if (!part.label.empty()) column = kColumn;
+    std::string label = part.label;
+    const bool strong = emphasis != Emphasis::kNone && part.weight != AnswerLine::Weight::kUsual;
+    const bool red =
+        strong && emphasis == Emphasis::kColour && part.weight == AnswerLine::Weight::kBad;
+    for (const auto& text :
+         part.to_type ? std::vector{part.text} : Wrapped(part.text, kWidth - column)) {
+      lines.push_back(fmt::format("{:<{}}{}{}{}", std::exchange(label, ""), column,
+                                  red      ? "\x1b[1;31m"
+                                  : strong ? "\x1b[1m"
+                                           : "",
+                                  text, strong ? "\x1b[0m" : ""));
+    }
+  }
+  return lines;
+}
+
+std::vector<std::string> ConfirmingWords(const etcd::Plan& plan) {
+  const std::string& name = plan.survivor.name;
+  std::vector<std::string> words = {plan.fingerprint.substr(0, 4), plan.fingerprint.substr(0, 12)};
+  const bool can_be_typed = !name.empty() && std::ranges::all_of(name, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  });
+  if (can_be_typed) words.insert(words.begin(), name);
+  return words;
+}
+
+bool CanTakeOver(const etcd::Plan& plan) {
+  return plan.strategy == etcd::Strategy::kForceNewCluster;
+}
+
+Status CheckUndo(const Outcome& outcome) {
+  if (outcome.journals.empty()) {
+    return Fail(ErrorKind::kRefused, "nothing-to-undo", "undo: no undo journal was found");
+  }
+  // Of an interrupted change, undo finds out itself.
+  const bool perhaps = std::ranges::any_of(outcome.journals, [](const auto& journal) {
+    return journal.can_undo || journal.state != edit::JournalState::kApplied;
+  });
+  if (perhaps) return {};
+  return Fail(ErrorKind::kRefused, "changed-since",
+              "undo: etcd has used the data since the rescue, and its new writes would be lost",
+              "keep the recovered data, and run `etcd-rescue next` to see the remaining steps");
+}
+
+const char* NextLabel(const etcd::PlanOptions& options) {
+  const bool accepts = options.accept_loss || options.accept_cut_tail || !options.accepted.empty();
+  return accepts ? "override" : "next";
+}
+
+std::string AddedFlags(const Outcome& outcome) {
+  if (!outcome.added.empty()) return " " + outcome.added;
+  const auto& advice = outcome.advice;
+  if (!advice || !advice->recommended) return {};
+  // What apply does by itself need not be said.
+  const auto& way = advice->alternatives[*advice->recommended];
+  return way.is_default() ? "" : " " + way.flags;
+}
+
+}  // namespace rescue::report

@@ -1,0 +1,216 @@
+#include "rescue/repair/report/backups_text.h"
+
+#include <ctime>
+
+#include "rescue/etcd/backup/backups_json.h"
+#include "rescue/repair/report/lines.h"
+
+namespace rescue::report {
+namespace {
+
+using nlohmann::json;
+
+std::string Facts(const backup::SurveyedObject& found) {
+  if (found.problem) {
+    return fmt::format("{}: {}", IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT",
+                       found.problem->code);
+  }
+  if (!found.read) return "not read";
+  if (found.snapshot) {
+    return found.snapshot->revision > found.object.name.last
+               ? fmt::format("intact, contains revision {}", found.snapshot->revision)
+               : "intact";
+  }
+  return fmt::format("intact, {} events", found.events);
+}
+
+void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
+  lines.emplace_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}", "KIND", "REVISIONS",
+                                 "CREATED", "COMP", "SIZE", "CONTENT"));
+  for (const auto& found : survey.objects) {
+    const auto& name = found.object.name;
+    lines.push_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}{}", Name(name.kind),
+                                fmt::format("{}-{}", name.start, name.last),
+                                backup::TimeText(name.created), Name(name.compression),
+                                FormatSize(found.object.size), Facts(found),
+                                name.final ? ", final" : ""));
+    if (found.problem) lines.push_back(fmt::format("      {}", found.problem->message));
+  }
+}
+
+void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
+  if (!survey.chain) return;
+  const auto& chain = *survey.chain;
+  Row(lines, "latest chain", "{} and {} delta snapshots", LastName(chain.full.path),
+      chain.deltas.size());
+  for (const auto& delta : chain.contained) {
+    Row(lines, "not needed", "{}: other snapshots in the chain cover its revisions",
+        LastName(delta.path));
+  }
+  if (chain.gap) {
+    Row(lines, "gap", "revisions {} to {} are missing before {}", chain.gap->first, chain.gap->last,
+        LastName(chain.gap->before));
+  }
+  for (const auto& warning : chain.warnings) Row(lines, "warning", "{}", warning);
+}
+
+void SnapshotLines(const BackupListing& listing, TextLines& lines) {
+  Row(lines, "file", "{}, stored as {}", FormatSize(listing.stored_size),
+      Name(listing.compression));
+  if (!listing.snapshot) return;
+  const auto& snapshot = *listing.snapshot;
+  Row(lines, "verdict", "{}{}{}", Name(snapshot.verdict), snapshot.reason.empty() ? "" : ": ",
+      snapshot.reason);
+  if (snapshot.revision > 0) {
+    Row(lines, "contains", "revision {}, compacted up to {}; database size {}", snapshot.revision,
+        snapshot.compacted, FormatSize(snapshot.backend_size));
+  }
+}
+
+void SurvivorLines(const BackupListing& listing, TextLines& lines) {
+  const auto& survivor = *listing.survivor;
+  if (!survivor.has_backend) {
+    Row(lines, "survivor", "its database cannot be read");
+  } else if (!survivor.log_known) {
+    Row(lines, "survivor", "revision {} in its database; its WAL cannot be read", survivor.backend);
+  } else {
+    Row(lines, "survivor", "revision {} in its database, and up to {} more in its WAL",
+        survivor.backend, survivor.log_only);
+  }
+  const std::uint64_t most = survivor.backend + survivor.log_only;
+  switch (Compare(listing.newest.revision, survivor)) {
+    case WhoHasMore::kBackup:
+      Row(lines, "newer data", "the backup is ahead by at least {} revisions",
+          listing.newest.revision - most);
+      break;
+    case WhoHasMore::kSurvivor:
+      Row(lines, "newer data",
+          "the survivor is ahead by {} to {} revisions; a restore would lose those revisions",
+          survivor.backend - listing.newest.revision, most - listing.newest.revision);
+      break;
+    case WhoHasMore::kSame:
+      Row(lines, "newer data", "neither: both end at revision {}", listing.newest.revision);
+      break;
+    case WhoHasMore::kUnclear:
+      Row(lines, "newer data",
+          "cannot be determined, because the survivor's WAL entries may not all create revisions");
+      break;
+  }
+  Row(lines, "",
+      "(this comparison is valid only if the backup and the survivor have the same cluster "
+      "history)");
+}
+
+}  // namespace
+
+SurvivorRevisions RevisionsOf(const etcd::Findings& findings) {
+  SurvivorRevisions revisions;
+  revisions.has_backend = findings.backend.has_value();
+  if (findings.backend) {
+    // An empty key space is at revision 1; the newest write may have been compacted away.
+    revisions.backend =
+        std::max({std::uint64_t{1}, findings.backend->latest.main, findings.backend->compacted});
+  }
+  revisions.log_known = findings.log.has_value();
+  if (revisions.log_known) revisions.log_only = findings.tail.may_write;
+  return revisions;
+}
+
+std::string_view Name(WhoHasMore who) {
+  return WordFor(who, {"backup", "survivor", "same", "unclear"});
+}
+
+WhoHasMore Compare(std::uint64_t reachable, const SurvivorRevisions& survivor) {
+  const std::uint64_t most = survivor.backend + survivor.log_only;
+  if (reachable > most)
+    return survivor.log_known || !survivor.has_backend ? WhoHasMore::kBackup : WhoHasMore::kUnclear;
+  if (reachable < survivor.backend) return WhoHasMore::kSurvivor;
+  return survivor.log_only == 0 && survivor.log_known ? WhoHasMore::kSame : WhoHasMore::kUnclear;
+}
+
+json ToJson(const BackupListing& listing) {
+  json document = {{"from", listing.from},
+                   {"kind", listing.survey ? "store" : "file"},
+                   {"reachable_revision", listing.newest.revision},
+                   {"notes", listing.notes}};
+  if (listing.survey) {
+    document["store"] = backup::ToJson(*listing.survey);
+    document["foreign"] = json::array();
+    for (const auto& foreign : listing.foreign) {
+      document["foreign"].push_back(backup::ToJson(foreign));
+    }
+    document["foreign_count"] = listing.foreign_count;
+  } else {
+    document["size"] = listing.stored_size;
+    document["compression"] = Name(listing.compression);
+    if (listing.snapshot) document["snapshot"] = backup::ToJson(*listing.snapshot);
+  }
+  if (listing.survivor) {
+    const auto& survivor = *listing.survivor;
+    document["survivor"] = {{"has_backend", survivor.has_backend},
+                            {"backend_revision", survivor.backend},
+                            {"log_known", survivor.log_known},
+                            {"log_only_writes", survivor.log_only}};
+    document["more_has"] = Name(Compare(listing.newest.revision, survivor));
+  }
+  return document;
+}
+
+std::vector<std::string> ToText(const BackupListing& listing) {
+  TextLines lines;
+  Row(lines, "backups", "{}", Printable(listing.from, 200));
+  for (const auto& note : listing.notes) Row(lines, "note", "{}", note);
+  if (listing.survey) {
+    if (!listing.survey->store.prefix.empty()) {
+      Row(lines, "store", "{}", Printable(listing.survey->store.prefix, 200));
+    }
+    ObjectLines(*listing.survey, lines);
+    for (const auto& foreign : listing.foreign) {
+      Row(lines, "ignored", "{}: {}", Printable(foreign.path, 200), foreign.reason);
+    }
+    if (listing.foreign_count > listing.foreign.size()) {
+      Row(lines, "", "and {} more", listing.foreign_count - listing.foreign.size());
+    }
+    ChainLines(*listing.survey, lines);
+  } else {
+    SnapshotLines(listing, lines);
+  }
+  Row(lines, "restorable", "{}",
+      listing.newest.revision == 0 ? "nothing" : Describe(listing.newest, std::time(nullptr)));
+  if (listing.survivor) SurvivorLines(listing, lines);
+  return lines;
+}
+
+nlohmann::json ToJson(const backup::SavedSnapshot& saved) {
+  return {{"out", saved.out},
+          {"size", saved.size},
+          {"sha256", ToHex(saved.digest)},
+          {"revision", saved.revision},
+          {"doubt", saved.doubt},
+          {"log_only",
+           {{"known", saved.log_known},
+            {"entries", saved.entries},
+            {"first_index", saved.first_index},
+            {"last_index", saved.last_index},
+            {"committed", saved.committed},
+            {"may_write", saved.may_write}}}};
+}
+
+std::vector<std::string> ToText(const backup::SavedSnapshot& saved) {
+  TextLines lines;
+  Row(lines, "saved", "{}: {}, revision {}", saved.out, FormatSize(saved.size), saved.revision);
+  if (!saved.doubt.empty()) Row(lines, "warning", "{}", saved.doubt);
+  if (!saved.log_known) {
+    Row(lines, "not included", "unknown: the WAL cannot be read, so writes may be missing");
+  } else if (saved.entries == 0) {
+    Row(lines, "not included", "{}",
+        saved.doubt.empty() ? "nothing: the database contains every write" : "no WAL entry");
+  } else {
+    Row(lines, "not included",
+        "WAL entries {} to {} ({} of {} are known to be committed; {} may write keys)",
+        saved.first_index, saved.last_index, saved.committed, saved.entries, saved.may_write);
+  }
+  return lines;
+}
+
+}  // namespace rescue::report

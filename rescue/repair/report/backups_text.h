@@ -1,0 +1,51 @@
+// What backups hold, whether the survivor has more, and a snapshot that was saved.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/backup/save.h"
+#include "rescue/etcd/backup/survey.h"
+#include "rescue/etcd/inspect/findings.h"
+
+namespace rescue::report {
+
+// What a survivor's disk says about its newest revision.
+struct SurvivorRevisions {
+  bool has_backend = false;
+  std::uint64_t backend = 0;
+  // Log entries after the backend that may each have taken a revision: what the survivor has once
+  // etcd has applied its log lies between `backend` and `backend` + `log_only`.
+  std::uint64_t log_only = 0;
+  bool log_known = false;
+};
+SurvivorRevisions RevisionsOf(const etcd::Findings& findings);
+
+enum class WhoHasMore { kBackup, kSurvivor, kSame, kUnclear };
+std::string_view Name(WhoHasMore who);  // "backup", "survivor", "same", "unclear"
+WhoHasMore Compare(std::uint64_t reachable, const SurvivorRevisions& survivor);
+
+struct BackupListing {
+  std::string from;
+  // A store:
+  std::optional<backup::StoreSurvey> survey;
+  std::vector<backup::ForeignFile> foreign;
+  std::uint64_t foreign_count = 0;
+  std::vector<std::string> notes;
+  // Or a file; its size as stored:
+  std::optional<backup::SnapshotFile> snapshot;
+  backup::Compression compression = backup::Compression::kNone;
+  std::uint64_t stored_size = 0;
+
+  backup::Moment newest;          // that can be restored; revision 0: nothing
+  std::optional<Error> obstacle;  // why not, or why not more
+  std::optional<SurvivorRevisions> survivor;
+};
+
+nlohmann::json ToJson(const BackupListing& listing);
+std::vector<std::string> ToText(const BackupListing& listing);
+
+nlohmann::json ToJson(const backup::SavedSnapshot& saved);
+std::vector<std::string> ToText(const backup::SavedSnapshot& saved);
+
+}  // namespace rescue::report

@@ -1,0 +1,74 @@
+#include "rescue/repair/report/boot_safety.h"
+
+namespace rescue::report {
+namespace {
+
+bool LooksLikeConstellation(const BootQuestion& question) {
+  if (question.header != nullptr && disk::HasStateToken(*question.header)) return true;
+  return question.layout != nullptr && question.layout->kind->checks_disk;
+}
+
+void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>& because) {
+  if (question.file_system != "ext4") {
+    because.push_back(fmt::format(
+        "the volume has {} instead of an intact ext4 file system, so the node would create a new, "
+        "empty file system",
+        question.file_system.empty() ? "no file system" : question.file_system));
+  }
+  if (question.layout != nullptr && !question.layout->kind->checks_disk) {
+    because.push_back(fmt::format(
+        "the volume has the {} directory layout instead of Constellation's, so the node would "
+        "not find its data at boot",
+        question.layout->kind->name));
+  }
+  if (question.node_state != nullptr && question.node_state->stops_boot) {
+    because.push_back(question.node_state->problems.front());
+  }
+  if (!question.unfinished_journal.empty()) {
+    because.push_back(
+        fmt::format("an apply was interrupted (journal {}): undo it or run apply again before you "
+                    "boot the node",
+                    question.unfinished_journal));
+  }
+}
+
+}  // namespace
+
+std::string_view Name(BootSafety::Answer answer) {
+  return WordFor(answer, {"yes", "no", "not-judged"});
+}
+
+std::string_view Name(BootSafety::Basis basis) {
+  return WordFor(basis, {"nothing", "header", "volume", "sealed-disk"});
+}
+
+BootSafety JudgeBoot(const BootQuestion& question) {
+  BootSafety safety;
+  safety.basis = question.basis;
+  if (!question.damage.empty()) {
+    safety.answer = BootSafety::Answer::kNo;
+    safety.because.push_back(question.damage);
+    return safety;
+  }
+  if (question.header == nullptr) {
+    safety.because.emplace_back(
+        "the disk is not encrypted, so it has no LUKS header for the node to check at boot");
+    return safety;
+  }
+  const bool opened = question.basis == BootSafety::Basis::kVolume ||
+                      question.basis == BootSafety::Basis::kClosedDisk;
+  // Without a token only the inside tells whose disk it is; until then Constellation's rules count.
+  const bool other = question.profile == disk::Profile::kLuks2 || opened;
+  if (other && !LooksLikeConstellation(question)) {
+    safety.because.emplace_back(
+        "etcd-rescue does not know how the node checks its disk at boot: neither the LUKS token "
+        "nor the directory layout matches a distribution whose checks are known");
+    return safety;
+  }
+  safety.because = disk::NodeObjections(*question.header);
+  if (opened) AddVolumeObjections(question, safety.because);
+  safety.answer = safety.because.empty() ? BootSafety::Answer::kYes : BootSafety::Answer::kNo;
+  return safety;
+}
+
+}  // namespace rescue::report

@@ -1,0 +1,95 @@
+#include "rescue/repair/report/compaction_text.h"
+
+#include "rescue/advice/node/quota.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/step_list.h"
+
+namespace rescue::report {
+namespace {
+
+constexpr std::uint64_t kNearlyFullPercent = 90;
+
+std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
+  if (compaction.quota == std::numeric_limits<std::int64_t>::max()) return "the quota is disabled";
+  return fmt::format(compaction.is_quota_known
+                         ? fmt::runtime("the quota is {}")
+                         : fmt::runtime("the configured quota is unknown (etcd's default is {})"),
+                     FormatSize(compaction.quota));
+}
+
+Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
+  const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
+  const Step heading = Heading(fmt::format(
+      "or, if you do not need the {} keys ({}) under the largest prefix, delete them once etcd is "
+      "running, and compact again",
+      largest.keys, FormatSize(largest.live_bytes)));
+  // Such a prefix cannot be typed as it is shown.
+  if (prefix != largest.prefix) return {heading, {.sentence = "the prefix is " + prefix}};
+  const node::Manifest* const manifest =
+      outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
+  const node::NodeKind& kind = *outcome.kind;
+  const etcd::Findings* const found = outcome.result();
+  const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
+  // Where the node's own client has no such commands, it has no `del` either.
+  if (!kind.compacts) {
+    return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
+  }
+  const std::string client =
+      procedures::EtcdctlOn(kind, procedures::AsItListens(outcome.plan->survivor, manifest));
+  const bool lacks_user = has_users && kind.etcdctl.user.empty();
+  return {
+      heading,
+      {.command = fmt::format("{} {}del --prefix {}{}", client, lacks_user ? "--user root " : "",
+                              prefix.starts_with('-') ? "-- " : "", ShellWord(prefix)),
+       .place = StepPlace::Here()}};
+}
+
+}  // namespace
+
+std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
+  if (compaction.size_after == 0) {
+    return fmt::format(
+        "{} before compaction; the compacted size is unknown until the backup is unpacked; {}",
+        FormatSize(compaction.size_before), DescribeQuota(compaction));
+  }
+  return fmt::format("{} before, {} after compaction; {}", FormatSize(compaction.size_before),
+                     FormatSize(compaction.size_after), DescribeQuota(compaction));
+}
+
+Steps QuotaStep(const Outcome& outcome) {
+  if (!outcome.plan || !outcome.plan->compaction) return {};
+  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  const std::uint64_t size = compaction.size_after + compaction.wal_bytes;
+  if (compaction.quota == 0 || size < compaction.quota / 100 * kNearlyFullPercent) return {};
+  const std::string quota =
+      fmt::format("{} ({})", compaction.is_quota_known ? "the quota" : "etcd's default quota",
+                  FormatSize(compaction.quota));
+  const std::string problem =
+      compaction.exceeds_quota()
+          ? fmt::format(
+                "the live data alone ({}) exceeds {}, so etcd will raise the NOSPACE alarm again",
+                FormatSize(size), quota)
+          : fmt::format(
+                "the live data alone ({}) nearly fills {}, so etcd will soon raise the NOSPACE "
+                "alarm again",
+                FormatSize(size), quota);
+  Steps steps = {
+      Heading(fmt::format("{}. Increase the quota before etcd starts{}", problem,
+                          compaction.is_quota_known ? "" : ", unless it is already higher")),
+      {.sentence = node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
+                                       node::SuggestQuota(size))}};
+  if (compaction.largest) Append(steps, HowToDelete(outcome, *compaction.largest));
+  return steps;
+}
+
+Steps RemoveOldDatabaseStep(const Outcome& outcome) {
+  if (!outcome.plan || !outcome.plan->compacts_database()) return {};
+  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  return {
+      {.sentence = fmt::format(
+           "once etcd is serving requests, free {} by removing the old database: {} in the data "
+           "directory",
+           FormatSize(compaction.size_before), compaction.old_files)}};
+}
+
+}  // namespace rescue::report

@@ -1,0 +1,83 @@
+#include "rescue/repair/report/diagnosis_text.h"
+
+#include <ranges>
+
+#include "rescue/repair/report/steps_text.h"
+
+namespace rescue::report {
+namespace {
+
+constexpr std::size_t kMaxDiagnosisLines = 10;
+
+void SayEvidence(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
+  if (!cause.evidence.empty()) lines.push_back({"evidence", cause.evidence});
+  for (const std::string& detail : cause.details) lines.push_back({"", detail});
+}
+
+void SayCoverage(const causes::Diagnosis& diagnosis, std::vector<AnswerLine>& lines) {
+  std::string text = fmt::format("{}", fmt::join(diagnosis.checked, ", "));
+  if (!diagnosis.unchecked.empty()) {
+    text += fmt::format("; not available: {}", fmt::join(diagnosis.unchecked, ", "));
+  }
+  lines.push_back({"checked", std::move(text)});
+}
+
+// These say that nothing was found, which means little without the scope of the search.
+bool NeedsCoverage(const causes::Diagnosis& diagnosis) {
+  constexpr std::string_view kCodes[] = {"healthy", "stopped", "unknown", "undetermined"};
+  return std::ranges::contains(kCodes, diagnosis.first().code);
+}
+
+}  // namespace
+
+std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
+  std::vector<AnswerLine> lines = {{"", diagnosis.first().summary}};
+  SayEvidence(diagnosis.first(), lines);
+  if (!diagnosis.cluster.empty()) lines.push_back({"cluster", diagnosis.cluster});
+  if (!diagnosis.data.empty()) lines.push_back({"data", diagnosis.data});
+  for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
+    lines.push_back({"also", cause.summary});
+  }
+  return lines;
+}
+
+void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
+  SaySteps("note", cause.note, lines);
+  if (!cause.question.empty()) lines.push_back({"question", cause.question});
+  SaySteps("if yes", cause.if_yes, lines);
+  SaySteps("next", cause.steps, lines);
+}
+
+std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::string& next_command,
+                                bool everything) {
+  std::vector<AnswerLine> lines = CauseLines(diagnosis);
+  if (everything) {
+    std::erase_if(lines, [](const AnswerLine& line) { return line.label == "also"; });
+    for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
+      lines.push_back({"also", cause.summary});
+      SayEvidence(cause, lines);
+      SaySteps("fix", cause.steps, lines);
+    }
+  }
+  if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);
+  if (!diagnosis.launch.empty()) lines.push_back({"run as", diagnosis.launch, true});
+  SayCure(diagnosis.first(), lines);
+  if (auto wrapped = ToText(lines); everything || wrapped.size() <= kMaxDiagnosisLines)
+    return wrapped;
+
+  for (AnswerLine& line : lines) line.to_type = true;
+  for (const std::string_view label : {"also", "checked", "cluster"}) {
+    while (lines.size() > kMaxDiagnosisLines) {
+      const auto last = std::ranges::find_last(lines, label, &AnswerLine::label);
+      if (last.empty()) break;
+      lines.erase(last.begin());
+    }
+  }
+  if (lines.size() > kMaxDiagnosisLines && lines.back().label != "next") {
+    lines.erase(std::ranges::find(lines, "next", &AnswerLine::label), lines.end());
+    lines.push_back({"next", next_command, true});
+  }
+  return ToText(lines);
+}
+
+}  // namespace rescue::report

@@ -1,0 +1,21 @@
+// A disk in a report: as JSON for machines, as lines for people.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/common/base/base.h"
+#include "rescue/repair/report/outcome.h"
+
+namespace rescue::report {
+
+nlohmann::json ToJson(const disk::FoundDisk& found);
+nlohmann::json ToJson(const DiskFacts& facts);
+
+std::vector<std::string> ToText(const DiskFacts& facts);
+// What is there, one below the other, in 80 columns.
+std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks);
+
+// "unlocking needs 112 MiB of memory; key slots: 1".
+std::string Describe(const disk::UnlockCost& cost);
+
+}  // namespace rescue::report

@@ -1,0 +1,26 @@
+// What the commands that only look have found, as lines for people: at most 80 columns wide, but
+// for keys, values and reasons, which are as long as they are.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/membership.h"
+#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/mvcc/usage.h"
+
+namespace rescue::report {
+
+// What the log holds beyond the backend, where there is one.
+std::vector<std::string> ToText(const etcd::LogTail& tail);
+std::vector<std::string> ToText(const etcd::KeySpaceHash& hash);
+std::vector<std::string> ToText(const etcd::SnapshotStatus& status);
+std::vector<std::string> ToText(const etcd::KeyListing& range);
+std::vector<std::string> ToText(const etcd::Usage& usage);
+std::vector<std::string> ToText(const etcd::MembershipAudit& audit);
+std::vector<std::string> ToText(const etcd::Comparison& comparison);
+// Without -v: who is in the cluster; which survivor to take.
+std::vector<std::string> Brief(const etcd::MembershipAudit& audit);
+std::vector<std::string> Brief(const etcd::Comparison& comparison);
+
+}  // namespace rescue::report

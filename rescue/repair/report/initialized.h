@@ -1,0 +1,47 @@
+// Whether a data directory was fit to start etcd on, and what was done about it. The verdicts are
+// etcdbrctl's, one to one.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/common/base/base.h"
+#include "rescue/repair/report/backups_text.h"
+#include "rescue/repair/report/outcome.h"
+
+namespace rescue::report {
+
+enum class DirectoryState {
+  kValid,
+  kWrongVolume,     // safe_guard beside it names another owner
+  kMissing,         // no data directory
+  kBadStructure,    // member, member/snap or member/wal is missing
+  kCorrupt,         // log, .snap or pages are damaged, or there is no backend
+  kBackendCorrupt,  // the newest revision cannot be read from the backend
+  kUnknown,         // it cannot be found out
+  kBehindBackup,    // the backup reaches a later revision, log included
+  kInUse,           // etcd holds its locks
+};
+std::string_view Name(DirectoryState state);           // "valid", "wrong-volume", ...
+std::string_view EtcdbrctlName(DirectoryState state);  // "DataDirectoryValid", ...
+
+struct DirectoryVerdict {
+  DirectoryState state = DirectoryState::kUnknown;
+  std::string reason;  // one line
+  std::optional<SurvivorRevisions> survivor;
+  backup::Moment backup;  // revision 0: none
+  // What to do; etcdbrctl does the same. kValid: nothing. kWrongVolume, kInUse, kUnknown: refuse.
+  bool restore = false;
+};
+
+struct Initialized {
+  DirectoryVerdict found;  // before anything was done
+  Outcome validation;      // of the run that only looked
+  // Of the restore, or of the plan for it when it was not agreed to.
+  std::optional<Outcome> restore;
+  bool restored = false;
+};
+
+nlohmann::json ToJson(const Initialized& done);
+std::vector<std::string> ToText(const Initialized& done);
+
+}  // namespace rescue::report

@@ -1,0 +1,221 @@
+#include "rescue/repair/report/markdown.h"
+
+#include <ranges>
+
+#include "rescue/common/base/json.h"
+#include "rescue/common/base/step_list.h"
+#include "rescue/etcd/backup/moment.h"
+#include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/lines.h"
+
+namespace rescue::report {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kLargestReport = 64 * kMiB;
+constexpr std::size_t kPageWidth = 80;
+
+// Somebody may have edited the file: what is not there, or is something else, is null.
+const json& At(const json& document, const char* place) {
+  static const json kNothing;
+  const json::json_pointer pointer(place);
+  return document.contains(pointer) ? document.at(pointer) : kNothing;
+}
+
+std::string TextAt(const json& document, const char* place) {
+  return Printable(rescue::TextAt(document, place), 400);
+}
+
+std::uint64_t NumberAt(const json& document, const char* place) {
+  const json& value = At(document, place);
+  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
+}
+
+std::vector<std::string> TextsAt(const json& document, const char* place) {
+  std::vector<std::string> texts;
+  for (const json& value : At(document, place)) {
+    if (value.is_string()) texts.push_back(value.get<std::string>());
+  }
+  return texts;
+}
+
+std::string Survivor(const json& document) {
+  const std::string name = TextAt(document, "/plan/survivor/name");
+  return name.empty() ? "the surviving member" : name;
+}
+
+// "cp-2 and cp-0 are lost for good. "; who never started has only a URL.
+std::string Lost(const json& document) {
+  std::vector<std::string> names;
+  for (const json& member : At(document, "/plan/removed_members")) {
+    std::string name = TextAt(member, "/name");
+    if (name.empty()) name = TextAt(member, "/peer_urls/0");
+    names.push_back(name.empty() ? "an unnamed member" : name);
+  }
+  if (names.empty()) return {};
+  return fmt::format("{} {} removed from the cluster. ", fmt::join(names, " and "),
+                     names.size() == 1 ? "was" : "were");
+}
+
+// The journal lies beside the data directory, unless somebody wanted it elsewhere.
+std::string PlaceOf(const json& document) {
+  constexpr std::string_view kBeside = ".etcd-rescue";
+  std::string place = TextAt(document, "/journal");
+  if (!place.ends_with(kBeside)) return "the data directory";
+  place.resize(place.size() - kBeside.size());
+  return place;
+}
+
+void AddParagraph(TextLines& page, std::string_view text) {
+  Gap(page);
+  std::ranges::move(Wrapped(text, kPageWidth), std::back_inserter(page));
+}
+
+// What follows its first line is to be typed, and stays as it is.
+void AddStep(TextLines& page, std::size_t number, std::string_view step) {
+  if (number == 1) Gap(page);
+  const std::size_t end = std::min(step.find('\n'), step.size());
+  std::string mark = fmt::format("{}. ", number);
+  for (const std::string& line : Wrapped(step.substr(0, end), kPageWidth - 3)) {
+    page.push_back(std::exchange(mark, "   ") + line);
+  }
+  if (end == step.size()) return;
+  page.insert(page.end(), {"", "   ```"});
+  for (const auto line : std::views::split(step.substr(end), '\n') | std::views::drop(1)) {
+    page.push_back(fmt::format("   {}", std::string_view(line)));
+  }
+  page.insert(page.end(), {"   ```", ""});
+}
+
+std::string WhatChanged(const KeptReport& report, bool runs) {
+  const json& document = report.document;
+  const std::string place = PlaceOf(document);
+  const std::string written = FormatSize(NumberAt(document, "/applied/data_bytes"));
+  const std::uint64_t revision = NumberAt(document, "/restored/revision");
+  const backup::Moment moment = {static_cast<std::int64_t>(NumberAt(document, "/backup/made")),
+                                 At(document, "/backup/made_by_file_time") == true, revision};
+  std::string text = revision != 0
+                         ? fmt::format("The data in {} was replaced with the {} ({}).", place,
+                                       backup::Describe(moment, report.written_at), written)
+                         : fmt::format(
+                               "The rescue wrote {} to {}, so that {} is the only member and has "
+                               "quorum by itself.",
+                               written, place, Survivor(document));
+  const std::uint64_t before = NumberAt(document, "/plan/revision_before");
+  const std::uint64_t after = NumberAt(document, "/plan/revision_after");
+  if (revision == 0 && after != before) {
+    text += fmt::format(" The revision was bumped from {} to {}.", before, after);
+  }
+  return text + (runs ? ""
+                      : " Until etcd writes to the data again, `etcd-rescue undo` can roll back "
+                        "all of these changes.");
+}
+
+// Returns whether the item with this number in "next_steps" starts etcd, or waits for its start.
+bool StartsEtcd(const json& document, std::size_t number, std::string_view stored) {
+  const json& steps = At(document, "/steps");
+  if (steps.is_array()) {
+    return std::ranges::any_of(steps, [&](const json& step) {
+      const std::string action = TextAt(step, "/action");
+      return NumberAt(step, "/item") == number &&
+             (action == Name(Action::kStart) || action == Name(Action::kWait));
+    });
+  }
+  // Earlier releases stored only text. Their wording can no longer change.
+  constexpr std::string_view kStarts[] = {"start ", "wait for etcd", "make this machine "};
+  return std::ranges::any_of(kStarts, [&](auto words) { return stored.starts_with(words); });
+}
+
+}  // namespace
+
+Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
+                                                 const std::string& directory,
+                                                 std::string_view before) {
+  const auto entries = files.List(directory);
+  if (!entries && IsNotFound(entries.error())) return std::nullopt;
+  if (!entries) return Fail(entries.error());
+  std::string newest;  // "0002", of a journal or of its report
+  for (const auto& entry : *entries) {
+    const std::string journal = entry.name.substr(0, entry.name.find('.'));
+    const bool counts = before.empty() || journal < before;
+    if (counts && (entry.name.ends_with(".report.json") || entry.name.ends_with(".journal"))) {
+      newest = std::max(newest, journal);
+    }
+  }
+  if (newest.empty()) return std::nullopt;
+  const std::string path = JoinPath(directory, newest + ".report.json");
+  const auto text = ReadWhole(files, path, kLargestReport);
+  if (!text && !IsNotFound(text.error())) return Fail(text.error());
+  const auto status = files.Stat(text ? path : JoinPath(directory, newest + ".journal"));
+  if (!status) return Fail(status.error());
+  auto document = text ? ParseJson(AsText(*text)) : Fail(text.error());
+  return KeptReport{document ? *std::move(document) : json(), SecondsOf(status->modified), newest};
+}
+
+std::vector<Steps> StepsOf(const KeptReport& report, bool runs) {
+  auto texts = TextsAt(report.document, "/next_steps");
+  if (texts.empty()) texts = TextsAt(report.document, "/plan/next_steps");
+  std::vector<Steps> items;
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    if (runs && StartsEtcd(report.document, i + 1, texts[i])) continue;
+    items.push_back(FromStoredText(texts[i]));
+  }
+  return items;
+}
+
+Steps FromStoredText(std::string_view text) {
+  Steps steps;
+  for (const auto part : std::views::split(text, '\n')) {
+    const std::string line(part.begin(), part.end());
+    steps.push_back(line.ends_with(':') ? Heading(line.substr(0, line.size() - 1))
+                                        : Step{.sentence = line.empty() ? " " : line});
+  }
+  return steps;
+}
+
+std::string Page(const KeptReport& report, bool runs) {
+  const json& document = report.document;
+  if (document.is_null()) {
+    return fmt::format(
+        "# The last rescue has no report\n"
+        "\n"
+        "The rescue started on {} and stopped before it wrote its report.\n"
+        "To check whether the rescue completed, run `etcd-rescue verify` while etcd is stopped.\n",
+        FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"));
+  }
+  if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};
+  const std::string survivor = Survivor(document);
+  TextLines page;
+  AddParagraph(page, fmt::format("# etcd was rescued on {}", survivor));
+  AddParagraph(
+      page,
+      fmt::format("{}: {}{} is now a single-member cluster with {}.",
+                  FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"), Lost(document), survivor,
+                  At(document, "/restored").is_object() ? "the data of a backup" : "its own data"));
+  AddParagraph(page, "## What was lost");
+  for (std::string text : TextsAt(document, "/plan/lost")) {
+    if (!text.empty())
+      text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
+    if (!text.ends_with('.')) text += '.';
+    AddParagraph(page, text);
+  }
+  AddParagraph(
+      page,
+      fmt::format("How these results were determined: all of the data on the disk of {} was read "
+                  "and checked. The change and etcd's next start were simulated before "
+                  "anything was written, and the result was verified afterwards.",
+                  survivor));
+  AddParagraph(page, "## What was changed");
+  AddParagraph(page, WhatChanged(report, runs));
+  AddParagraph(page, "## What is left to do");
+  std::size_t number = 0;
+  for (const Steps& item : StepsOf(report, runs)) AddStep(page, ++number, TextOf(item));
+  std::string text = Joined(page);
+  for (const json& other : At(document, "/others")) {
+    text += "\n" + Page({other, report.written_at}, runs);
+  }
+  return text;
+}
+
+}  // namespace rescue::report

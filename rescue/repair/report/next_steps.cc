@@ -1,0 +1,225 @@
+#include "rescue/repair/report/next_steps.h"
+
+#include "rescue/advice/procedures/etcdctl_steps.h"
+#include "rescue/advice/procedures/local_steps.h"
+#include "rescue/advice/procedures/replace_member.h"
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/step_list.h"
+#include "rescue/repair/report/compaction_text.h"
+
+namespace rescue::report {
+namespace {
+
+using raftlog::Member;
+
+// `rejoin` needs learners, which etcd has had since 3.4.
+Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
+                          const std::vector<Member>& lost) {
+  if (!kind.others.empty()) return procedures::BringBack(survivor, lost, kind);
+  const node::NodeKind by_hand = {
+      .others = {{.command = "member add NAME --peer-urls=URL", .place = StepPlace::Here()},
+                 {.sentence = "start etcd (same version) with an empty data directory and the "
+                              "settings that member add prints",
+                  .place = StepPlace::There()}}};
+  Steps steps = procedures::BringBack(survivor, lost, by_hand);
+  steps.front().command.insert(0, procedures::EtcdctlOn(kind, survivor) + " ");
+  return steps;
+}
+
+Steps BringBackLost(const Outcome& outcome, const Member& survivor,
+                    const std::vector<Member>& lost) {
+  const node::NodeKind& kind = *outcome.kind;
+  const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
+  const bool has_learners = version == 0 || version >= 3004;
+  Member advertised = outcome.plan->survivor;
+  // The data has the client URLs of the machine that the member ran on before.
+  if (!outcome.options.peer_urls.empty()) advertised.client_urls.clear();
+  if (outcome.node && outcome.node->layout.etcd) {
+    const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
+    if (!configured.empty()) advertised.client_urls = configured;
+  }
+  // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
+  const bool may_join_itself = !procedures::Rejoins(kind) && kind.unlock.empty();
+  Steps steps = {
+      Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
+                          lost.size() == 1 ? "" : ", one at a time",
+                          may_join_itself ? ", but skip a node that has joined by itself" : ""))};
+  Append(steps, has_learners ? procedures::JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
+                             : JoinWithoutLearners(kind, survivor, lost));
+  return steps;
+}
+
+// A new member copies the whole database, so this step comes before any joins. `revision` is the
+// highest one that may be compacted.
+Steps FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
+                    const etcd::Backend& backend, std::uint64_t revision) {
+  constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
+  Steps steps =
+      procedures::CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0);
+  steps.push_back(
+      {.sentence = fmt::format(
+           "then, if the database is still full, start etcd with --quota-backend-bytes={}",
+           std::max(kLargestAdvised, 2 * backend.file_size))});
+  return steps;
+}
+
+// etcd refuses the data of a newer version, unless a downgrade to its own was begun.
+std::string ChangeVersion(const Outcome& outcome) {
+  if (outcome.result() == nullptr) return {};
+  const etcd::Findings& findings = *outcome.result();
+  const unsigned starts = etcd::MinorOf(outcome.server_version);
+  // Before 3.6 it looks for the version where a restored backup has none.
+  if (outcome.restored && starts < 3006) return {};
+  const bool downgrade =
+      findings.backend && starts == etcd::MinorOf(findings.backend->downgrade) && starts != 0;
+  if (starts == 0 || starts >= findings.MinorVersion() || downgrade) return {};
+  return fmt::format(
+      "configure the node to run {}: the node is set to run {}, which rejects this data",
+      findings.Release(), outcome.server_version);
+}
+
+// On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.
+Steps FirstStart(const Outcome& outcome) {
+  const node::NodeKind& kind = *outcome.kind;
+  if (const std::string other = OtherOrigin(outcome); !other.empty()) return {{.sentence = other}};
+  Steps steps = WithAction(Action::kStart, kind.first_start);
+  if (outcome.origin != nullptr || !kind.home.usual.empty()) return steps;
+  return Prefixed(
+      fmt::format("the distribution that created the backup is unknown; for {}: ", kind.name),
+      std::move(steps));
+}
+
+// Several directories may be the members of one cluster, of which only one must be recovered.
+Steps RescueOtherEtcd(const Outcome& outcome) {
+  const std::vector<std::string>& others = outcome.other_directories;
+  if (others.empty() || !outcome.others.empty()) return {};
+  if (others.size() == 1) {
+    return {
+        {.sentence = "if the other etcd on this node has also lost quorum, rescue it in the same "
+                     "way: " +
+                     others.front()}};
+  }
+  if (outcome.disk) {
+    return {{.sentence = fmt::format("if another cluster on this disk has also lost quorum, rescue "
+                                     "one of its members in the same way: {}",
+                                     fmt::join(others, ", "))}};
+  }
+  return {{.sentence = "this node also has etcds of other clusters; check them",
+           .command = "etcd-rescue diagnose",
+           .action = Action::kDiagnose,
+           .is_one_line = true}};
+}
+
+}  // namespace
+
+bool IsFull(const Outcome& outcome) {
+  if (outcome.plan->compaction) return false;  // QuotaStep covers a compaction that is not enough.
+  const etcd::Findings* const found = outcome.result();
+  return outcome.plan->refuses_writes ||
+         (found != nullptr && found->backend &&
+          std::ranges::contains(found->backend->alarms, etcd::AlarmType::kNoSpace,
+                                &etcd::Alarm::type));
+}
+
+std::string OtherOrigin(const Outcome& outcome) {
+  const node::NodeKind& here = *outcome.kind;
+  const node::NodeKind* const origin = outcome.origin;
+  if (origin == nullptr || origin->annotation == here.annotation || here.data_directory.empty() ||
+      (here.annotation.empty() && here.data_directory == origin->data_directory)) {
+    return {};
+  }
+  return fmt::format(
+      "the backup comes from {}, which keeps its data in {}: install that distribution, and "
+      "restore to that directory",
+      origin->name, origin->data_directory);
+}
+
+std::vector<Steps> NextSteps(const Outcome& outcome) {
+  const etcd::Plan& plan = *outcome.plan;
+  std::vector<Member> before = outcome.missing_before;
+  std::erase_if(before,
+                [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
+  const std::vector<Member> lost = procedures::ToBringBack(plan.removed, before);
+  const node::NodeKind& kind = *outcome.kind;
+  std::vector<Steps> steps;
+  const auto add = [&](Steps item) {
+    if (!item.empty()) steps.push_back(std::move(item));
+  };
+  const auto say = [&](std::string sentence) {
+    if (!sentence.empty()) add({{.sentence = std::move(sentence)}});
+  };
+  add(RescueOtherEtcd(outcome));
+  const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
+  const Member survivor = procedures::AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
+  if (manifest && manifest->force_new_cluster) {
+    const auto where = manifest->where.find("force-new-cluster");
+    say(fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
+                    where == manifest->where.end() ? "--force-new-cluster"
+                                                   : Printable(where->second.Text(), 200)));
+  }
+  say(ChangeVersion(outcome));
+  add(outcome.full_disk);
+  add(QuotaStep(outcome));
+  const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
+  std::vector<Member> started = lost;  // the others have no data
+  std::erase_if(started, [](const auto& member) { return member.name.empty(); });
+  const bool has_old_data = !started.empty() || plan.former_cluster_id != plan.cluster_id;
+  const std::string keep_off =
+      fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
+  // Removed members that wait for their keys would get them too, and could form a second cluster.
+  const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
+  if (has_old_data && unlocks_all) {
+    say(keep_off + ": stop those VMs now, or the next step will unlock them too");
+  }
+  const std::size_t start_step = steps.size();
+  if (outcome.leads != true) {
+    const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
+    add(is_elsewhere     ? procedures::StartNodeStep(kind, plan.survivor.name)
+        : is_first_start ? FirstStart(outcome)
+                         : procedures::StartStep(kind, outcome.starts_itself, plan.survivor.name));
+  }
+  if (!outcome.api_server.empty()) {
+    // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
+    const std::size_t at = outcome.starts_itself ? start_step : steps.size();
+    steps.insert(steps.begin() + static_cast<std::ptrdiff_t>(at), outcome.api_server);
+  }
+  // Tried with 3.5.30: it looks every 5 s whether all members have its version, and one that was
+  // added and cannot join has none.
+  const etcd::Findings* const found = outcome.result();
+  const bool is_known = found != nullptr && found->backend.has_value();
+  if (is_known && !found->DowngradeTarget().empty() && !plan.ends_downgrade) {
+    const bool runs_target =
+        etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
+    say(fmt::format(
+        "{}wait 10 seconds for etcd to finish the downgrade to {}: a member that is added during "
+        "the downgrade cannot join",
+        runs_target ? "" : "once this member runs the older etcd version, ",
+        found->DowngradeTarget()));
+  }
+  if (IsFull(outcome)) {
+    // A raised revision is compacted by etcd itself when it starts.
+    add(FreeSpaceStep(kind, survivor, is_known ? *found->backend : etcd::Backend(),
+                      plan.lists_again ? 0 : plan.revision_after));
+  }
+  if (has_old_data && !unlocks_all) say(keep_off);
+  // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
+  if (!lost.empty() || outcome.backup) add(BringBackLost(outcome, survivor, lost));
+  if (plan.misleads_clients) {
+    say("restart the API servers, controllers and kubelets, because their caches may be out of "
+        "date");
+    Append(steps.back(), kind.restart);
+  }
+  add(RemoveOldDatabaseStep(outcome));
+  // With a disk or a copy, the operator is on neither of these nodes.
+  if (is_elsewhere) {
+    const StepPlace there =
+        lost.empty() ? StepPlace::There() : StepPlace::On(causes::NameOf(lost.front()));
+    for (Steps& item : steps)
+      item = WithPlaces(item, StepPlace::On(causes::NameOf(survivor)), there);
+  } else {
+    for (Steps& item : steps) item = procedures::ForThisMachine(item, outcome.local_cluster);
+  }
+  return steps;
+}
+
+}  // namespace rescue::report

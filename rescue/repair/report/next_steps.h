@@ -1,0 +1,17 @@
+// What is left to do after a rescue. Answers and reports say it with the same sentences.
+#pragma once
+
+#include "rescue/repair/report/outcome.h"
+
+namespace rescue::report {
+
+// Returns what is to be done after an apply, as the items of a numbered list. "Here" is the survivor,
+// and "there" is the node that comes back.
+std::vector<Steps> NextSteps(const Outcome& outcome);
+
+// Of a backup that comes from another kind of node than it is restored to; "" of any other.
+std::string OtherOrigin(const Outcome& outcome);
+// The alarm NOSPACE is set, or is cleared with this plan: what it was set for is still there.
+bool IsFull(const Outcome& outcome);
+
+}  // namespace rescue::report

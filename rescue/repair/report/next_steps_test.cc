@@ -1,0 +1,84 @@
+#include "rescue/repair/report/next_steps.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+
+#include "rescue/repair/report/markdown.h"
+#include "rescue/repair/report/report.h"
+
+namespace rescue::report {
+namespace {
+
+// An apply on a disk that has removed two members.
+Outcome RescuedDisk(const node::NodeKind& kind) {
+  const auto member = [](std::uint64_t id) {
+    raftlog::Member made;
+    made.id = id;
+    made.name = fmt::format("cp-{}", id);
+    made.peer_urls = {fmt::format("https://10.0.0.{}:2380", id)};
+    return made;
+  };
+  Outcome outcome;
+  outcome.kind = &kind;
+  outcome.disk.emplace();
+  outcome.plan.emplace();
+  outcome.plan->survivor = member(1);
+  outcome.plan->removed = {member(2), member(3)};
+  return outcome;
+}
+
+bool MentionsRecover(const std::vector<Steps>& steps) {
+  return std::ranges::any_of(
+      steps, [](const Steps& item) { return TextOf(item).contains("constellation recover"); });
+}
+
+TEST_CASE("OnlyAConstellationDiskNeedsConstellationRecover") {
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    INFO(kind.name);
+    CHECK(MentionsRecover(NextSteps(RescuedDisk(kind))) == (kind.name == "constellation"));
+  }
+}
+
+TEST_CASE("TheRecoverStepNamesItsFilesAndFollowsStoppingTheRemovedMembers") {
+  const auto steps = NextSteps(RescuedDisk(node::KindOf("constellation")));
+  REQUIRE(steps.size() == 3);
+  CHECK(TextOf(steps[0]).starts_with(
+      "never start cp-2 or cp-3 again with the old data: stop those VMs"));
+  for (const std::string_view needed :
+       {"Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
+        "constellation-conf.yaml", "constellation-state.yaml"}) {
+    CHECK(TextOf(steps[1]).contains(needed));
+  }
+  CHECK(TextOf(steps[1]).ends_with("\nconstellation recover"));
+  CHECK_FALSE(TextOf(steps[1]).contains("starts automatically"));
+  CHECK(TextOf(steps[2]).contains("kubectl delete node cp-2\n"));
+}
+
+TEST_CASE("AMountedStateDiskNeedsRecoverAndARunningNodeDoesNot") {
+  Outcome outcome = RescuedDisk(node::KindOf("constellation"));
+  outcome.disk.reset();
+  CHECK_FALSE(MentionsRecover(NextSteps(outcome)));
+  outcome.node.emplace().layout.is_mounted = true;
+  const auto steps = NextSteps(outcome);
+  CHECK(MentionsRecover(steps));
+  outcome.applied.emplace();
+  KeptReport kept{ToJson(Command::kApply, outcome, {}), 0, "0001"};
+  // Earlier releases stored no "steps". With them, the wording does not matter.
+  if (GENERATE(false, true)) {
+    kept.document.erase("steps");
+  } else {
+    kept.document["next_steps"][1] = "Boot it, then run constellation recover";
+  }
+  CHECK(MentionsRecover(StepsOf(kept, /*runs=*/false)));
+  CHECK_FALSE(MentionsRecover(StepsOf(kept, /*runs=*/true)));
+}
+
+TEST_CASE("CommandsOnAConstellationNodeComeWithAWayToLogIn") {
+  Outcome outcome = RescuedDisk(node::KindOf("constellation"));
+  outcome.plan->refuses_writes = true;
+  const std::string step = TextOf(NextSteps(outcome).at(2));
+  CHECK(step.find("emergency SSH") < step.find("on cp-1: etcdctl"));
+}
+
+}  // namespace
+}  // namespace rescue::report

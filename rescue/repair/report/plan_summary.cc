@@ -1,0 +1,66 @@
+#include "rescue/repair/report/plan_summary.h"
+
+#include "rescue/advice/procedures/steps.h"
+
+namespace rescue::report {
+namespace {
+
+using Lines = std::vector<AnswerLine>;
+using Weight = AnswerLine::Weight;
+
+// A lease renewal is recorded in the data, so it is more reliable than a file's time.
+std::string LastChange(const etcd::Findings& findings) {
+  const bool has_renewal = findings.last_renewed > 0;
+  return fmt::format(
+      "last change {} ({})",
+      FormatTime(has_renewal ? findings.last_renewed : findings.last_written, "%F %H:%M UTC"),
+      has_renewal ? "a Kubernetes lease renewal" : "file time; copying can reset it");
+}
+
+void AddKeptAndLost(const Outcome& outcome, Lines& lines) {
+  const etcd::Plan& plan = *outcome.plan;
+  // Without a loss, the only entry of `lost` restates `at_risk`.
+  if (plan.loss.none() && !plan.at_risk.empty() && plan.lost.size() <= 1) {
+    lines.push_back({"kept", "every acknowledged write on this disk"});
+    if (outcome.findings) lines.push_back({"", LastChange(*outcome.findings)});
+    lines.push_back({"at risk", plan.at_risk, false, Weight::kStrong});
+    return;
+  }
+  const Weight weight = plan.loss.none() ? Weight::kStrong : Weight::kBad;
+  std::string label = "lost";
+  for (const std::string& text : plan.lost) {
+    lines.push_back({std::exchange(label, ""), text, false, weight});
+  }
+}
+
+void AddChanges(const Outcome& outcome, Lines& lines) {
+  const etcd::Plan& plan = *outcome.plan;
+  std::uint64_t bytes = 0;
+  for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
+  const std::string removes =
+      plan.removed.empty() ? ""
+                           : fmt::format("removes {}; ", causes::NamesOf(plan.removed, " and "));
+  // An etcd that is restarted at once writes to the data, which rules out an undo.
+  std::string text = fmt::format("{}writes {}{}", removes, FormatSize(bytes),
+                                 outcome.running.empty() ? ", which undo can roll back" : "");
+  if (plan.lists_again && plan.revision_after > plan.revision_before) {
+    const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
+    text +=
+        fmt::format("; bumps the revision to {}{} and compacts history, so that watchers relist",
+                    plan.revision_after, replays_writes ? " or more" : "");
+  } else if (plan.compaction) {
+    text += "; compacts history, so earlier revisions can no longer be read";
+  }
+  lines.push_back({"changes", std::move(text)});
+}
+
+}  // namespace
+
+std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
+  Lines lines;
+  AddKeptAndLost(outcome, lines);
+  AddChanges(outcome, lines);
+  return lines;
+}
+
+}  // namespace rescue::report

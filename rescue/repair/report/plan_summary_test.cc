@@ -1,0 +1,61 @@
+#include "rescue/repair/report/plan_summary.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+namespace rescue::report {
+namespace {
+
+// A rehearsed plan that loses nothing, removes two members and bumps the revision.
+Outcome Planned() {
+  Outcome outcome;
+  etcd::Plan& plan = outcome.plan.emplace();
+  plan.removed = {{2, "cp-1", {}, {}}, {3, "cp-2", {}, {}}};
+  plan.lost = {"nothing that reached this disk"};
+  plan.at_risk = "writes that reached only cp-1 and cp-2";
+  plan.lists_again = true;
+  plan.revision_before = 81;
+  plan.revision_after = 1081;
+  outcome.findings.emplace().backend.emplace().cluster_version = "3.5.0";
+  outcome.findings->last_written = 1'766'000'000;
+  outcome.verdict.emplace();
+  return outcome;
+}
+
+std::string Screen(const Outcome& outcome) {
+  return fmt::format("{}\n", fmt::join(ToText(PlanSummary(outcome)), "\n"));
+}
+
+TEST_CASE("APlanShowsWhatIsKeptAtRiskAndChanged") {
+  CHECK(Screen(Planned()) ==
+        "kept      every acknowledged write on this disk\n"
+        "          last change 2025-12-17 19:33 UTC (file time; copying can reset it)\n"
+        "at risk   writes that reached only cp-1 and cp-2\n"
+        "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back; bumps the\n"
+        "          revision to 1081 and compacts history, so that watchers relist\n");
+}
+
+TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
+  Outcome outcome = Planned();
+  outcome.plan->loss.writes = 3;
+  outcome.plan->lost = {"up to 3 writes"};
+  CHECK(Screen(outcome).starts_with("lost      up to 3 writes\nchanges "));
+  CHECK(PlanSummary(outcome).front().weight == AnswerLine::Weight::kBad);
+}
+
+TEST_CASE("ALeaseRenewalIsPreferredToFileTimes") {
+  Outcome outcome = Planned();
+  outcome.findings->last_renewed = outcome.findings->last_written - 3600;
+  CHECK(Screen(outcome).contains("last change 2025-12-17 18:33 UTC (a Kubernetes lease renewal)"));
+}
+
+TEST_CASE("ACompactionWithoutABumpWarnsThatHistoryIsLost") {
+  Outcome outcome = Planned();
+  outcome.plan->revision_after = outcome.plan->revision_before;
+  CHECK_FALSE(Screen(outcome).contains("compacts history"));
+  outcome.plan->compaction.emplace();
+  CHECK(PlanSummary(outcome).back().text.contains(
+      "compacts history, so earlier revisions can no longer be read"));
+}
+
+}  // namespace
+}  // namespace rescue::report

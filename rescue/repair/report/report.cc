@@ -1,0 +1,454 @@
+#include "rescue/repair/report/report.h"
+
+#include <ctime>
+
+#include "rescue/common/base/json.h"
+#include "rescue/common/base/whole_file.h"
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/plan/json.h"
+#include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/disk.h"
+#include "rescue/repair/report/lines.h"
+#include "rescue/repair/report/markdown.h"
+#include "rescue/repair/report/next_steps.h"
+
+namespace rescue::report {
+namespace {
+
+using nlohmann::json;
+
+constexpr int kReportVersion = 1;
+
+json NodeJson(const node::NodeFacts& facts) {
+  json document = {{"layout", facts.layout.kind->name},
+                   {"data_directory", facts.layout.data_directory},
+                   {"manifest", facts.layout.manifest},
+                   {"node_state_present", facts.node_state.present},
+                   {"warnings", facts.warnings}};
+  if (const auto& etcd = facts.layout.etcd) {
+    document["name"] = etcd->name;
+    document["image"] = etcd->image;
+    document["peer_urls"] = etcd->initial_advertise_peer_urls;
+  }
+  return document;
+}
+
+std::string_view Name(edit::JournalState state) {
+  return WordFor(state, {"incomplete", "unfinished", "applied",
+                         "interrupted; the data was used since, or is another member's"});
+}
+
+json JournalsJson(const Outcome& outcome) {
+  json list = json::array();
+  for (const auto& journal : outcome.journals) {
+    list.push_back({{"name", journal.name},
+                    {"state", Name(journal.state)},
+                    {"size", journal.size},
+                    {"plan", journal.plan_fingerprint},
+                    {"note", journal.note}});
+  }
+  return list;
+}
+
+// ---- text ----
+
+void DescribeNode(const Outcome& outcome, TextLines& lines) {
+  if (!outcome.node) return;
+  const node::NodeFacts& facts = *outcome.node;
+  const auto& directory = facts.layout.data_directory;
+  Row(lines, "node", "{} layout, data directory {}{}", facts.layout.kind->name,
+      directory.empty() ? "." : directory,
+      facts.layout.etcd && !facts.layout.etcd->name.empty()
+          ? fmt::format(", member name {}", facts.layout.etcd->name)
+          : "");
+  for (const node::Fact& fact : node::FactsOf(facts.layout)) {
+    Row(lines, "", "{} {}{}", fact.name, Printable(fact.value, 300),
+        fact.where.empty() ? "" : fmt::format(" ({})", Printable(fact.where, 200)));
+  }
+  List(lines, "warning", facts.warnings);
+}
+
+std::string BackendText(const etcd::Findings& findings) {
+  const etcd::Backend& backend = *findings.backend;
+  std::string text =
+      fmt::format("{}, revision {}", FormatSize(backend.file_size), backend.latest.main);
+  if (backend.compacted > 0) text += fmt::format(" (compacted up to {})", backend.compacted);
+  text += fmt::format(", applied up to Raft index {}", backend.consistent_index);
+  if (const auto& check = findings.CheckAsFound()) {
+    // Well-formed pages can still be stale, or hold corrupt records.
+    const bool has_damage = std::ranges::contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
+                                                  &etcd::Diagnosis::severity);
+    if (!check->clean()) {
+      text += fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count, check->pages);
+    } else if (!findings.recovery.cause.empty()) {
+      // Without a check of the original, the pages that were checked are the recovered ones.
+      text += "; CORRUPT";
+    } else if (has_damage) {
+      text += fmt::format("; all {} pages are well-formed", check->pages);
+    } else {
+      text += fmt::format("; all {} pages checked, no corruption", check->pages);
+    }
+  }
+  return text;
+}
+
+void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
+  if (findings.backend_error) Row(lines, "database", "{}", findings.backend_error->message);
+  if (!findings.backend) return;
+  Row(lines, "database", "{}", BackendText(findings));
+  if (const auto& check = findings.CheckAsFound()) {
+    for (const auto& problem : check->problems) {
+      Row(lines, "", "page {} {}: {}", problem.page, problem.bucket, problem.reason);
+    }
+  }
+  if (!findings.backend->meta_problem.empty()) {
+    Row(lines, "warning", "{}", findings.backend->meta_problem);
+  }
+  for (const auto& alarm : findings.backend->alarms) {
+    Row(lines, "alarm", "{} set for member {}", etcd::Name(alarm.type), Hex16(alarm.member_id));
+  }
+  List(lines, "warning", findings.backend->problems);
+}
+
+void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
+  if (findings.log_error) Row(lines, "WAL", "{}", findings.log_error->message);
+  if (!findings.log) return;
+  const raftlog::Log& log = *findings.log;
+  Row(lines, "WAL", "segments: {}, entries {} to {}, committed up to {}, term {}; tail {}",
+      log.segments.size(), log.entries.empty() ? 0 : log.entries.front().index, log.last_index(),
+      findings.CommitIndex(), log.last_term(), etcd::Name(log.end.kind));
+  if (log.end.kind != raftlog::LogEndKind::kClean) {
+    Row(lines, "", "{}: {}", log.end.path, log.end.reason);
+  }
+  std::string requests;
+  for (const auto& [kind, count] : findings.tail.requests) {
+    requests += fmt::format("{}{} {}", requests.empty() ? "" : ", ", count, etcd::Name(kind));
+  }
+  Row(lines, "only in WAL", "{} entries{}{}", findings.tail.entries,
+      requests.empty() ? "" : fmt::format(" ({})", requests),
+      findings.tail.above_commit == 0
+          ? ""
+          : fmt::format("; {} entries are above the stored commit index",
+                        findings.tail.above_commit));
+}
+
+void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {
+  if (!findings.log) return;
+  const std::uint64_t self = findings.log->metadata.node_id;
+  Row(lines, "survivor", "member {} of cluster {}, {}", Hex16(self),
+      Hex16(findings.log->metadata.cluster_id), findings.Release());
+  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+  if (!state) {
+    Row(lines, "members", "{}", state.error().message);
+    return;
+  }
+  std::string_view label = "members";
+  for (const auto& [id, member] : state->store.members) {
+    Row(lines, std::exchange(label, ""), "{} {:<12} {:<8} {}{}", Hex16(id),
+        member.name.empty() ? "(not started)" : Printable(member.name, 40),
+        state->voters.contains(id)     ? "voter"
+        : state->learners.contains(id) ? "learner"
+                                       : "not in raft",
+        member.peer_urls.empty() ? "" : Printable(member.peer_urls.front(), 80),
+        id == self ? "  <- this disk" : "");
+  }
+}
+
+void DescribeAdvice(const Outcome& outcome, TextLines& lines) {
+  if (!outcome.advice) return;
+  const etcd::Advice& advice = *outcome.advice;
+  Gap(lines);
+  for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
+    const auto& way = advice.alternatives[i];
+    Row(lines, advice.recommended == i ? "RECOMMENDED" : "alternative", "{}", way.flags);
+    if (way.error) {
+      Row(lines, "", "  not possible: {}", way.error->message);
+    } else {
+      Row(lines, "", "  loses {}", etcd::Describe(way.loss));
+    }
+  }
+  List(lines, "because", advice.reasons);
+}
+
+void DescribePlan(const Outcome& outcome, TextLines& lines) {
+  if (!outcome.plan) return;
+  const etcd::Plan& plan = *outcome.plan;
+  Gap(lines);
+  if (plan.nothing_to_do()) {
+    Row(lines, "plan", "nothing to do: the survivor is already the only member");
+    return;
+  }
+  Row(lines, "plan", "{} {}", etcd::Name(plan.strategy), plan.fingerprint.substr(0, 12));
+  if (plan.cluster_id != plan.former_cluster_id) {
+    Row(lines, "cluster", "{} becomes {}", Hex16(plan.former_cluster_id), Hex16(plan.cluster_id));
+    Row(lines, "member", "{} becomes {} (token {})", Hex16(plan.former_member_id),
+        Hex16(plan.survivor.id), plan.token);
+  }
+  for (const auto& member : plan.removed) {
+    Row(lines, "remove", "member {} {}", Hex16(member.id), Printable(member.name, 40));
+  }
+  if (plan.promotes_survivor)
+    Row(lines, "promote", "the survivor was a learner and becomes a voting member");
+  for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
+  List(lines, "kept", plan.kept);
+  List(lines, "lost", plan.lost);
+  List(lines, "lost", plan.lost_details);
+  for (const etcd::Harm harm : etcd::kHarms) {
+    for (const auto& [key, its_harm] : plan.affected_keys.names) {
+      if (its_harm == harm) Row(lines, "key", "{}: {}", Name(harm), Printable(key, 4 * key.size()));
+    }
+  }
+  List(lines, "warning", plan.warnings);
+}
+
+void DescribeResult(const Outcome& outcome, TextLines& lines) {
+  Gap(lines);
+  if (outcome.verdict && outcome.verdict->leads_alone) {
+    // Without an apply after it, a verdict is about a plan; without a plan, about what is there.
+    const bool about_plan = outcome.plan && !outcome.applied;
+    Row(lines, about_plan ? "rehearsal" : "verified",
+        "{} would start as a single-member cluster with member ID {}{}",
+        outcome.findings ? outcome.findings->Release() : etcd::Name(outcome.verdict->state.rule),
+        Hex16(outcome.verdict->self),
+        about_plan && !outcome.plan->nothing_to_do() ? " after this plan" : "");
+  }
+  if (outcome.plan && outcome.plan->refuses_writes) {
+    Row(lines, "WARNING",
+        "etcd will refuse every write until space is freed: alarm NOSPACE is set");
+  }
+  if (outcome.applied) {
+    Row(lines, "written", "{} to the data directory, {} to the undo journal",
+        FormatSize(outcome.applied->data_bytes), FormatSize(outcome.applied->journal_bytes));
+    Row(lines, "undo", "journal {} in {}", outcome.applied->journal_name, outcome.journal_path);
+  }
+  if (outcome.built && outcome.applied) {
+    Row(lines, "restored",
+        "revision {}: the full snapshot had revision {}, and delta snapshots added {} changes",
+        outcome.built->revision, outcome.built->base_revision, outcome.built->applied);
+  }
+  if (outcome.undone) {
+    Row(lines, "undone", "journal {}, edits rolled back: {}", outcome.undone->journal_name,
+        outcome.undone->edits_undone);
+  }
+}
+
+void DescribeFindings(const Outcome& outcome, TextLines& lines) {
+  if (outcome.findings) {
+    DescribeMembers(*outcome.findings, lines);
+    DescribeBackend(*outcome.findings, lines);
+    DescribeLog(*outcome.findings, lines);
+    for (const auto& diagnosis : etcd::Diagnose(*outcome.findings)) {
+      Row(lines, etcd::Name(diagnosis.severity), "{}: {}", diagnosis.code, diagnosis.text);
+    }
+    List(lines, "note", outcome.findings->notes);
+  }
+  if (!outcome.log_path.empty()) Row(lines, "WAL", "in {}", outcome.log_path);
+  for (const auto& journal : outcome.journals) {
+    Row(lines, "journal", "{} ({}) in {}", journal.name, Name(journal.state), outcome.journal_path);
+  }
+}
+
+json TextsOf(const std::vector<Steps>& items) {
+  json texts = json::array();
+  for (const Steps& item : items) texts.push_back(TextOf(item));
+  return texts;
+}
+
+// Returns one array, in which each step has the number of its item in "next_steps".
+json NumberedSteps(const std::vector<Steps>& items) {
+  json all = json::array();
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    for (json& step : rescue::ToJson(items[i])) {
+      step["item"] = i + 1;
+      all.push_back(std::move(step));
+    }
+  }
+  return all;
+}
+
+}  // namespace
+
+json FrameJson(std::string_view command, const Status& status) {
+  json document = {{"version", kReportVersion},
+                   {"command", command},
+                   {"ok", status.has_value()},
+                   {"exit", status ? 0 : static_cast<int>(status.error().kind)}};
+  document["exit_code"] = document["exit"];  // its former name
+  if (!status) document["error"] = rescue::ToJson(status.error());
+  return document;
+}
+
+json PlanJson(const Outcome& outcome) {
+  json document = etcd::ToJson(*outcome.plan);
+  document["next_steps"] = TextsOf(NextSteps(outcome));  // their former place
+  return document;
+}
+
+json ToJson(const Command& command, const Outcome& outcome, const Status& status) {
+  json document = FrameJson(Name(command), status);
+  if (command == Command::kDiagnose && status && outcome.diagnosis &&
+      !outcome.diagnosis->is_healthy()) {
+    document["exit"] = document["exit_code"] = 1;
+  }
+  json stages = json::array();
+  for (const auto& stage : outcome.stages) {
+    stages.push_back({{"stage", Name(stage.stage)},
+                      {"ok", stage.ok},
+                      {"ms", stage.took.count()},
+                      {"text", stage.text}});
+  }
+  document["stages"] = std::move(stages);
+  if (outcome.disk) document["disk"] = ToJson(*outcome.disk);
+  if (outcome.node) document["node"] = NodeJson(*outcome.node);
+  if (!outcome.running.empty()) {
+    document["taken_over"]["process"] = outcome.running;
+    if (!outcome.kind->stop.empty()) document["taken_over"]["stop"] = outcome.kind->stop;
+    if (outcome.leads) document["taken_over"]["leads"] = *outcome.leads;
+  }
+  document["journal"] = outcome.journal_path;
+  if (!outcome.log_path.empty()) document["log"] = outcome.log_path;
+  document["journals"] = JournalsJson(outcome);
+  if (outcome.diagnosis) document["diagnosis"] = causes::ToJson(*outcome.diagnosis);
+  if (outcome.findings) document["findings"] = etcd::ToJson(*outcome.findings);
+  if (outcome.summary) document["survivor"] = etcd::ToJson(*outcome.summary);
+  if (outcome.advice) document["advice"] = etcd::ToJson(*outcome.advice);
+  if (outcome.plan) document["plan"] = PlanJson(outcome);
+  if (outcome.verdict) document["verdict"] = etcd::ToJson(*outcome.verdict);
+  if (outcome.applied) {
+    const std::vector<Steps> items = NextSteps(outcome);
+    document["next_steps"] = TextsOf(items);
+    document["steps"] = NumberedSteps(items);
+    document["applied"] = {{"journal", outcome.applied->journal_name},
+                           {"journal_bytes", outcome.applied->journal_bytes},
+                           {"data_bytes", outcome.applied->data_bytes}};
+  }
+  if (outcome.backup) {
+    document["backup"] = {{"made", outcome.backup->at},
+                          {"made_by_file_time", outcome.backup->by_file},
+                          {"revision", outcome.backup->revision}};
+  }
+  if (outcome.built && outcome.applied) {
+    const backup::Built& built = *outcome.built;
+    document["restored"] = {{"revision", built.revision},
+                            {"base_revision", built.base_revision},
+                            {"changes", built.applied},
+                            {"repeated_changes", built.repeated},
+                            {"base_bytes", built.copied_bytes},
+                            {"digest_matches", built.digest_matches},
+                            {"unknown_leases", built.unknown_leases}};
+  }
+  if (outcome.undone) {
+    document["undone"] = {{"journal", outcome.undone->journal_name},
+                          {"edits", outcome.undone->edits_undone}};
+  }
+  if (outcome.closed) {
+    document["sealed"] = {{"closed", outcome.closed->closed},
+                          {"file_system", outcome.closed->file_system}};
+    if (const auto& digest = outcome.closed->header_digest) {
+      document["sealed"]["header_sha256"] = ToHex(*digest);
+      document["sealed"]["header_identical"] = true;  // or closing had failed
+    }
+  }
+  for (const Outcome& other : outcome.others) {
+    document["others"].push_back(ToJson(command, other, status));
+  }
+  return document;
+}
+
+std::vector<std::string> ToText(const Outcome& outcome) {
+  TextLines lines = outcome.disk ? ToText(*outcome.disk) : TextLines();
+  for (const auto describe :
+       {DescribeNode, DescribeFindings, DescribeAdvice, DescribePlan, DescribeResult}) {
+    describe(outcome, lines);
+  }
+  for (const Outcome& other : outcome.others) {
+    lines.emplace_back();
+    std::ranges::move(ToText(other), std::back_inserter(lines));
+  }
+  return lines;
+}
+
+std::vector<std::string> ToText(const Error& error) {
+  std::vector<std::string> lines = {"error: " + error.message};
+  if (!error.hint.empty()) lines.push_back("  what next: " + error.hint);
+  return lines;
+}
+
+std::string ReportStem(const std::string& journal_name) {
+  return journal_name.substr(0, journal_name.find('.')) + ".report";
+}
+
+Status KeepReport(RealFileSystem& files, const std::string& directory, const FileView& data,
+                  Command command, const Outcome& outcome) {
+  const std::string stem = JoinPath(directory, ReportStem(outcome.applied->journal_name));
+  const Attributes attributes = KeptBeside(data, 0600);
+  const std::string document = JsonText(ToJson(command, outcome, {})) + "\n";
+  const std::string text =
+      Joined(ToText(Answer(command, outcome))) + "\n" + Joined(ToText(outcome));
+  RETURN_IF_ERROR(WriteWhole(files, stem + ".json", attributes, AsBytes(document)));
+  RETURN_IF_ERROR(WriteWhole(files, stem + ".txt", attributes, AsBytes(text)));
+  return files.SyncDirectory(directory);
+}
+
+Status SaveReportIn(RealFileSystem& files, const std::string& path, const std::string& text,
+                    const std::string& json) {
+  const auto there = [&](const std::string& stem) -> Result<bool> {
+    ASSIGN_OR_RETURN(const bool has_text, Exists(files, stem + ".txt"));
+    ASSIGN_OR_RETURN(const bool has_json, Exists(files, stem + ".json"));
+    return has_text || has_json;
+  };
+  // Programs read the newest one under the name that they gave; an older one gets the next free
+  // name.
+  ASSIGN_OR_RETURN(bool taken, there(path));
+  std::string free = path;
+  for (int number = 2; taken && number < 1000; ++number) {
+    free = fmt::format("{}-{}", path, number);
+    ASSIGN_OR_RETURN(taken, there(free));
+  }
+  for (const char* ending : {".txt", ".json", ".md"}) {
+    ASSIGN_OR_RETURN(const bool is_old, Exists(files, path + ending));
+    if (is_old) RETURN_IF_ERROR(files.Rename(path + ending, free + ending));
+  }
+  const auto write = [&](const char* ending, std::string_view content) {
+    return WriteWhole(files, path + ending, OwnAttributes(0600), AsBytes(content));
+  };
+  RETURN_IF_ERROR(write(".txt", text));
+  RETURN_IF_ERROR(write(".json", json));
+  if (auto document = ParseJson(json)) {
+    const std::string page = Page({*std::move(document), std::time(nullptr)});
+    if (!page.empty()) RETURN_IF_ERROR(write(".md", page));
+  }
+  return files.SyncDirectory(ParentPath(path));
+}
+
+Status SaveReport(const std::string& path, const std::string& text, const std::string& json) {
+  const std::string parent = ParentPath(path);
+  const std::string_view here = path.starts_with('/') ? "/" : ".";
+  const std::string folder(parent.empty() ? here : std::string_view(parent));
+  const std::string name = LastName(path);
+  if (name.empty()) {
+    return Fail(ErrorKind::kUsage, "bad-path", "cannot save the report: the path has no file name",
+                "specify a file name without an extension; .txt and .json are added");
+  }
+  ASSIGN_OR_RETURN(const auto files, RealFileSystem::OpenRoot(folder));
+  return SaveReportIn(*files, name, text, json);
+}
+
+void RemoveReport(RealFileSystem& files, const std::string& directory,
+                  const edit::UndoOutcome& undone) {
+  const std::string stem = JoinPath(directory, ReportStem(undone.journal_name));
+  // Best effort: what cannot be removed is harmless.
+  for (const char* ending : {".json", ".txt", ".json.new", ".txt.new"}) {
+    (void)files.Remove(stem + ending);
+  }
+  const auto left = files.List(directory);
+  if (!left || !left->empty() || !undone.made_directory) return;
+  // As with the journal itself, the directory beside it keeps its modification time.
+  const std::string parent = ParentPath(directory);
+  const auto before = files.Stat(parent);
+  if (files.Remove(directory) && before) {
+    (void)files.SetModified(parent, before->modified);
+  }
+}
+
+}  // namespace rescue::report

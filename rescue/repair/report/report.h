@@ -1,0 +1,45 @@
+// The outcome of a run as JSON and as text: one function each, used by every interface, and kept beside
+// the journal after an apply.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/repair/report/outcome.h"
+
+namespace rescue::report {
+
+// What every JSON answer begins with: "version", "command", "ok", "exit" and, of a failure, "error"
+// with "code", "message" and "hint". What the first release called something else, or had in
+// another place, is there under both names for as long as the version is 1.
+nlohmann::json FrameJson(std::string_view command, const Status& status);
+nlohmann::json PlanJson(const Outcome& outcome);
+
+// Keys are stable; identifiers are 16-digit hexadecimal strings, sizes bytes, times milliseconds.
+nlohmann::json ToJson(const Command& command, const Outcome& outcome, const Status& status);
+
+// All of it: a label, padded to kLabelWidth, a blank and the text; lines without label continue the
+// one before.
+std::vector<std::string> ToText(const Outcome& outcome);
+// "error: ...", and the hint below.
+std::vector<std::string> ToText(const Error& error);
+
+// "0001.journal" -> "0001.report".
+std::string ReportStem(const std::string& journal_name);
+// Writes NNNN.report.json and .txt (0600) beside journal NNNN, which is in this directory, for
+// whoever `data` belongs to.
+Status KeepReport(RealFileSystem& files, const std::string& directory, const FileView& data,
+                  Command command, const Outcome& outcome);
+// PATH.txt, PATH.json and, of a rescue, PATH.md (markdown.h), 0600, on this machine; older ones move to
+// PATH-2, and so on. Errors: kUsage "bad-path", "not-found".
+Status SaveReport(const std::string& path, const std::string& text, const std::string& json);
+// The same inside an open folder; `path` is below it.
+Status SaveReportIn(RealFileSystem& files, const std::string& path, const std::string& text,
+                    const std::string& json);
+// Takes the reports of an undone journal away, and the directory that was made for it when nothing
+// is left there.
+void RemoveReport(RealFileSystem& files, const std::string& directory,
+                  const edit::UndoOutcome& undone);
+
+}  // namespace rescue::report

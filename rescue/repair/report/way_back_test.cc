@@ -1,0 +1,247 @@
+// Somebody who types nothing but what `next` prints gets to three members that vote.
+#include "rescue/repair/report/way_back.h"
+
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/matchers/catch_matchers_string.hpp>
+
+#include "rescue/advice/procedures/etcdctl_steps.h"
+
+namespace rescue::report {
+namespace {
+
+using Catch::Matchers::ContainsSubstring;
+
+raftlog::Member Numbered(unsigned number) {
+  raftlog::Member member;
+  member.id = 0xa0 + number;
+  member.name = fmt::format("m{}", number);
+  member.peer_urls = {fmt::format("http://10.0.0.{}:2380", number)};
+  return member;
+}
+
+// m1 leads alone, and etcd runs.
+WayBack Rescued(std::string_view kind = "bare") {
+  WayBack way;
+  way.kind = &node::KindOf(kind);
+  way.members = {{Numbered(1), true, true, {}}};
+  way.missing = {Numbered(2), Numbered(3)};
+  way.runs = true;
+  way.diagnosis.causes = {
+      {.code = "healthy", .severity = causes::Severity::kNone, .cure = causes::Cure::kNone}};
+  way.diagnosis.serves = true;
+  way.etcdctl = "etcdctl";
+  way.plan = "etcd-rescue plan /var/lib/etcd";
+  return way;
+}
+
+std::string Said(const WayBack& way) {
+  return fmt::format("{}", fmt::join(ToText(report::Answer(way)), "\n"));
+}
+
+TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
+  const auto start = [](std::string_view kind, std::string_view member) {
+    return TextOf(procedures::StartStep(node::KindOf(kind), false, member));
+  };
+  CHECK(start("gardener", "etcd-main-12").ends_with(R"("ordinals":{"start":12}}}')"));
+  CHECK(start("gardener", "cp").ends_with(R"("ordinals":{"start":N}}}')"));
+  // The volumes to delete are those of the lost members, never the survivor's.
+  CHECK_FALSE(start("kubermatic", "etcd-1").contains("data-etcd-1"));
+}
+
+TEST_CASE("StartingAndStoppingAreKnownByTheirAction") {
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    INFO(kind.name);
+    CHECK(procedures::StartStep(kind, false, "m1").front().action ==
+          (kind.name == "talos" ? Action::kWait : Action::kStart));
+    CHECK(procedures::StartStep(kind, true, "m1").front().action == Action::kWait);
+    CHECK(procedures::StopStep(kind).front().action == Action::kStop);
+    CHECK(procedures::RestartStep(kind).front().action == Action::kRestart);
+  }
+  CHECK(TextOf(procedures::StopStep(node::KindOf("debian"))) == "stop etcd: systemctl stop etcd");
+  CHECK(procedures::StopStep(node::KindOf("talos")).front().command.empty());
+}
+
+TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
+  WayBack way = Rescued();
+  CHECK(Said(way).starts_with(
+      "The cluster has 1 of 3 voting members.\n"
+      "voters    m1 (here)\n"
+      "missing   m2, m3\n"
+      "next      bring m2 back:\n"
+      "          on m2: etcd-rescue rejoin DIR --peer-url=http://10.0.0.2:2380"));
+  way.missing.erase(way.missing.begin());
+  MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, causes::Reach::kDown);
+  m2.member.is_learner = true;
+  CHECK(TextOf(NextStep(way))
+            .starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
+  m2.started = true;
+  m2.reach = causes::Reach::kHasLeader;
+  CHECK(TextOf(NextStep(way)) ==
+        "promote m2 to a voting member:\nhere:  etcdctl member promote a2");
+  m2.member.is_learner = false;
+  CHECK_THAT(Said(way), ContainsSubstring("2 of 3 voting members.\n") &&
+                            ContainsSubstring("on m3: etcd-rescue rejoin "));
+  way.missing.clear();
+  way.members.push_back({Numbered(3), true, false, causes::Reach::kHasLeader});
+  CHECK(Said(way) ==
+        "The cluster has 3 voting members: nothing is left to do.\nvoters    m1 (here), m2, m3");
+}
+
+TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
+  const std::string step = TextOf(NextStep(Rescued("kubeadm")));
+  CHECK(step.starts_with(
+      "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
+      "there: kubeadm reset -f\nhere:  kubectl "
+      "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
+  CHECK(!step.contains("etcdctl"));
+  WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was
+  back.members.push_back({Numbered(2), true, false, causes::Reach::kHasLeader});
+  back.missing = {{}};
+  CHECK_THAT(Said(back), ContainsSubstring("next      bring another member back:\n"));
+}
+
+TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
+  WayBack way = Rescued();
+  way.members.push_back({{0xa9, "", {"http://10.0.0.22:2380"}, {}, true}, false, false, {}, "m2"});
+  way.missing.erase(way.missing.begin());
+  CHECK(TextOf(NextStep(way))
+            .starts_with("http://10.0.0.22:2380 was added and has not started:\non m2: "));
+  CHECK(TextOf(NextStep(way)).ends_with("at that address:\nhere:  etcdctl member remove a9"));
+  // A voter: nothing can be written any more, its removal neither.
+  way.members.back().member.is_learner = false;
+  way.diagnosis.causes = {{.code = "member-never-started"}};
+  way.diagnosis.serves = false;
+  CHECK(TextOf(NextStep(way)).ends_with(":\netcd-rescue plan /var/lib/etcd"));
+}
+
+TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
+  const raftlog::Member typo = {0xa9, "", {"http://10.0.0.22:2380"}, {}, false};
+  const std::vector<raftlog::Member> before = {Numbered(2), Numbered(3)};
+  CHECK(procedures::ToBringBack({typo}, before) == before);
+  CHECK(procedures::ToBringBack({Numbered(3), typo}, before) ==
+        std::vector{Numbered(3), Numbered(2)});
+  CHECK(procedures::ToBringBack({typo}, {}) == std::vector{typo});
+  CHECK(procedures::ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4)});
+}
+
+TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {
+  WayBack way = Rescued();
+  way.members.push_back({Numbered(2), true, false, causes::Reach::kNoAnswer});
+  way.missing = {Numbered(3)};
+  way.diagnosis.causes = {
+      {.code = "quorum-lost", .summary = "Quorum is lost.", .steps = {{"restart m2"}}}};
+  way.diagnosis.serves = false;
+  CHECK(Said(way) ==
+        "Quorum is lost.\n"
+        "voters    m1 (here), m2 (hangs)\n"
+        "missing   m3\n"
+        "next      restart m2");
+  CHECK(ToJson(way)["done"] == false);
+}
+
+TEST_CASE("AWarningDoesNotHoldUpTheWayBack") {
+  WayBack way = Rescued();
+  way.missing.clear();
+  way.diagnosis.causes = {
+      {.severity = causes::Severity::kWarning, .summary = "An upgrade would fail."}};
+  CHECK(Said(way).starts_with(
+      "The cluster has 1 voting member: nothing is left to do.\nwarning   An upgrade"));
+}
+
+TEST_CASE("TheBackOffOfTheApiServerIsEndedBeforeMembersComeBack") {
+  WayBack way = Rescued("kubeadm");
+  way.api_server = {{.sentence = "restart kubelet"}};
+  CHECK(TextOf(NextStep(way)) == "restart kubelet");
+}
+
+TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
+  raftlog::Member self = Numbered(1);
+  raftlog::Member other = Numbered(2);
+  self.client_urls = {"http://10.0.0.1:2379"};
+  other.client_urls = {"http://10.0.0.2:2379"};
+  const node::NodeKind& kind = procedures::WithUser(
+      node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
+  CHECK(
+      TextOf(procedures::CompactionStep(kind, self, {other}, 81)) ==
+      "free space in the database, so that etcd accepts writes again:\n"
+      "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
+      "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
+      "here:  etcdctl defrag --command-timeout=10m\n"
+      "here:  command etcdctl --endpoints=http://10.0.0.2:2379 --user root defrag "
+      "--command-timeout=10m\n"
+      "here:  etcdctl alarm disarm");
+  other.client_urls = self.client_urls;
+  CHECK(TextOf(procedures::CompactionStep(kind, self, {other}, 81))
+            .contains("\non m2: run the same defrag\n"));
+}
+
+TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
+  const auto defrag = [](std::string_view kind, const char* own_url) {
+    raftlog::Member self = Numbered(1);
+    raftlog::Member other = Numbered(2);
+    self.client_urls = {own_url};
+    other.client_urls = {"http://127.0.0.1:2379", "http://10.0.0.2:2379"};
+    return TextOf(procedures::CompactionStep(node::KindOf(kind), self, {other}, 0));
+  };
+  CHECK_THAT(defrag("k3s", "http://10.0.0.1:2379"),
+             ContainsSubstring("defrag --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
+  CHECK_THAT(
+      defrag("bare", "http://127.0.0.1:4001"),
+      ContainsSubstring("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001,http://10.0.0.2:2379 etcdctl"));
+  CHECK_THAT(defrag("rke", "http://10.0.0.1:2379"),
+             ContainsSubstring("on m2: run the same defrag"));
+}
+
+// What a shell does more with than to pass it on.
+std::string DoneByShell(std::string_view commands) {
+  std::string done;
+  char quote = 0;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    const char c = commands[i];
+    if (c == '\n' || c == quote) {
+      quote = 0;
+    } else if (quote == 0 && (c == '\'' || c == '"')) {
+      quote = c;
+    } else if (quote != '\'' && c == '\\') {
+      ++i;
+    } else if (quote != '\'') {
+      done += c;
+    }
+  }
+  return done;
+}
+
+// etcd takes any name, and any host in an address. Whoever has written them must not get a command
+// run where the printed ones are pasted.
+TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
+  for (const node::NodeKind& row : node::NodeKinds()) {
+    INFO(row.name);
+    WayBack way = Rescued(row.name);
+    way.kind = &node::WithPath(row, row.data_directory, "/srv/$(pwned) x");
+    for (raftlog::Member* member :
+         {&way.members.front().member, &way.missing.front(), &way.missing.back()}) {
+      member->name = "--$(pwned) it's `pwned`";
+      member->peer_urls = {"http://$(pwned);pwned:2380"};
+      member->client_urls = {"https://$(pwned);pwned:2379"};
+    }
+    const auto check = [](std::string step) {
+      INFO(step);
+      // Its first line says in words what the commands do.
+      step.erase(0, step.find('\n'));
+      CHECK_FALSE(DoneByShell(step).contains("pwned"));
+      CHECK_FALSE(step.contains(" --$"));
+    };
+    check(TextOf(NextStep(way)));
+    check("\n" + procedures::HoldBack(*way.kind, way.missing));
+    check("\n" + TextOf(procedures::StartStep(*way.kind, false, "")));
+    check("\n" + TextOf(procedures::CompactionStep(*way.kind, way.members.front().member,
+                                                   way.missing, 81)));
+    way.members.push_back({way.missing.front(), false, false, causes::Reach::kDown});
+    check(TextOf(NextStep(way)));
+    way.members.back().started = true;
+    check(TextOf(NextStep(way)));
+  }
+}
+
+}  // namespace
+}  // namespace rescue::report

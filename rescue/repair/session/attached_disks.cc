@@ -1,0 +1,239 @@
+#include "rescue/repair/session/attached_disks.h"
+
+#include "rescue/common/host/rescue_image.h"
+#include "rescue/repair/session/disk/choose_disk.h"
+#include "rescue/unlock/disk/tree.h"
+
+namespace rescue::session {
+namespace {
+
+// Returns the copies on one disk, or the reason why there are none.
+Result<std::vector<MemberCopy>> InspectDisk(Request request) {
+  request.command = Command::kInspect;
+  request.disk->wait = {};
+  request.disk->compares_attached = false;
+  request.diagnose = false;
+  request.confirm = {};
+  request.begin_writing = {};
+  Observer silent;
+  Outcome outcome;
+  Status status = Run(request, silent, outcome);
+  // A disk whose data is gone has an empty copy, which a backup can replace.
+  if (!outcome.disk || !outcome.node) RETURN_IF_ERROR(status);
+  const std::string& path = outcome.disk->found.path;
+  std::vector<MemberCopy> copies;
+  const auto add = [&](const Outcome& one) {
+    MemberCopy& copy = copies.emplace_back(MemberCopyOf(one, path));
+    if (copy.data.usable() || (!status && MeansNoData(status.error()))) return;
+    copy.data = UnreadablePlace(path, status ? Error() : status.error());
+  };
+  add(outcome);
+  std::ranges::for_each(outcome.others, add);
+  return copies;
+}
+
+// Only the way to unlock a disk carries over. Overrides were given for the job's own disk.
+Request RequestForOtherDisk(const Request& own, const disk::FoundDisk& other) {
+  Request request;
+  request.cancelled = own.cancelled;
+  request.quick = !NeedsPlan(own.command);  // only its key is wanted
+  DiskRequest& disk = request.disk.emplace();
+  disk.name = other.path;
+  disk.policy.profile = own.disk->policy.profile;
+  disk.secret = own.disk->secret;
+  disk.secret_was_named = own.disk->secret_was_named;
+  disk.use_token = own.disk->use_token;
+  disk.unlocked = own.disk->unlocked;
+  return request;
+}
+
+bool IsOnSameDrive(const disk::FoundDisk& own, const disk::FoundDisk& other) {
+  const auto beside = disk::FindBeside(own);
+  return beside && std::ranges::contains(*beside, other.path, &disk::FoundDisk::path);
+}
+
+// Constellation's nodes never share a cluster with other nodes, and a drive belongs to one node.
+bool MayBeAnotherMember(const disk::FoundDisk& own, const disk::FoundDisk& locked) {
+  return own.has_state_token == locked.has_state_token && !IsOnSameDrive(own, locked);
+}
+
+// "cp-1 on /dev/vdc has 330 writes", or "/dev/vdc was not compared (it is locked)".
+std::string DescribeSize(const etcd::Comparison& comparison, std::size_t position) {
+  const etcd::Copy& copy = comparison.survivors[position];
+  if (!copy.unreadable.empty()) {
+    return fmt::format("{} was not compared ({})", copy.label, copy.unreadable);
+  }
+  const std::uint64_t writes = comparison.standings[position].writes;
+  const bool is_counted = copy.revision != 0 || copy.has_log;
+  return fmt::format(
+      "{} has {}", copy.label,
+      Describe(is_counted ? etcd::WriteCount{writes, writes} : etcd::WriteCount::Unknown()));
+}
+
+// Returns how many writes keeping the first copy loses at most, if there is a bound.
+std::optional<std::uint64_t> CountMostWrites(const etcd::Comparison& comparison) {
+  std::map<std::size_t, std::uint64_t> by_history;
+  for (std::size_t i = 1; i < comparison.survivors.size(); ++i) {
+    const auto at_most = comparison.Lost(0, i).at_most;
+    if (!at_most) return std::nullopt;
+    std::uint64_t& most = by_history[comparison.standings[i].history];
+    most = std::max(most, *at_most);
+  }
+  std::uint64_t sum = 0;
+  for (const auto& [history, most] : by_history) sum += most;
+  return sum;
+}
+
+// Returns the disks that may have etcd data, other than `own` and those on which it lies.
+Result<std::vector<disk::FoundDisk>> FindOtherDisks(const disk::FoundDisk& own) {
+  ASSIGN_OR_RETURN(auto disks, disk::FindDisks());
+  std::erase_if(disks, [&](const disk::FoundDisk& disk) {
+    return disk::LiesOn(own, disk.path) || !MayHoldEtcd(disk);
+  });
+  // A file system that cannot be mounted is not known to be a node's.
+  (void)FindEtcds(disks, [](const disk::FoundDisk& disk) {
+    return disk::OpenVolume(disk, {}, disk::Access::kView);
+  });
+  std::erase_if(disks, [](const disk::FoundDisk& disk) { return !disk.is_candidate; });
+  return disks;
+}
+
+bool IsImageFile(const disk::FoundDisk& disk) {
+  return disk.is_image_file || std::ranges::any_of(disk.below, IsImageFile);
+}
+
+}  // namespace
+
+std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
+                                std::optional<std::uint64_t> backup_revision) {
+  std::vector<GivenUp> losses;
+  for (const MemberCopy& own : copies.own) {
+    if (!backup_revision && !own.data.usable()) continue;
+    std::vector<etcd::Copy> others;
+    for (const MemberCopy& other : copies.others) {
+      if (MayBeOneCluster(own, other)) others.push_back(other.data);
+    }
+    GivenUp given_up = backup_revision ? KeepBackup(*backup_revision, std::move(others))
+                                       : KeepCopy(own.data, std::move(others));
+    if (!given_up.lines.empty()) losses.push_back(std::move(given_up));
+  }
+  return losses;
+}
+
+Status RefuseLosses(const std::vector<GivenUp>& losses) {
+  if (losses.empty()) return {};
+  std::vector<std::string> sentences;
+  bool has_unreadable = false;
+  for (const auto& [comparison, lines] : losses) {
+    std::vector<std::string> sizes = {DescribeSize(comparison, 0)};
+    for (std::size_t i = 1; i < comparison.survivors.size(); ++i) {
+      if (comparison.Lost(0, i).none()) continue;
+      sizes.push_back(DescribeSize(comparison, i));
+      has_unreadable = has_unreadable || !comparison.survivors[i].unreadable.empty();
+    }
+    sentences.push_back(fmt::format("refusing to lose {}: {}", fmt::join(lines, ", and "),
+                                    fmt::join(sizes, ", and ")));
+  }
+  Error error(ErrorKind::kRefused, "better-copy", fmt::format("{}", fmt::join(sentences, "; ")),
+              has_unreadable
+                  ? "provide a secret that unlocks every disk of the cluster, or detach the disks "
+                    "of other clusters; to go on without them, use --accept-loss"
+                  : "recover the other disk instead; to give up its writes, use --accept-loss");
+  error.retry = {{"--accept-loss"}};
+  return Fail(std::move(error));
+}
+
+void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
+  for (const GivenUp& given_up : losses) {
+    if (std::ranges::contains(plan.lost, given_up.lines.front())) continue;
+    plan.lost.insert(plan.lost.begin(), given_up.lines.begin(), given_up.lines.end());
+    etcd::Loss& loss = plan.loss;
+    const auto most = CountMostWrites(given_up.comparison);
+    if (most && loss.none()) {
+      loss.writes = *most;
+    } else if (loss.has_upper_bound()) {
+      // The two losses may overlap, and without an upper bound the counts are lower bounds.
+      loss.is_unbounded = true;
+      loss.writes = loss.keys = 0;
+    }
+  }
+}
+
+AttachedDisks::AttachedDisks(const Context& context)
+    : context_(context), request_(context.request) {
+  DiskRequest& disk = *request_.disk;
+  if (!disk.compares_attached.has_value()) disk.compares_attached = host::IsAppliance();
+  if (!*disk.compares_attached) return;
+  if (disk.unlocked == nullptr) disk.unlocked = &keys_;
+  if (disk.secret) disk.secret = [this] { return ReadSecretOnce(); };
+}
+
+// A prompt is not repeated for each disk, and a TPM releases its secret once.
+Result<secret::Secret> AttachedDisks::ReadSecretOnce() {
+  if (!secret_) secret_ = context_.request.disk->secret();
+  if (*secret_) return secret::CopyOf(**secret_);
+  return Fail(secret_->error());
+}
+
+Status AttachedDisks::Compare(const disk::FoundDisk& own) {
+  const bool plans = NeedsPlan(request_.command);
+  // An interface that keeps keys may plan later, when the secret is no longer available.
+  const bool keeps_keys = context_.request.disk->unlocked != nullptr && secret_.has_value();
+  // An image file is not attached, and has nothing to do with this machine's disks.
+  if (!*request_.disk->compares_attached || !(plans || keeps_keys) || IsImageFile(own)) {
+    secret_.reset();
+    return {};
+  }
+  has_master_secret_ = own.has_state_token && secret_ && *secret_ &&
+                       std::holds_alternative<secret::MasterSecret>(**secret_);
+  ASSIGN_OR_RETURN(const auto others, FindOtherDisks(own));
+  for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other);
+  const bool is_compared = plans && !copies_.others.empty();
+  if (is_compared) {
+    Request inspection = request_;
+    inspection.disk->may_be_emptied = RestoresBackup(request_);
+    // If the disk itself cannot be read, the run goes on to report why.
+    copies_.own = InspectDisk(std::move(inspection)).value_or(std::vector<MemberCopy>());
+  }
+  secret_.reset();
+  RETURN_IF_ERROR(CheckNotCancelled(context_));
+  return is_compared && !RestoresBackup(request_) ? Judge(std::nullopt) : Status();
+}
+
+void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other) {
+  auto found = InspectDisk(RequestForOtherDisk(request_, other));
+  if (found) {
+    std::ranges::move(*found, std::back_inserter(copies_.others));
+    return;
+  }
+  const Error& error = found.error();
+  if (MeansNoData(error) || !MayBeAnotherMember(own, other)) return;
+  // Constellation derives the keys of all disks of a cluster from one master secret.
+  disk::UnlockCache& cache = *request_.disk->unlocked;
+  if (has_master_secret_ && error.code == "wrong-secret") {
+    cache.NoteOtherCluster(own.luks_uuid, other.luks_uuid);
+  }
+  if (cache.IsOtherCluster(own.luks_uuid, other.luks_uuid)) {
+    context_.outcome.disk->warnings.push_back(fmt::format(
+        "{} belongs to another cluster: the master secret does not unlock it", other.path));
+  } else {
+    copies_.others.emplace_back().data = UnreadablePlace(other.path, error);
+  }
+}
+
+Status AttachedDisks::JudgeBackup() {
+  const Outcome& outcome = context_.outcome;
+  if (copies_.own.empty() || !outcome.backup || !outcome.plan || outcome.plan->nothing_to_do()) {
+    return {};
+  }
+  // With its own WAL on top of the backup, the member keeps its position.
+  const bool keeps_wal = outcome.plan->carried_entries > 0;
+  return Judge(keeps_wal ? std::nullopt : std::optional(outcome.backup->revision));
+}
+
+Status AttachedDisks::Judge(std::optional<std::uint64_t> backup_revision) {
+  losses_ = FindLosses(copies_, backup_revision);
+  return request_.change.options.accept_loss ? Status() : RefuseLosses(losses_);
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,58 @@
+// Compares the disk of a job or a JSON-RPC call with the other attached disks, which are only read.
+// No operator sees a comparison there, so giving up another disk's writes needs consent.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/repair/session/member_copy.h"
+#include "rescue/repair/session/stages.h"
+
+namespace rescue::session {
+
+// The copies on the attached disks. A disk has one for each of its etcd instances.
+struct AttachedCopies {
+  std::vector<MemberCopy> own;
+  std::vector<MemberCopy> others;  // with those that could not be read
+};
+
+// Returns what is given up for each of the disk's own copies, if that is anything. With
+// `backup_revision`, a backup replaces them. Pure.
+std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
+                                std::optional<std::uint64_t> backup_revision = {});
+
+// Error: kRefused "better-copy", unless `losses` is empty. Pure.
+Status RefuseLosses(const std::vector<GivenUp>& losses);
+
+// Adds the losses to the plan, unless it already states them. Pure.
+void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan);
+
+// The comparison during one run. It does nothing without DiskRequest::compares_attached.
+class AttachedDisks {
+ public:
+  explicit AttachedDisks(const Context& context);
+  AttachedDisks(const AttachedDisks&) = delete;
+  AttachedDisks& operator=(const AttachedDisks&) = delete;
+
+  // How to unlock the run's own disk. The secret is read once for all disks.
+  const DiskRequest& unlocking() const { return *request_.disk; }
+  // Reads the disks one after the other, and then wipes the secret. `own` is unlocked, but not open.
+  // Errors: those of RefuseLosses, unless a backup is restored.
+  Status Compare(const disk::FoundDisk& own);
+  // Is called with the finished plan, because that has the revision of a backup.
+  Status JudgeBackup();
+  void AddLossesTo(etcd::Plan& plan) const { StateLosses(losses_, plan); }
+
+ private:
+  Result<secret::Secret> ReadSecretOnce();
+  void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other);
+  Status Judge(std::optional<std::uint64_t> backup_revision);
+
+  const Context context_;
+  Request request_;
+  disk::UnlockCache keys_;  // if the interface keeps none
+  std::optional<Result<secret::Secret>> secret_;
+  bool has_master_secret_ = false;  // that has unlocked the run's own disk
+  AttachedCopies copies_;
+  std::vector<GivenUp> losses_;
+};
+
+}  // namespace rescue::session

@@ -1,0 +1,75 @@
+// The decisions about other attached disks. tests/disk opens real ones.
+#include "rescue/repair/session/attached_disks.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "tests/support/fixtures.h"
+
+namespace rescue::session::attached_disks_test {
+namespace {
+
+// Inspects a member that real etcd has written: "older" has 250 writes, "newer" 330, and "full" is
+// of another cluster.
+MemberCopy Member(const std::string& name) {
+  static const rescue::testing::UnpackedFixture members("wizard/members.tar.xz");
+  Request request;
+  request.data_directory = members.path() / name;
+  Observer silent;
+  Outcome outcome;
+  REQUIRE(Run(request, silent, outcome));
+  return MemberCopyOf(outcome, name);
+}
+
+MemberCopy Locked() {
+  MemberCopy copy;
+  copy.data = UnreadablePlace("/dev/vdd", {ErrorKind::kCannotUnlock, "wrong-secret", ""});
+  return copy;
+}
+
+TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
+  const auto losses = FindLosses({{Member("older")}, {Member("newer"), Member("full")}});
+  const Status refused = RefuseLosses(losses);
+  REQUIRE_FALSE(refused);
+  const Error& error = refused.error();
+  INFO(error.message);
+  CHECK(error.kind == ErrorKind::kRefused);
+  CHECK(error.code == "better-copy");
+  CHECK(error.retry == std::vector<RetryOption>{{"--accept-loss"}});
+  CHECK(error.message.contains("80 writes that only"));
+  CHECK(error.message.contains("on older has 250 writes"));
+  CHECK(error.message.contains("on newer has 330 writes"));
+  CHECK_FALSE(error.message.contains("full"));
+
+  etcd::Plan plan;
+  StateLosses(losses, plan);
+  StateLosses(losses, plan);
+  CHECK(plan.lost == losses.front().lines);
+  CHECK(plan.loss.has_upper_bound());
+  CHECK(plan.loss.writes == 80);
+}
+
+TEST_CASE("NeitherAnOlderDiskNorAnotherClusterDisturbsAJob") {
+  CHECK(
+      FindLosses({{Member("newer")}, {Member("older"), Member("newer"), Member("full")}}).empty());
+}
+
+TEST_CASE("ALockedDiskMayHaveAnyNumberOfWrites") {
+  const auto losses = FindLosses({{Member("newer")}, {Locked()}});
+  const Status refused = RefuseLosses(losses);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("/dev/vdd was not compared (it is locked)"));
+  etcd::Plan plan;
+  StateLosses(losses, plan);
+  CHECK_FALSE(plan.loss.has_upper_bound());
+}
+
+TEST_CASE("ABackupIsRefusedOnlyBesideADiskThatMayHaveMoreWrites") {
+  const AttachedCopies emptied = {{MemberCopy()}, {Member("older")}};
+  CHECK(FindLosses(emptied).empty());
+  CHECK(FindLosses(emptied, 331).empty());
+  CHECK(RefuseLosses(FindLosses(emptied, 201)).error().message.contains("backup has 200 writes"));
+  CHECK(RefuseLosses(FindLosses(emptied, 0)).error().message.contains("an unknown number"));
+}
+
+}  // namespace
+}  // namespace rescue::session::attached_disks_test

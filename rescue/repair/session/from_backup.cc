@@ -1,0 +1,366 @@
+// The survivor's new state from a backup, and from what its log has after it.
+//
+// Unlike the other plans this one holds no content: the backup is read when the plan is carried
+// out. So the rehearsal is another one. `plan` reads and proves the whole backup, and so does an
+// `apply` that asks first. Every `apply` proves it while it is copied, beside the old member; what
+// was built is inspected and booted in the simulator before anything of the old member moves.
+#include <filesystem>
+
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/command.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/member_base.h"
+#include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/live/cluster/local_etcd.h"
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/session/bump_basis.h"
+#include "rescue/repair/session/change.h"
+#include "rescue/repair/session/compaction_checks.h"
+#include "rescue/repair/session/known_members.h"
+#include "rescue/repair/session/locked_build.h"
+#include "rescue/repair/session/open_backups.h"
+#include "rescue/unlock/disk/crypt.h"
+
+namespace rescue::session {
+namespace {
+
+// What a restore needs beside the page cache: buffers, and the check's 64 bytes a page.
+constexpr std::uint64_t kBuffers = std::uint64_t{64} << 20;
+constexpr std::uint64_t kCheckBytesPerPage = 64;
+constexpr std::uint64_t kSmallestPage = 4096;
+
+// A few times a second.
+backup::SourceProgress TellOf(Stage stage, Observer& observer) {
+  using Clock = std::chrono::steady_clock;
+  return [stage, &observer, told = Clock::time_point()](std::string_view object, std::uint64_t done,
+                                                        std::uint64_t total) mutable {
+    const auto now = Clock::now();
+    if (now - told < std::chrono::milliseconds(250) && done < total) return;
+    told = now;
+    observer.Progress(stage, done, total);
+    observer.Working(stage, object, done, total);
+  };
+}
+
+Status CheckMemory(const backup::Source& source) {
+  const std::uint64_t needed =
+      kBuffers + source.restored_bytes() / kSmallestPage * kCheckBytesPerPage;
+  const auto available = disk::AvailableMemory();
+  if (!available || *available >= needed) return {};
+  return Fail(ErrorKind::kRefused, "no-memory",
+              fmt::format("not enough memory to restore {}: {} needed, {} available", source.label,
+                          FormatSize(needed), FormatSize(*available)),
+              "use a machine with more memory");
+}
+
+class FromElsewhere final : public Change {
+ public:
+  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
+  bool IsRehearsed(const Request& request) const override {
+    return request.command != Command::kApply || request.confirm;
+  }
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override;
+  Status PlanAgain(const Context& context, const datadir::Target& target) override {
+    const std::string expected = context.outcome.plan->fingerprint;
+    // To a disk nobody has written meanwhile.
+    if (target.volume == nullptr) {
+      context.outcome.findings.reset();
+      RETURN_IF_ERROR(Inspect(context, target));
+    }
+    RETURN_IF_ERROR(Plan(context, target));
+    return context.outcome.plan->fingerprint == expected ? Status() : IsStale("rehearsed");
+  }
+  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
+
+ private:
+  // Where the backup is. `local` is the same as `files` if that is a file system of this machine.
+  struct Location {
+    const FileView* files = nullptr;
+    const RealFileSystem* local = nullptr;
+    std::string path;
+  };
+  Result<Location> Locate(const BackupOptions& options, const datadir::Target& target);
+  Status OpenSource(const BackupOptions& options, const datadir::Target& target,
+                    const etcd::Findings* old);
+  Status CheckRoom(const datadir::Target& target) const;
+  std::string PlanText() const;
+  // What is said of a survivor, too; and of which kind of node it is.
+  void TakeRestored(const Context& context, const etcd::Findings& restored,
+                    const std::string& node) const;
+
+  std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
+  bool is_on_volume_ = false;
+  std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
+  backup::Source source_;
+  backup::RestorePlan restore_;
+  std::optional<etcd::BumpBasis> bump_basis_;  // once for the whole run
+};
+
+// The member that is to be replaced need not be readable, nor be there at all.
+Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const bool present, Exists(*target.data, "member"));
+  if (!present) {
+    RETURN_IF_ERROR(NoteJournals(context, target));
+    return std::string("the data directory contains no member data");
+  }
+  auto text = InspectMember(context, target);
+  if (text) return text;
+  Error error = std::move(text).error();
+  if (error.kind == ErrorKind::kDataDamaged) return std::move(error.message);
+  if (IsReadError(error)) {
+    error.hint =
+        "try again; if the error persists, move member/ away and identify this member with --name "
+        "and --peer-url";
+  }
+  return Fail(std::move(error));
+}
+
+Result<FromElsewhere::Location> FromElsewhere::Locate(const BackupOptions& options,
+                                                      const datadir::Target& target) {
+  elsewhere_.reset();
+  is_on_volume_ = false;
+  if (const datadir::Target* const member = options.open_member) {
+    return Location{member->data.get(), member->places.directory, ""};
+  }
+  const BackupPlace place = ParseBackupPlace(options.from);
+  const auto* const named = std::get_if<PathHere>(&place);
+  if (target.volume != nullptr && named != nullptr) {
+    std::string path =
+        std::filesystem::path(named->path).lexically_normal().relative_path().string();
+    if (path == ".") path.clear();
+    // If the disk is attached to another machine, the path may be one of that machine.
+    std::error_code error;
+    ASSIGN_OR_RETURN(const bool found, Exists(*target.volume, path));
+    is_on_volume_ = found || !std::filesystem::exists(named->path, error);
+    if (is_on_volume_) return Location{target.volume, target.volume, std::move(path)};
+  }
+  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options));
+  elsewhere_.emplace(std::move(open));
+  return Location{&elsewhere_->files(), elsewhere_->local(), elsewhere_->path()};
+}
+
+// Returns true if the path is a data directory or its member/, and no directory of backups.
+bool IsMemberDirectory(const FileView& files, const std::string& path) {
+  const auto status = files.Stat(path);
+  if (!status || status->type != FileType::kDirectory) return false;
+  const Status refused = backup::RefuseDataDirectory(files, path, path);
+  return !refused && refused.error().code == "data-directory";
+}
+
+Status FromElsewhere::OpenSource(const BackupOptions& options, const datadir::Target& target,
+                                 const etcd::Findings* old) {
+  ASSIGN_OR_RETURN(Location from, Locate(options, target));
+  member_base_.reset();
+  if (options.open_member != nullptr ||
+      (backup::NeedsBase(old) && IsMemberDirectory(*from.files, from.path))) {
+    const std::string database = JoinPath(from.path, etcd::kBackendPath);
+    if (from.local != nullptr && from.files->Stat(database)) {
+      RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, database, options.from));
+    }
+    ASSIGN_OR_RETURN(member_base_,
+                     backup::OpenMemberBase(*from.files, from.path, options.from, old));
+    from.path = member_base_->database;
+  }
+  if (from.local != nullptr) {
+    RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, from.path, options.from));
+  }
+  ASSIGN_OR_RETURN(source_,
+                   backup::OpenSource(*from.files, from.path, options.from, options.content));
+  if (elsewhere_) std::ranges::copy(elsewhere_->notes(), std::back_inserter(source_.notes));
+  return {};
+}
+
+// The new member is built beside the old one, which goes only when the new one is proven.
+Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
+  const std::uint64_t needed = restore_.bytes + kSmallestPage * 16;
+  ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt("member"));
+  if (needed <= free) return {};
+  const etcd::PlanOptions& member = restore_.options;
+  return Fail(
+      ErrorKind::kRefused, "no-space",
+      fmt::format("not enough free space to restore {}: up to {} needed, {} free, {} missing; "
+                  "nothing was changed",
+                  source_.label, FormatSize(needed), FormatSize(free), FormatSize(needed - free)),
+      fmt::format("free up enough space, or restore into a directory on another disk: "
+                  "--data-dir DIRECTORY --name {}{}",
+                  ShellWord(member.name), FormatOptions("--peer-url", member.peer_urls)));
+}
+
+std::string FromElsewhere::PlanText() const {
+  const bool keeps_old = std::ranges::any_of(restore_.plan.edits, [](const edit::Edit& edit) {
+    return std::holds_alternative<edit::Exchange>(edit);
+  });
+  return fmt::format(
+      "the restore from {}{} reads {}{} and writes at most {}; {}", source_.label,
+      is_on_volume_ ? " on the volume" : "", FormatSize(source_.stored_bytes()),
+      source_.deltas.empty() ? "" : fmt::format(" ({} delta snapshots)", source_.deltas.size()),
+      FormatSize(restore_.bytes),
+      keeps_old ? "the old member directory is kept" : "there is no old member directory");
+}
+
+Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::Target& target) {
+  std::optional<etcd::Plan> finish;
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
+  if (target.places.log != nullptr) {
+    // Two directories cannot change places in one step.
+    const std::string inside = ShellWord(fmt::format(
+        "{}/{}", target.volume == nullptr ? target.name : "/" + target.node->layout.data_directory,
+        etcd::kLogDirectory));
+    return Fail(
+        ErrorKind::kRefused, "log-elsewhere",
+        fmt::format("cannot restore a backup: the WAL is outside the data directory, in {}",
+                    target.places.log_path),
+        fmt::format("copy the WAL into the data directory: mkdir -p {0} && cp -a {1}/. {0}/; then "
+                    "remove --wal-dir from etcd's configuration and run this command again",
+                    inside, ShellWord(target.places.log_path)));
+  }
+  const auto& findings = context.outcome.findings;
+  const etcd::Findings* const old = findings ? &*findings : nullptr;
+  RETURN_IF_ERROR(OpenSource(context.request.change.backup, target, old));
+  etcd::PlanOptions member = context.request.change.options;
+  TakeFromNode(target, member);
+  const auto first = finish ? finish->edits : edit::EditList();
+  ASSIGN_OR_RETURN(const auto finished, edit::MakeOverlay(*target.data, first));
+  const ChangeRequest& change = context.request.change;
+  const auto make_plan = [&]() -> Status {
+    member.bump_basis = *bump_basis_;
+    ASSIGN_OR_RETURN(restore_, backup::PlanRestoreFrom(*finished, old, source_, member,
+                                                       change.recommend, EtcdOfNode(target)));
+    if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
+    restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
+    if (restore_.plan.compaction) member.live_records = restore_.plan.compaction->live;
+    restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);
+    return {};
+  };
+  if (!bump_basis_) bump_basis_ = FindBumpBasis(target, source_.moment.at);
+  RETURN_IF_ERROR(make_plan());
+  // What was confirmed was done already: nothing else gives a member these IDs.
+  const bool is_done = !change.confirmed_plan.empty() && findings && findings->log &&
+                       findings->log->metadata.cluster_id == restore_.plan.cluster_id;
+  if (!change.confirmed_plan.empty() && !is_done &&
+      restore_.options.bump() != change.options.bump()) {
+    RETURN_IF_ERROR(RewindToApproval(*bump_basis_, [&]() -> Result<bool> {
+      RETURN_IF_ERROR(make_plan());
+      etcd::Plan prepared = restore_.plan;
+      RETURN_IF_ERROR(PrepareForNode(target, prepared));
+      return CheckConfirmed(change, prepared).has_value();
+    }));
+  }
+  if (context.request.change.same_past && restore_.is_other_past) {
+    return Fail(
+        ErrorKind::kRefused, "another-past",
+        fmt::format(
+            "refusing to restore {}: the backup has higher revisions but lacks this member's data, "
+            "so it is from another cluster or from before an earlier restore",
+            source_.label),
+        "use a backup from this member's history, or run `apply --from` to discard the member's "
+        "data");
+  }
+  context.outcome.backup = source_.moment;
+  context.outcome.added = restore_.added;
+  etcd::Plan& plan = restore_.plan;
+  if (is_done) {
+    plan.edits.clear();
+    context.outcome.plan = plan;
+    return std::string(
+        "nothing to do: this backup has already been restored with this cluster token");
+  }
+  WarnAboutClock(target, source_.moment.at, plan);
+  RETURN_IF_ERROR(PrepareForNode(target, plan));
+  RETURN_IF_ERROR(CheckRoom(target));
+  RETURN_IF_ERROR(CheckMemory(source_));
+  etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
+  said.bump_revision = restore_.options.bump_revision;
+  said.mark_compacted = restore_.options.mark_compacted;
+  said.token = plan.token;
+  RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan));
+  context.outcome.plan = plan;
+  return PlanText();
+}
+
+// A backup of this member's cluster says who else was in it; before etcd 3.5 without their names.
+std::vector<raftlog::Member> OthersIn(const etcd::Findings& restored, const etcd::Plan& plan) {
+  auto others = restored.backend ? restored.backend->members : std::vector<raftlog::Member>();
+  const std::size_t self = std::erase_if(
+      others, [&](const auto& member) { return procedures::IsSame(member, plan.survivor); });
+  const bool known = self == 1 && !std::ranges::contains(others, "", &raftlog::Member::name);
+  return known ? others : std::vector<raftlog::Member>();
+}
+
+void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& restored,
+                                 const std::string& node) const {
+  Outcome& outcome = context.outcome;
+  outcome.restored = restored;
+  outcome.restored->node = restore_.node;
+  backup::ExplainRestored(*outcome.restored, restore_, *outcome.plan);
+  if (outcome.plan->removed.empty()) outcome.plan->removed = OthersIn(restored, *outcome.plan);
+  outcome.origin = OriginOf(node);
+  if (const std::string other = report::OtherOrigin(outcome); !other.empty()) {
+    outcome.plan->warnings.push_back(other);
+  }
+  const std::string strangers = StrangersWarning(outcome);
+  if (strangers.empty() || std::ranges::contains(outcome.plan->warnings, strangers)) return;
+  outcome.plan->warnings.push_back(strangers);
+  outcome.lasting_warnings.push_back(strangers);
+}
+
+// Reads all of the source and proves it.
+Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadir::Target& target) {
+  ASSIGN_OR_RETURN(const auto verified,
+                   backup::Verify(source_, TellOf(Stage::kRehearse, context.observer)));
+  RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
+  context.outcome.backup->revision = verified.revision;
+  std::ranges::copy(verified.notes, std::back_inserter(context.outcome.plan->warnings));
+  if (!restore_.carries_log) {
+    etcd::Plan& plan = *context.outcome.plan;
+    plan.revision_after = verified.revision + restore_.options.bump();
+    if (plan.compaction) plan.compaction->revision = plan.revision_after;
+  }
+  TakeRestored(context, verified.restored, verified.node);
+  return fmt::format("the backup is intact: {}, {} newer changes, revision {}",
+                     Name(verified.base.verdict), verified.events, verified.revision);
+}
+
+// The locks that are held on the old files move with them.
+Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::Target& target) {
+  backup::RestoreBuilder builder(source_, restore_, TellOf(Stage::kApply, context.observer));
+  UniqueFd lock;
+  LockedBuild locked(builder, *target.places.directory, "snap/db", lock);
+  auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
+                             restore_.plan.edits, "restore from a backup", &locked,
+                             live::CheckNoEtcdWaits(target, !context.request.change.leave_running));
+  context.outcome.built = builder.built();
+  if (!applied) return Fail(std::move(applied).error());
+  const backup::Built& built = builder.built();
+  applied->data_bytes = built.copied_bytes + built.delta_bytes;
+  context.outcome.applied = *applied;
+  etcd::Plan& plan = *context.outcome.plan;
+  context.outcome.backup->revision = built.revision;
+  plan.revision_after = built.revision + restore_.options.bump();
+  if (built.compaction) {
+    plan.compaction = built.compaction;
+    NoteQuota(target, plan);
+  }
+  std::ranges::copy(built.notes, std::back_inserter(plan.warnings));
+  TakeRestored(context, built.restored, built.node);
+  if (built.unknown_leases > 0) {
+    plan.warnings.push_back(
+        fmt::format("{} leases are missing from the backup; the keys that use them keep their "
+                    "lease ID and will never expire",
+                    built.unknown_leases));
+  }
+  return fmt::format(
+      "restored revision {}: copied {}{}, then replayed {} changes from delta snapshots after "
+      "revision {}; {}",
+      built.revision, FormatSize(built.copied_bytes),
+      built.digest_matches ? ", checksum verified" : "", built.applied, built.base_revision,
+      ApplyText(*applied, target));
+}
+
+}  // namespace
+
+std::unique_ptr<Change> FromBackup() { return std::make_unique<FromElsewhere>(); }
+
+}  // namespace rescue::session

@@ -1,0 +1,171 @@
+// An older member's intact database as the base for the WAL of a newer member, whose own database
+// is corrupt.
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+#include <catch2/generators/catch_generators_range.hpp>
+#include <filesystem>
+
+#include "rescue/common/base/proto.h"
+#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/survivor_damage_testing.h"
+#include "tests/support/sample.h"
+
+namespace rescue::session::from_member_test {
+namespace {
+
+namespace damage = testing::damage;
+using testing::Unpacked;
+
+constexpr std::uint64_t kNewWrites = 30;
+
+raftlog::Entry PutAt(std::uint64_t term, std::uint64_t index) {
+  std::string put;
+  ProtoWriter(put).add_bytes(1, fmt::format("new-{}", index));
+  std::string request;
+  ProtoWriter(request).add_bytes(etcd::kPutField, put);
+  return {term, index, raftlog::EntryType::kNormal, EncodedBytes(request)};
+}
+
+// Two copies of one member. The newer one has more writes, and its WAL has been purged.
+struct TwoCopies {
+  explicit TwoCopies(const std::string& fixture = "3516-leader")
+      : older(fixture), newer(fixture), base(etcd::Inspect(*older.Files()).value()) {
+    request.data_directory = newer.data();
+    request.change.backup.from = older.data();
+    request.change.options.strategy = etcd::Strategy::kRestore;
+  }
+
+  // Replaces the newer WAL by one with the entries from `first` to `last`.
+  void WriteWal(std::uint64_t first, std::uint64_t last) const {
+    const auto files = older.Files();
+    const raftlog::Log& log = *base.log;
+    raftlog::EntryReader reader(*files, log);
+    raftlog::FreshLog fresh;
+    fresh.metadata = log.metadata;
+    fresh.wire_form = log.wire_form;
+    fresh.mark.emplace().index = first - 1;
+    for (std::uint64_t index = first; index <= last; ++index) {
+      const auto* const entry = log.Find(index);
+      fresh.entries.push_back(entry != nullptr ? reader.Read(*entry).value()
+                                               : PutAt(log.last_term(), index));
+    }
+    fresh.mark->term = fresh.entries.front().term;
+    fresh.last_state = raftlog::HardState{log.last_term(), 0, last};
+    const std::filesystem::path wal = newer.data() + "/member/wal";
+    std::filesystem::remove_all(wal);
+    std::filesystem::create_directory(wal);
+    rescue::testing::WriteFileBytes(wal / raftlog::FormatSegmentName({0, first}),
+                                    raftlog::EncodeFreshLog(fresh).value());
+  }
+
+  Status Do(Command command) {
+    request.command = command;
+    outcome = {};
+    Observer observer;
+    return Run(request, observer, outcome);
+  }
+
+  std::uint64_t applied() const { return base.ConsistentIndex(); }
+  std::uint64_t newest() const { return base.LastIndex() + kNewWrites; }
+
+  Unpacked older;
+  Unpacked newer;
+  etcd::Findings base;
+  Request request;
+  Outcome outcome;
+};
+
+TEST_CASE("TheWalOfACorruptMemberIsReplayedOnAnOlderMembersDatabase", "[exhaustive]") {
+  TwoCopies copies(GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "371-leader-snap"));
+  copies.request.change.backup.from += GENERATE_SAMPLE("", "/member", "/member/snap/db");
+  INFO(copies.request.change.backup.from);
+  copies.WriteWal(copies.applied() - 5, copies.newest());
+  damage::BreakLeaf("key")(*copies.newer.Files());
+  const auto before = testing::TreeOf(*copies.older.Files());
+
+  const Status applied = copies.Do(Command::kApply);
+  if (!applied) FAIL(applied.error().message);
+  CHECK(copies.outcome.plan->loss.none());
+  CHECK(copies.outcome.plan->kept.front().contains("all later writes from this member's WAL"));
+  const etcd::Findings after = etcd::Inspect(*copies.newer.Files()).value();
+  CHECK(after.recovery.cause.empty());
+  CHECK(after.ConsistentIndex() == copies.applied());
+  CHECK(after.tail.may_write == copies.base.tail.may_write + kNewWrites);
+  CHECK(testing::TreeOf(*copies.older.Files()) == before);
+}
+
+TEST_CASE("AMemberThatTheCallerHasOpenIsTheBase") {
+  TwoCopies copies;
+  copies.WriteWal(copies.applied() - 5, copies.newest());
+  damage::BreakLeaf("key")(*copies.newer.Files());
+  Request look;
+  look.command = Command::kReadOnlyTask;
+  look.data_directory = copies.older.data();
+  look.look = [&](const datadir::Target& older) -> Result<std::string> {
+    copies.request.change.backup.from = "the other disk";
+    copies.request.change.backup.open_member = &older;
+    RETURN_IF_ERROR(copies.Do(Command::kApply));
+    return std::string();
+  };
+  Observer observer;
+  Outcome looked;
+  const Status applied = Run(look, observer, looked);
+  if (!applied) FAIL(applied.error().message);
+  CHECK(copies.outcome.plan->loss.none());
+  CHECK(copies.outcome.built->carried_entries == copies.newest() - copies.applied());
+}
+
+TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
+  TwoCopies copies;
+  copies.WriteWal(copies.newest() - 9, copies.newest());
+  const bool has_database = GENERATE(false, true);
+  (has_database ? damage::BreakLeaf("key") : damage::RemoveBackend)(*copies.newer.Files());
+  const Status planned = copies.Do(Command::kPlan);
+  if (!planned) FAIL(planned.error().message);
+  const etcd::Plan& plan = *copies.outcome.plan;
+  INFO(plan.lost.front());
+  CHECK(plan.carried_entries == 0);
+  CHECK(plan.loss.has_upper_bound());
+  CHECK(plan.loss.writes == copies.newest() - copies.applied());
+  CHECK(plan.lost.front().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
+  CHECK(plan.lost.front().contains("(omit --from) loses") == has_database);
+  CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains("the WAL is missing entries"));
+}
+
+TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
+  TwoCopies copies;
+  copies.WriteWal(copies.applied() - 5, copies.newest());
+  damage::BreakLeaf("key")(*copies.newer.Files());
+  const Unpacked stranger("3530-learner");
+  copies.request.change.backup.from = stranger.backend();
+  REQUIRE(copies.Do(Command::kPlan));
+  CHECK(copies.outcome.plan->carried_entries == 0);
+  CHECK(copies.outcome.plan->loss.unknown);
+  CHECK(copies.outcome.plan->lost.front().starts_with("all data of this member"));
+}
+
+TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
+  TwoCopies copies;
+  copies.WriteWal(copies.applied() - 5, copies.base.LastIndex());
+  const ub64 ahead(copies.base.LastIndex() + 7);
+  damage::Set("meta", "consistent_index",
+              std::string(AsText(BytesOf(ahead))))(*copies.newer.Files());
+  damage::BreakLeaf("key")(*copies.newer.Files());
+  REQUIRE(copies.Do(Command::kPlan));
+  CHECK(copies.outcome.plan->loss.entries == 7);
+  CHECK(copies.outcome.plan->lost.front().starts_with("the writes of 7 or more entries"));
+}
+
+TEST_CASE("ADataDirectoryIsNoBaseForAMemberThatIsIntactOrOlder") {
+  TwoCopies copies;
+  if (GENERATE(false, true)) {
+    copies.WriteWal(copies.applied() - 5, copies.base.LastIndex() - 1);
+    damage::RemoveBackend(*copies.newer.Files());
+  }
+  const Status refused = copies.Do(Command::kApply);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == "data-directory");
+}
+
+}  // namespace
+}  // namespace rescue::session::from_member_test

@@ -1,0 +1,351 @@
+// The survivor's new state from its own data.
+#include "rescue/advice/node/address.h"
+#include "rescue/common/base/checksum.h"
+#include "rescue/common/base/command.h"
+#include "rescue/common/base/whole_file.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/cluster/local_etcd.h"
+#include "rescue/repair/report/compaction_text.h"
+#include "rescue/repair/session/bump_basis.h"
+#include "rescue/repair/session/change.h"
+#include "rescue/repair/session/compaction_checks.h"
+#include "rescue/repair/session/locked_build.h"
+#include "rescue/repair/session/survivors.h"
+
+namespace rescue::session {
+namespace {
+
+std::string InspectText(const etcd::Findings& findings) {
+  if (!findings.backend) return "the database cannot be read";
+  return fmt::format("{}, revision {}, database size {}, {} newer WAL entries", findings.Release(),
+                     findings.backend->latest.main, FormatSize(findings.backend->file_size),
+                     findings.tail.entries);
+}
+
+std::string PlanText(const etcd::Plan& plan) {
+  if (plan.nothing_to_do()) return "nothing to do: the survivor is already the only member";
+  std::uint64_t bytes = 0;
+  for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
+  return fmt::format("{}: members removed: {}, edits: {} ({}); loses {}{}",
+                     etcd::Name(plan.strategy), plan.removed.size(), plan.edits.size(),
+                     FormatSize(bytes), etcd::Describe(plan.loss),
+                     plan.compaction ? "; " + report::DescribeCompaction(*plan.compaction) : "");
+}
+
+// The options, completed by what the node's own files say.
+etcd::PlanOptions CompleteOptions(const Context& context, const datadir::Target& target,
+                                  const etcd::Findings& findings) {
+  etcd::PlanOptions options = context.request.change.options;
+  options.bump_basis = FindBumpBasis(target);
+  options.keys_read_first = target.places.kind->keys_read_first;
+  // Without a log, only the node's manifest can tell which of the members this one was.
+  const bool asks_node = options.strategy == etcd::Strategy::kRestore && !findings.log;
+  if (asks_node) TakeFromNode(target, options);
+  return options;
+}
+
+// Others would call the address that the member has, when they come back. Gives a line for the
+// plan.
+Result<std::string> FollowAddress(const datadir::Target& target, const etcd::Findings& findings,
+                                  etcd::PlanOptions& options) {
+  // Without a backend, nobody can say which address the member had.
+  if (!findings.backend || !options.peer_urls.empty()) return std::string();
+  const auto member = etcd::Identify(findings, options.name);
+  if (!member) return std::string();
+  const auto& [name, urls] = std::tie(member->self.name, member->self.peer_urls);
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr) {
+    const auto logged = etcd::LoggedPeerUrls(findings, member->self.id);
+    if (logged.empty() || logged == urls) return std::string();
+    options.peer_urls = logged;
+    return fmt::format(
+        "the peer URL is set to {}, as recorded in the WAL; the member list still has {}",
+        fmt::join(logged, ","), fmt::join(urls, ","));
+  }
+  const auto& now = etcd->initial_advertise_peer_urls;
+  const node::Address address = node::CompareAddress(*etcd, name, urls);
+  if (address == node::Address::kSame) return std::string();
+  const auto where = etcd->where.find("initial-advertise-peer-urls");
+  std::string differ = fmt::format(
+      "the member's peer URL is now {} ({}), but was {}", fmt::join(now, ","),
+      where == etcd->where.end() ? "from the node's configuration" : where->second.Text(),
+      fmt::join(urls, ","));
+  if (address == node::Address::kUnclear) {
+    return Fail(ErrorKind::kRefused, "address-unclear",
+                fmt::format("cannot tell which peer URL other members should use: {}", differ),
+                fmt::format("specify the correct one:{}, or{}", FormatOptions("--peer-url", now),
+                            FormatOptions("--peer-url", urls)));
+  }
+  options.peer_urls = now;
+  return differ;
+}
+
+// A new log beside the old one needs room, and so may a raised revision: a .snap, pages at the
+// backend's end.
+Result<bool> HasRoomFor(const datadir::Target& target, const etcd::Plan& plan) {
+  ASSIGN_OR_RETURN(const auto need, edit::ComputeSpaceNeed(*target.data, plan.edits));
+  return edit::HasRoomFor(*target.data, need);
+}
+
+// Where there is no room, the old log has to go first, or the revision stays as it is. `options` say
+// then what was planned.
+Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::Findings& findings,
+                                    etcd::PlanOptions& options) {
+  ASSIGN_OR_RETURN(auto plan, etcd::MakePlan(*target.data, findings, options));
+  if (options.compact) return plan;  // The new database needs far more than could be saved.
+  const bool restores = options.strategy == etcd::Strategy::kRestore;
+  if (restores ? options.tight_space : options.bump_revision.has_value()) return plan;
+  ASSIGN_OR_RETURN(const bool fits, HasRoomFor(target, plan));
+  if (fits) return plan;
+  if (restores) {
+    options.tight_space = true;
+  } else {
+    options.bump_revision = 0;
+  }
+  return etcd::MakePlan(*target.data, findings, options);
+}
+
+// The error of a plan that cannot be made, with the way that would work instead.
+Error WithAdvice(const Context& context, Error error) {
+  const auto& advice = context.outcome.advice;
+  if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
+  const auto& way = advice->alternatives[*advice->recommended];
+  error.hint = fmt::format("use {} instead (loses {})", way.flags, etcd::Describe(way.loss));
+  error.retry = way.retry;
+  return error;
+}
+
+void Follow(const etcd::Advice& advice, etcd::PlanOptions& options) {
+  if (!advice.recommended) return;
+  const etcd::PlanOptions& best = advice.alternatives[*advice.recommended].options;
+  options.strategy = best.strategy;
+  options.keep_ids = best.keep_ids;
+  options.token = best.token;
+  options.token_is_random = best.token_is_random;
+  options.name = best.name;
+}
+
+// What was agreed to, whatever its bytes.
+std::string MeaningOf(const etcd::Plan& plan) {
+  std::string text = fmt::format("{} {} {} {} {}", etcd::Name(plan.strategy), plan.cluster_id,
+                                 plan.survivor.id, plan.revision_after, etcd::Describe(plan.loss));
+  for (const auto& member : plan.removed) text += fmt::format(" {}", member.id);
+  if (plan.compaction) text += " compact";
+  return ToHex(Sha256(AsBytes(text)));
+}
+
+class FromItself final : public Change {
+ public:
+  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override {
+    return InspectMember(context, target);
+  }
+  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override {
+    return Rehearse(context, target, *context.outcome.findings, *context.outcome.plan);
+  }
+  Status PlanAgain(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
+
+ private:
+  Result<std::string> Rehearse(const Context& context, const datadir::Target& target,
+                               const etcd::Findings& findings, etcd::Plan plan);
+
+  etcd::PlanOptions options_;
+  std::string moved_;  // what FollowAddress has said
+  std::optional<etcd::RehearsedPlan> rehearsed_;
+  UniqueFd new_database_lock_;
+};
+
+Result<std::string> FromItself::Plan(const Context& context, const datadir::Target& target) {
+  const etcd::Findings& findings = *context.outcome.findings;
+  std::optional<etcd::Plan> finish;
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
+  options_ = CompleteOptions(context, target, findings);
+  ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
+  auto& advice = context.outcome.advice;
+  etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
+  if ((context.request.change.advise || context.request.change.recommend) && !finish) {
+    ASSIGN_OR_RETURN(advice, etcd::Advise(*target.data, findings, options_));
+    if (context.request.change.recommend) {
+      Follow(*advice, options_);
+      Follow(*advice, said);
+    }
+  }
+  auto made = finish ? Result<etcd::Plan>(*std::move(finish))
+                     : MakePlanThatFits(target, findings, options_);
+  if (!made) {
+    if (!advice) {
+      ASSIGN_OR_RETURN(advice, etcd::Advise(*target.data, findings, options_));
+    }
+    return Fail(WithAdvice(context, std::move(made).error()));
+  }
+  etcd::Plan& plan = context.outcome.plan.emplace(*std::move(made));
+  const ChangeRequest& change = context.request.change;
+  if (!change.confirmed_plan.empty() && plan.revision_after > plan.revision_before &&
+      !options_.bump_revision) {
+    RETURN_IF_ERROR(RewindToApproval(options_.bump_basis, [&]() -> Result<bool> {
+      etcd::PlanOptions options = options_;
+      if (plan.compaction) options.live_records = plan.compaction->live;
+      ASSIGN_OR_RETURN(etcd::Plan earlier, etcd::MakePlan(*target.data, findings, options));
+      etcd::Plan prepared = earlier;
+      RETURN_IF_ERROR(PrepareForNode(target, prepared));
+      if (!CheckConfirmed(change, prepared, MeaningOf(prepared))) return false;
+      plan = std::move(earlier);
+      return true;
+    }));
+  }
+  WarnAboutClock(target, /*backup_time=*/0, plan);
+  if (!moved_.empty()) plan.warnings.push_back(moved_);
+  RETURN_IF_ERROR(PrepareForNode(target, plan));
+  RETURN_IF_ERROR(datadir::RefuseLinked(target, plan.edits));
+  RETURN_IF_ERROR(CheckRoomForCompaction(target, plan));
+  // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
+  const std::string meaning = MeaningOf(plan);
+  const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
+  if (!context.outcome.running.empty() && is_shown) plan.fingerprint = meaning;
+  said.token = plan.token;
+  RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan, meaning));
+  return PlanText(plan);
+}
+
+Result<std::string> FromItself::Rehearse(const Context& context, const datadir::Target& target,
+                                         const etcd::Findings& findings, etcd::Plan plan) {
+  ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
+  context.outcome.plan = rehearsed_->plan();
+  const auto& verdict = context.outcome.verdict.emplace(rehearsed_->verdict());
+  return fmt::format("{} would start as a single-member cluster with member ID {}",
+                     findings.StartingRelease(), Hex16(verdict.self));
+}
+
+Status FromItself::PlanAgain(const Context& context, const datadir::Target& target) {
+  const etcd::Plan expected = *context.outcome.plan;
+  // The pages are the same as they were. Where some are damaged, what can be had of them again is
+  // part of the plan.
+  const auto& check = context.outcome.findings->check;
+  const bool is_known = check && check->clean() && check->unreadable_count == 0 &&
+                        context.outcome.findings->amends.empty();
+  ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
+                                                    Stage::kApply, is_known ? &*check : nullptr));
+  std::optional<etcd::Plan> finish;
+  RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
+  ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
+                                     : etcd::MakePlan(*target.data, findings, options_));
+  if (!moved_.empty()) plan.warnings.push_back(moved_);
+  RETURN_IF_ERROR(PrepareForNode(target, plan));
+  // An etcd that ran meanwhile has written on; to a disk nobody writes.
+  const bool same = plan.fingerprint == expected.fingerprint ||
+                    (target.volume == nullptr && MeaningOf(plan) == MeaningOf(expected));
+  if (!same) return IsStale("rehearsed");
+  RETURN_IF_ERROR(Rehearse(context, target, findings, std::move(plan)));
+  return {};
+}
+
+Result<std::string> FromItself::Apply(const Context& context, const datadir::Target& target) {
+  const etcd::Plan& plan = rehearsed_->plan();
+  edit::Builder* builder = plan.builder.get();
+  std::optional<LockedBuild> locked;
+  if (plan.compacts_database()) {
+    builder = &locked.emplace(*builder, *target.places.directory, "db", new_database_lock_);
+  }
+  ASSIGN_OR_RETURN(
+      context.outcome.applied,
+      edit::Apply(*target.data, *target.journal.files, target.journal.directory, plan.edits,
+                  std::string(etcd::Name(plan.strategy)), builder,
+                  live::CheckNoEtcdWaits(target, !context.request.change.leave_running)));
+  return ApplyText(*context.outcome.applied, target);
+}
+
+}  // namespace
+
+std::unique_ptr<Change> FromSurvivor() { return std::make_unique<FromItself>(); }
+
+Result<std::string> InspectMember(const Context& context, const datadir::Target& target) {
+  RETURN_IF_ERROR(NoteJournals(context, target));
+  const bool all = !context.request.quick;
+  ASSIGN_OR_RETURN(context.outcome.findings, InspectData(context, target, all, Stage::kInspect));
+  const etcd::Findings& findings = *context.outcome.findings;
+  if (context.request.command == Command::kInspect) {
+    auto summary = SummaryOf(target, findings);
+    if (context.request.hash_at && summary.has_backend) {
+      ASSIGN_OR_RETURN(summary.hash, HashAt(target, findings.backend_path, findings.amends,
+                                            *context.request.hash_at));
+    }
+    context.outcome.summary = std::move(summary);
+  }
+  if (findings.read_error) return Fail(*findings.read_error);
+  return InspectText(findings);
+}
+
+void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options) {
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr) return;
+  if (options.name.empty()) options.name = etcd->name;
+  if (options.peer_urls.empty()) options.peer_urls = etcd->initial_advertise_peer_urls;
+}
+
+namespace {
+
+Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
+  const std::string name(target.places.kind->tombstone);
+  if (name.empty()) return {};
+  ASSIGN_OR_RETURN(const bool there, Exists(*target.data, name));
+  if (!there) return {};
+  plan.edits.emplace_back(edit::Remove{name});
+  plan.warnings.push_back(
+      fmt::format("the file {} will be removed, because it makes {} discard this data directory at "
+                  "startup; the file was created when the member left its cluster",
+                  name, target.places.kind->name));
+  return {};
+}
+
+Status WriteName(const datadir::Target& target, etcd::Plan& plan) {
+  constexpr std::size_t kLongest = 4 * kKiB;
+  const std::string path(target.places.kind->name_file);
+  const std::string& name = plan.survivor.name;
+  if (path.empty() || name.empty() || plan.edits.empty()) return {};
+  const auto former = ReadWhole(*target.data, path, kLongest);
+  if (!former && !IsNotFound(former.error())) return Fail(former.error());
+  if (former && AsText(*former) == name) return {};
+  if (former) plan.edits.emplace_back(edit::Remove{path});
+  plan.edits.emplace_back(
+      edit::CreateFile{path, ToBytes(AsBytes(name)), KeptBeside(*target.data, 0600)});
+  return {};
+}
+
+}  // namespace
+
+Status PrepareForNode(const datadir::Target& target, etcd::Plan& plan) {
+  NoteQuota(target, plan);
+  const std::size_t edits = plan.edits.size();
+  RETURN_IF_ERROR(RemoveTombstone(target, plan));
+  RETURN_IF_ERROR(WriteName(target, plan));
+  if (plan.edits.size() != edits) plan.fingerprint = edit::Fingerprint(plan.edits);
+  return {};
+}
+
+Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
+                      std::string_view meaning) {
+  constexpr std::size_t kShown = 12;  // digits, on screens and in reports
+  // What was done already is not done again.
+  if (change.confirmed_plan.empty() || plan.nothing_to_do()) return {};
+  for (const auto part : std::views::split(change.confirmed_plan, kBetweenPlans)) {
+    const std::string_view confirmed(part);
+    if (confirmed.size() < kShown) continue;
+    if (plan.fingerprint.starts_with(confirmed) || meaning.starts_with(confirmed)) return {};
+  }
+  if (plan.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
+  return Fail(ErrorKind::kRefused, "plan-stale",
+              "the approved plan used a random cluster token, but you did not pass that token",
+              "pass the plan's `token` field with --initial-cluster-token");
+}
+
+std::unexpected<Error> IsStale(std::string_view than) {
+  return Fail(ErrorKind::kRefused, "plan-stale",
+              fmt::format("the plan is out of date: the current data gives a different plan from "
+                          "the one that was {}",
+                          than),
+              "run plan again and review the new plan; the data may have changed in the meantime");
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,252 @@
+#include "rescue/repair/session/open_backups.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "rescue/advice/node/machine.h"
+#include "rescue/common/base/watched_view.h"
+#include "rescue/etcd/backup/archive.h"
+#include "rescue/live/store_reader/remote_files.h"
+#include "rescue/unlock/disk/find.h"
+#include "rescue/unlock/disk/leftovers.h"
+#include "rescue/unlock/disk/mounting.h"
+
+namespace rescue::session {
+namespace {
+
+Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& progress,
+                BackupListing& listing) {
+  const WatchedView files(backups.files());
+  ASSIGN_OR_RETURN(const auto stored, files.Open(backups.path()));
+  listing.stored_size = stored->size();
+  const auto judge = [&]() -> Status {
+    ASSIGN_OR_RETURN(const auto packing,
+                     backup::FindSnapshot(*stored, backups.path(), backups.label()));
+    listing.compression = packing.compression;
+    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, backups.path()));
+    ASSIGN_OR_RETURN(listing.snapshot, backup::JudgeSnapshot(*file, {read, progress}));
+    if (!read && listing.snapshot->verdict == backup::Verdict::kNoTrailer) return {};
+    return backup::Accept(*listing.snapshot, {}, backups.label());
+  };
+  Status judged = judge();
+  if (listing.snapshot && judged) {
+    ASSIGN_OR_RETURN(const FileStatus status, files.Stat(backups.path()));
+    listing.newest = backup::MomentOf(status, backups.label());
+    listing.newest.revision = listing.snapshot->revision;
+  }
+  if (!judged) listing.obstacle = std::move(judged).error();
+  if (const Status all = files.WasRead(); !all) listing.obstacle = all.error();
+  return {};
+}
+
+Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& progress,
+                  BackupListing& listing) {
+  const FileView& files = backups.files();
+  RETURN_IF_ERROR(backup::RefuseDataDirectory(files, backups.path(), backups.label()));
+  ASSIGN_OR_RETURN(auto catalogue, backup::ListStore(files, backups.path(), backups.label()));
+  listing.foreign = std::move(catalogue.foreign);
+  listing.foreign_count = catalogue.foreign_count;
+  for (const auto& [object, reason] : catalogue.passed_over) {
+    listing.notes.push_back(
+        fmt::format("{} was skipped: {}", Printable(object.path), reason.message));
+  }
+  ASSIGN_OR_RETURN(const auto store, backup::OnlyStore(std::move(catalogue)));
+  const auto contents = backup::ReadContents(files, backups.path(), backups.label());
+  ASSIGN_OR_RETURN(listing.survey, backup::SurveyStore(files, store, contents, {read, progress}));
+  if (const auto& chain = listing.survey->chain) {
+    listing.newest = backup::MomentOf(*chain, listing.survey->reachable);
+  }
+  listing.obstacle = listing.survey->obstacle;
+  return {};
+}
+
+}  // namespace
+
+Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
+                                  const BackupProgress& progress) {
+  BackupListing listing;
+  listing.from = backups.label();
+  listing.notes = backups.notes();
+  RETURN_IF_ERROR(backups.is_file() ? ListFile(backups, read, progress, listing)
+                                    : ListFolder(backups, read, progress, listing));
+  return listing;
+}
+
+const node::NodeKind* OriginOf(std::string_view node) {
+  const node::NodeKind* origin = nullptr;
+  // A family's plain row is its last.
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    if (!kind.annotation.empty() && node.contains(kind.annotation)) origin = &kind;
+  }
+  return origin;
+}
+
+std::string PlanBackup(const std::string& from) {
+  const auto place = node::FindPlaceForData(*node::MachineFiles());
+  return fmt::format("etcd-rescue plan {} --from {}",
+                     place ? ShellWord("/" + place->data_directory)
+                           : std::string(node::KindOf("kubeadm").data_directory),
+                     from);
+}
+
+std::string OfferBackup() {
+  const auto files = node::MachineFiles();
+  const auto place = node::FindPlaceForData(*files);
+  if (place && !place->sqlite.empty()) {
+    return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
+                       place->kind->name, place->sqlite, place->kind->start);
+  }
+  if (const auto copies = node::FindCopies(*files); !copies.empty()) {
+    return fmt::format(
+        "this machine has a data directory that no known etcd uses, possibly an old copy; to "
+        "inspect it, run: etcd-rescue plan {}",
+        ShellWord("/" + copies.back()));
+  }
+  // K3s and RKE2 save their own there.
+  const std::string saved =
+      place ? JoinPath(ParentPath(place->data_directory), "snapshots") : std::string();
+  return fmt::format(
+      "specify a data directory (--data-dir) or etcd's disk (--disk); if you have only a backup, "
+      "run: {}",
+      PlanBackup(place && files->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
+}
+
+std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome) {
+  if (!target.node || target.node->layout.sqlite.empty() || !outcome.findings) return {};
+  // On a server that joined others, a former one may lie there.
+  const auto& backend = outcome.findings->backend;
+  if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
+  const node::NodeKind& kind = *target.places.kind;
+  return fmt::format(
+      "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
+      "renames that file after a complete migration). To try again: {}; move {} away; {}",
+      target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
+}
+
+namespace {
+
+namespace fs = std::filesystem;
+
+std::unexpected<Error> NotFound(std::string_view from, std::string_view reason) {
+  return Fail(ErrorKind::kUsage, "not-found", fmt::format("cannot open {}: {}", from, reason),
+              "specify a snapshot file, or the backup directory that contains v1/ or v2/");
+}
+
+bool IsWebAddress(std::string_view from) {
+  return from.starts_with("http://") || from.starts_with("https://");
+}
+
+// What follows the question mark may be a signature, which opens it for anybody.
+std::unexpected<Error> WebAddress(std::string_view from) {
+  return Fail(ErrorKind::kUsage, "web-address",
+              fmt::format("cannot open {}: HTTP and HTTPS URLs are not supported",
+                          from.substr(0, from.find('?'))),
+              "download the file with curl -fLo snapshot.db 'URL' (keep the quotes), then use "
+              "--from snapshot.db; for an object store, use s3://BUCKET/PREFIX");
+}
+
+// "./a//b/" -> "a/b".
+std::string Clean(std::string_view path) {
+  std::string clean = fs::path(path).lexically_normal().relative_path().string();
+  while (clean.ends_with('/')) clean.pop_back();
+  return clean == "." ? "" : clean;
+}
+
+}  // namespace
+
+BackupPlace ParseBackupPlace(std::string_view from) {
+  if (store::IsStore(from) || IsWebAddress(from)) return InStore{std::string(from)};
+  // /dev/shm holds files, too.
+  std::error_code error;
+  const fs::file_status status = fs::status(from, error);
+  if (fs::is_regular_file(status) || fs::is_directory(status)) return PathHere{std::string(from)};
+  for (const std::string_view start : {"LABEL=", "UUID=", "SERIAL=", "/dev/"}) {
+    if (!from.starts_with(start)) continue;
+    // A serial number or a label may hold a colon, too: the path starts after ":/".
+    const std::size_t colon = from.find(":/");
+    const std::string_view path = colon == std::string_view::npos ? "" : from.substr(colon + 1);
+    return PathOnDisk{std::string(from.substr(0, colon)), Clean(path)};
+  }
+  return PathHere{std::string(from)};
+}
+
+Status OpenBackups::OpenStore(const BackupOptions& options) {
+  ASSIGN_OR_RETURN(const store::Access access, store::ReadAccess(options.from, options.store));
+  ASSIGN_OR_RETURN(auto files, store::RemoteFiles::Open(access));
+  path_ = files->only();
+  is_file_ = !path_.empty();
+  notes_ = files->notes();
+  files_ = std::move(files);
+  return {};
+}
+
+Result<OpenBackups> OpenBackups::Open(const BackupOptions& options) {
+  const std::string& from = options.from;
+  if (IsWebAddress(from)) return WebAddress(from);
+  const BackupPlace place = ParseBackupPlace(from);
+  OpenBackups open;
+  open.label_ = from;
+  if (std::holds_alternative<InStore>(place)) {
+    RETURN_IF_ERROR(open.OpenStore(options));
+    return open;
+  }
+  std::string root;
+  if (const auto* here = std::get_if<PathHere>(&place)) {
+    std::error_code error;
+    const fs::path real = fs::canonical(here->path, error);
+    if (error) return NotFound(from, error.message());
+    const bool is_folder = fs::is_directory(real, error);
+    root = (is_folder ? real : real.parent_path()).string();
+    open.path_ = is_folder ? "" : real.filename().string();
+  } else {
+    const auto& there = std::get<PathOnDisk>(place);
+    open.path_ = there.path;
+    ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(there.disk));
+    open.until_closed_ = std::make_unique<SignalsWait>();
+    ASSIGN_OR_RETURN(open.mount_point_,
+                     disk::MountWithoutJournalReplay(disk.path, disk.content, disk::NewName("")));
+    root = open.mount_point_;
+  }
+  ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(root));
+  open.local_ = files.get();
+  open.files_ = std::move(files);
+  const auto status = open.files_->Stat(open.path_);
+  if (!status) return NotFound(from, status.error().message);
+  if (status->type != FileType::kRegular && status->type != FileType::kDirectory) {
+    return NotFound(from, "the path is not a regular file or directory");
+  }
+  open.is_file_ = status->type == FileType::kRegular;
+  return open;
+}
+
+OpenBackups::OpenBackups(OpenBackups&& other) noexcept
+    : files_(std::move(other.files_)),
+      local_(other.local_),
+      notes_(std::move(other.notes_)),
+      path_(std::move(other.path_)),
+      is_file_(other.is_file_),
+      label_(std::move(other.label_)),
+      mount_point_(std::exchange(other.mount_point_, {})),
+      until_closed_(std::move(other.until_closed_)) {}
+
+OpenBackups::~OpenBackups() { (void)Close(); }
+
+Status OpenBackups::Close() {
+  files_ = nullptr;
+  const std::string mount_point = std::exchange(mount_point_, {});
+  const Status closed = mount_point.empty() ? Status() : disk::Unmount(mount_point);
+  until_closed_ = nullptr;
+  return closed;
+}
+
+Result<backup::SavedSnapshot> SaveSnapshot(const datadir::Target& target,
+                                           const backup::SaveRequest& request,
+                                           const BackupProgress& progress) {
+  const std::string folder = fs::absolute(request.out).parent_path().string();
+  if (const auto files = RealFileSystem::OpenRoot(folder)) {
+    RETURN_IF_ERROR(datadir::RefuseInside(target.places, **files, "", request.out));
+  }
+  return backup::SaveSnapshot(*target.data, request, progress);
+}
+
+}  // namespace rescue::session

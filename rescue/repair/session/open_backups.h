@@ -1,0 +1,103 @@
+// Looks at backups before deciding: what is there, how far it leads, and whether the survivor has
+// more. Nothing is written.
+#pragma once
+
+#include "rescue/common/base/base.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/common/base/signals_wait.h"
+#include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/report/backups_text.h"
+#include "rescue/repair/session/options.h"
+
+namespace rescue::session {
+
+using report::BackupListing;
+
+// Where backups lie: a file or a folder on this machine, on another attached disk, or in an object
+// store.
+//
+//     /mnt/backups/etcd-main           a path
+//     LABEL=BACKUP:/etcd-main          a disk by label, UUID, serial or device, and a path on it
+//     /dev/vdc1:/snapshots/a.db
+//     UUID=1234-ABCD                   all of that disk
+//     s3://bucket/etcd-main            store/access.h
+
+struct PathHere {
+  std::string path;
+  bool operator==(const PathHere&) const = default;
+};
+struct PathOnDisk {
+  std::string disk;  // as disk::ExamineDisk takes it
+  std::string path;  // below its root
+  bool operator==(const PathOnDisk&) const = default;
+};
+struct InStore {
+  std::string address;
+  bool operator==(const InStore&) const = default;
+};
+using BackupPlace = std::variant<PathHere, PathOnDisk, InStore>;
+BackupPlace ParseBackupPlace(std::string_view from);
+
+// Open for reading while it lives. A disk is mounted read-only, its journal is not replayed, and
+// it is unmounted at the end.
+class OpenBackups {
+ public:
+  // Errors: kUsage "not-found", "no-backup-disk"; those of disk::ExamineDisk, of mounting and of
+  // store::RemoteFiles.
+  static Result<OpenBackups> Open(const BackupOptions& options);
+  ~OpenBackups();
+  OpenBackups(OpenBackups&& other) noexcept;
+  OpenBackups& operator=(OpenBackups&& other) = delete;
+
+  const FileView& files() const { return *files_; }
+  // The same where it is a file system of this machine; else null.
+  const RealFileSystem* local() const { return local_; }
+  // Of the file or folder, below files().
+  const std::string& path() const { return path_; }
+  bool is_file() const { return is_file_; }
+  // As the operator named it.
+  const std::string& label() const { return label_; }
+  // What a store said about its list, one line each.
+  const std::vector<std::string>& notes() const { return notes_; }
+  // Unmounts; what is read afterwards fails.
+  Status Close();
+
+ private:
+  OpenBackups() = default;
+
+  Status OpenStore(const BackupOptions& options);
+
+  std::unique_ptr<FileView> files_;
+  const RealFileSystem* local_ = nullptr;
+  std::vector<std::string> notes_;
+  std::string path_;
+  bool is_file_ = false;
+  std::string label_;
+  std::string mount_point_;                    // empty: nothing is mounted
+  std::unique_ptr<SignalsWait> until_closed_;  // with a mount
+};
+
+// The kind of node that one of Kubernetes' Node objects speaks of; null where it does not tell.
+const node::NodeKind* OriginOf(std::string_view node);
+
+// The command that restores a backup to where this machine's kind of node will look for data.
+std::string PlanBackup(const std::string& from);
+// What to do on a machine without data of an etcd, as a hint.
+std::string OfferBackup();
+// Where data of an etcd are beside those of its predecessor, which that was to take over: a warning, or
+// "".
+std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome);
+
+using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
+
+// `read`: every object is read and proven; otherwise names and sizes only. Errors: those of
+// ListStore and OnlyStore. A file that cannot be restored is an obstacle, not an error.
+Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
+                                  const BackupProgress& progress = {});
+
+// As backup::SaveSnapshot; error kRefused "inside-member" for a file in the member itself.
+Result<backup::SavedSnapshot> SaveSnapshot(const datadir::Target& target,
+                                           const backup::SaveRequest& request,
+                                           const BackupProgress& progress);
+
+}  // namespace rescue::session

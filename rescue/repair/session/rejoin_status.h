@@ -1,0 +1,17 @@
+// Where the way back to three members stands, seen from one node. It adds to the diagnosis
+// which members an earlier rescue has removed, and have not come back yet.
+#pragma once
+
+#include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/report/way_back.h"
+
+namespace rescue::session {
+
+report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
+                            const causes::Observations& observations, causes::Diagnosis diagnosis);
+// Who was to come back after the rescues that have their journals there, before the one that is named;
+// nothing where the last one has no report.
+std::optional<std::vector<raftlog::Member>> MissingBefore(const datadir::JournalPlace& journal,
+                                                          std::string_view before = {});
+
+}  // namespace rescue::session

@@ -1,0 +1,129 @@
+#include "rescue/repair/session/survivors.h"
+
+#include "rescue/common/base/watched_view.h"
+#include "rescue/common/edit/overlay.h"
+#include "rescue/etcd/bolt/database.h"
+#include "rescue/repair/observe/repair.h"
+
+namespace rescue::session {
+namespace {
+
+struct OpenSurvivor {
+  const datadir::Target* target = nullptr;
+  std::string backend_path;
+  edit::EditList amends;
+  etcd::Copy summary;
+};
+
+// All are open at this moment.
+Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
+  std::vector<etcd::Copy> summaries;
+  summaries.reserve(open.size());
+  for (auto& survivor : open) summaries.push_back(std::move(survivor.summary));
+  if (const auto common = etcd::FindCommonRevision(summaries)) {
+    for (std::size_t i = 0; i < open.size(); ++i) {
+      if (!summaries[i].has_backend) continue;
+      auto hash = HashAt(*open[i].target, open[i].backend_path, open[i].amends, *common);
+      if (hash) {
+        summaries[i].hash = *hash;
+      } else if (IsReadError(hash.error())) {
+        return Fail(hash.error());
+      } else {
+        summaries[i].damage.push_back(hash.error().message);
+      }
+    }
+  }
+  return etcd::Compare(std::move(summaries));
+}
+
+class Opener {
+ public:
+  Opener(const std::vector<Request>& requests, Observer& observer, std::vector<Outcome>& outcomes)
+      : requests_(requests), observer_(observer), outcomes_(outcomes) {}
+
+  // Opens survivor number `next` and, while it is open, the ones after it.
+  Status Open(std::size_t next);
+
+  std::optional<etcd::Comparison> comparison;
+
+ private:
+  Result<std::string> Look(std::size_t number, const datadir::Target& target);
+
+  const std::vector<Request>& requests_;
+  Observer& observer_;
+  std::vector<Outcome>& outcomes_;
+  std::vector<OpenSurvivor> open_;
+};
+
+Status Opener::Open(std::size_t next) {
+  if (next == requests_.size()) {
+    ASSIGN_OR_RETURN(comparison, CompareOpen(open_));
+    return {};
+  }
+  Request request = requests_[next];
+  request.command = Command::kReadOnlyTask;
+  request.look = [this, next](const datadir::Target& target) { return Look(next, target); };
+  return Run(request, observer_, outcomes_[next]);
+}
+
+Result<std::string> Opener::Look(std::size_t number, const datadir::Target& target) {
+  OpenSurvivor survivor;
+  survivor.target = &target;
+  etcd::InspectOptions options;
+  options.check_backend = !requests_[number].quick;
+  options.progress = [&](std::uint64_t done, std::uint64_t total) {
+    observer_.Progress(Stage::kLook, done, total);
+  };
+  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, options));
+  survivor.backend_path = findings.backend_path;
+  survivor.amends = findings.amends;
+  survivor.summary = SummaryOf(target, findings);
+  // A comparison rests on the samples, so a read error must not pass for a lack of them.
+  const auto sample = [&](const FileView& data) -> Result<etcd::HistorySamples> {
+    return etcd::SampleHistory(data, findings, survivor.summary.bumps).samples;
+  };
+  ASSIGN_OR_RETURN(survivor.summary.samples, ReadAll(*target.data, sample));
+  std::string text =
+      fmt::format("the WAL ends at term {}, index {}; revision {}", survivor.summary.last_term,
+                  survivor.summary.last_index, survivor.summary.revision);
+  open_.push_back(std::move(survivor));
+  RETURN_IF_ERROR(Open(number + 1));
+  return text;
+}
+
+}  // namespace
+
+etcd::Copy SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
+  etcd::Copy summary = observe::SummarizeData(target, findings);
+  // What a repair loses is known only if every page was checked, or there are none.
+  if (!summary.damage.empty() && (findings.check || !findings.backend) &&
+      findings.Unknown() == nullptr) {
+    (void)observe::AssessRepair(target, findings, nullptr, {}, summary);
+  }
+  return summary;
+}
+
+Result<etcd::KeySpaceHash> HashAt(const datadir::Target& target, const std::string& backend_path,
+                                  const edit::EditList& amends,
+                                  const etcd::CommonRevision& common) {
+  etcd::HashOptions options;
+  options.revision = common.revision;
+  options.compact_revision = common.compact_revision;
+  return ReadAll(*target.data, [&](const FileView& data) -> Result<etcd::KeySpaceHash> {
+    ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, amends));
+    ASSIGN_OR_RETURN(const auto file, recovered->Open(backend_path));
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+    return etcd::HashKeySpace(database, options);
+  });
+}
+
+Result<etcd::Comparison> CompareSurvivors(const std::vector<Request>& requests, Observer& observer,
+                                          std::vector<Outcome>& outcomes) {
+  outcomes.clear();
+  outcomes.resize(requests.size());
+  Opener opener(requests, observer, outcomes);
+  RETURN_IF_ERROR(opener.Open(0));
+  return *std::move(opener.comparison);
+}
+
+}  // namespace rescue::session

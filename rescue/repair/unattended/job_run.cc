@@ -1,0 +1,172 @@
+#include "rescue/repair/unattended/job_run.h"
+
+#include "rescue/advice/node/quota.h"
+#include "rescue/common/base/json.h"
+#include "rescue/repair/report/lines.h"
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/report.h"
+#include "rescue/repair/session/disk/auxiliary_disk.h"
+#include "rescue/repair/session/known_members.h"
+
+namespace rescue::unattended {
+namespace {
+
+using nlohmann::json;
+
+Result<disk::FoundDisk> FindReportDisk(const ReportOptions& wanted) {
+  const auto wrong = [&](const std::string& reason) {
+    return Fail(
+        ErrorKind::kUsage, "bad-report-disk",
+        fmt::format("cannot save the report on {}: {}", Printable(wanted.disk, 80), reason),
+        "attach a vfat or ext4 disk for the report, or remove report.disk from the job file");
+  };
+  auto found = disk::ExamineDisk(wanted.disk);
+  if (!found) return wrong(found.error().message);
+  if (!session::CanHoldFiles(*found))
+    return wrong("the disk has no vfat or ext4 file system, or it is etcd's disk");
+  if (session::IsBootDisk(*found)) return wrong("this system was booted from that disk");
+  if (found->read_only) return wrong("the disk is read-only");
+  return found;
+}
+
+void KeepReport(const disk::FoundDisk& disk, const std::string& path, JobEnd& end) {
+  std::string text = report::Joined(ToText(end.outcome));
+  if (!end.status) text += report::Joined(report::ToText(end.status.error()));
+  text += fmt::format("RESULT exit={} {}\n", end.exit_code(), end.text);
+  const Status saved = session::SaveReportOn(
+      disk, path, text, JsonText(ToJson(Command::kApply, end.outcome, end.status)) + "\n");
+  if (!saved) end.warnings.push_back("the report could not be saved: " + saved.error().message);
+}
+
+// Returns why etcd will refuse writes after this rescue, and what to do; "" if it will accept them.
+std::string WhyWritesAreRefused(const Outcome& outcome) {
+  const etcd::Findings* const result = outcome.result();
+  const etcd::Backend* const backend =
+      result != nullptr && result->backend ? &*result->backend : nullptr;
+  const auto& compaction = outcome.plan->compaction;
+  if (backend != nullptr && !outcome.options.clear_alarms &&
+      std::ranges::any_of(backend->alarms, [](const etcd::Alarm& alarm) {
+        return alarm.type != etcd::AlarmType::kNoSpace;
+      })) {
+    return R"(the CORRUPT alarm is set; run the job again with "clear-alarms": true)";
+  }
+  if (compaction) {
+    if (!compaction->exceeds_quota()) return {};
+    return fmt::format("the compacted database exceeds {} of {}; raise --quota-backend-bytes",
+                       compaction->is_quota_known ? "the quota" : "etcd's default quota",
+                       FormatSize(compaction->quota));
+  }
+  // Without an alarm, the first write raises one.
+  const auto quota = node::QuotaOf(outcome.node ? &outcome.node->layout : nullptr);
+  const bool exceeds_quota = quota && backend != nullptr &&
+                             backend->meta.high_water_mark * backend->meta.page_size >= *quota;
+  if (!report::IsFull(outcome) && !exceeds_quota) return {};
+  return R"(the database has reached its quota (NOSPACE); run the job again with "compact": true)";
+}
+
+// Adds to the result of a successful job that an etcd will refuse writes.
+void NoteRefusedWrites(const Outcome& outcome, bool is_one_of_several, JobEnd& end) {
+  const std::string why = WhyWritesAreRefused(outcome);
+  if (why.empty()) return;
+  const std::string where = is_one_of_several && outcome.node
+                                ? " in " + Printable(outcome.node->layout.data_directory)
+                                : "";
+  end.refuses_writes = true;
+  end.warnings.push_back(fmt::format("etcd{} will start but refuse writes: {}", where, why));
+  end.text += "; WARNING: " + end.warnings.back();
+}
+
+// One line: what a good run did.
+std::string ResultText(const Outcome& outcome) {
+  std::string text = "nothing to do: the survivor is already the only member";
+  if (!outcome.plan->nothing_to_do()) {
+    const std::string& name = outcome.plan->survivor.name;
+    text = fmt::format("rescued: {} is now a single-member cluster; undo journal {} in {}",
+                       name.empty() ? "the survivor" : Printable(name, 40),
+                       outcome.applied->journal_name, outcome.journal_path);
+  }
+  for (const Outcome& other : outcome.others) text += "; " + ResultText(other);
+  return text;
+}
+
+Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd& end,
+              std::optional<disk::FoundDisk>& report_disk) {
+  if (!job.report.disk.empty()) {
+    ASSIGN_OR_RETURN(report_disk, FindReportDisk(job.report));
+  }
+  const auto run = [&](Command command) {
+    end.outcome = {};
+    Request request = job.request;
+    request.command = command;
+    request.disk->compares_attached = true;
+    return hooks.run(request, observer, end.outcome);
+  };
+  Status status = run(Command::kApply);
+  if (!status && status.error().code == "unfinished-journal") {
+    if (!job.undo_unfinished) {
+      status.error().hint =
+          R"(set "undo-unfinished": true in the job to roll it back and continue)";
+      return status;
+    }
+    RETURN_IF_ERROR(run(Command::kUndo));
+    end.warnings.emplace_back("an interrupted rescue was rolled back first");
+    status = run(Command::kApply);
+  }
+  RETURN_IF_ERROR(std::move(status));
+  const bool is_again = !job.request.change.confirmed_plan.empty() && end.outcome.nothing_to_do();
+  end.text = is_again ? "already done: nothing was written" : ResultText(end.outcome);
+  if (std::string strangers = session::StrangersWarning(end.outcome); !strangers.empty()) {
+    end.text += "; WARNING: " + strangers;
+    end.warnings.push_back(std::move(strangers));
+  }
+  const std::vector<Outcome>& others = end.outcome.others;
+  NoteRefusedWrites(end.outcome, !others.empty(), end);
+  for (const Outcome& other : others) NoteRefusedWrites(other, /*is_one_of_several=*/true, end);
+  return {};
+}
+
+Status SealOnly(const Job& job, const JobHooks& hooks, JobEnd& end) {
+  ASSIGN_OR_RETURN(auto sealed, hooks.seal(*job.seal, job.request.disk->secret));
+  end.text = std::move(sealed.text);
+  end.blob_lines = std::move(sealed.blob_lines);
+  return {};
+}
+
+}  // namespace
+
+std::string WithFields(std::string_view hint) {
+  static const json kFields = JobSchema()["properties"];
+  std::string text;
+  for (std::size_t at = hint.find("--"); at != std::string_view::npos; at = hint.find("--")) {
+    const std::size_t end =
+        std::min(hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at), hint.size());
+    std::string_view field = hint.substr(at + 2, end - at - 2);
+    const auto option = std::ranges::find(session::AllOptions(), field, &session::Option::name);
+    if (option != session::AllOptions().end()) field = option->field;
+    const bool is_known = kFields.contains(field.substr(0, field.find('.')));
+    text += hint.substr(0, at);
+    text += is_known ? fmt::format("the job's {}", field) : hint.substr(at, end - at);
+    hint.remove_prefix(end);
+  }
+  return text.append(hint);
+}
+
+JobEnd RunJob(const Job& job, const JobHooks& hooks, Observer& observer) {
+  JobEnd end;
+  end.warnings = job.notes;
+  std::optional<disk::FoundDisk> report_disk;
+  end.status =
+      job.seal ? SealOnly(job, hooks, end) : Rescue(job, hooks, observer, end, report_disk);
+  if (!end.status) {
+    end.text = end.status.error().message;
+    end.status.error().hint = WithFields(end.status.error().hint);
+  }
+  if (report_disk) KeepReport(*report_disk, job.report.path, end);
+  return end;
+}
+
+AtEnd ActionAfter(const Job& job, bool ok, AtEnd standard) {
+  return ok ? job.at_end.value_or(standard) : job.at_failure.value_or(AtEnd::kWait);
+}
+
+}  // namespace rescue::unattended

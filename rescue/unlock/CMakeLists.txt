@@ -1,0 +1,2 @@
+add_subdirectory(secret)
+add_subdirectory(disk)
