@@ -145,6 +145,7 @@ class Past:
         self.urls, self.folders, self.full, self.told = [], 0, False, []
         self.unused = None  # a member without clients
         self.reset_at = 0   # the log entry from which a member led alone that had been behind
+        self.is_downgrading = False
         self.was_rescued = False  # From then on, a failure of etcd is a Fault.
         EtcdClient.user = None
         folder.remove_folder(bench.path("past"))
@@ -227,6 +228,14 @@ class Past:
         series = versions.series(self.version) + "."
         repeat("cluster version", lambda: check(self.client.cluster_version().startswith(series), "is not yet %s" % series))
 
+    def finish_downgrade(self):
+        """Waits until the leader has ended a downgrade. Until then, etcd admits no member of the older series."""
+        if not self.is_downgrading:
+            return
+        for node in self.voters:
+            repeat("end of the downgrade", lambda: check(not EtcdClient(node.peer).is_downgrading(), "it is still enabled"))
+        self.is_downgrading = False
+
     def member_id(self, node):
         """As decimal text, which the JSON gateway wants."""
         found = [member["id"] for member in self.client.members()[1] if node.peer in member["peerURLs"]]
@@ -234,6 +243,7 @@ class Past:
         return str(int(found[0], 16))
 
     def add(self, name, learner=False):
+        self.finish_downgrade()
         node = Node(self, name, "existing")
         repeat("member add", lambda: self.client.member_add(node.peer, learner))
         node.learner, node.cluster = learner, ",".join("%s=%s" % (each.name, each.peer) for each in (*self.nodes, node))
@@ -284,6 +294,7 @@ class Past:
     def upgrade(self, half=None):
         """One after the other, to the next series; some people stop half-way."""
         version, half = self.one_of(versions.beside(self.version, 1)), self.one_of((False, False, True), half)
+        self.finish_downgrade()
         self.agree()
         for node in self.nodes[:1] if half else self.nodes:
             node.again(version=version)
@@ -295,6 +306,7 @@ class Past:
     def upgrade_and_back(self):
         """One member tries the next series."""
         node, version = self.one_of(len(self.voters) > 1 and self.nodes), self.one_of(versions.beside(self.version, 1))
+        self.finish_downgrade()
         self.agree()
         node.again(version=version)
         self.write()
@@ -303,9 +315,10 @@ class Past:
     def downgrade(self):
         """As 3.6 and later can."""
         version = self.one_of(self.version >= "3.6" and versions.beside(self.version, -1))
+        self.finish_downgrade()
         self.agree()
         self.client.call("/v3/maintenance/downgrade", {"action": "ENABLE", "version": versions.series(version)})
-        self.version = version
+        self.version, self.is_downgrading = version, True
         self.agree()
         for node in self.nodes:
             node.again(version=version)

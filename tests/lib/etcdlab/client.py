@@ -95,6 +95,10 @@ class EtcdClient:
         """Such as 3.5.0."""
         return json.loads(self._exchange("GET", "/version", None)[1])["etcdcluster"]
 
+    def is_downgrading(self):
+        """Only the peer URL answers this."""
+        return self._exchange("GET", "/downgrade/enabled", None)[1].strip() != b"false"
+
     def knows_version(self):
         """Does the cluster know which etcd it is of? Before, its data says 3.0."""
         return self.cluster_version() not in ("not_decided", "3.0.0")
