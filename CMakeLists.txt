@@ -43,6 +43,9 @@ else()
   # On arm64 without BTI: GCC 14's unwinder jumps to where clang puts no landing mark.
   add_compile_options(-fstack-protector-strong -fstack-clash-protection -ftrivial-auto-var-init=zero
                       $<IF:$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},aarch64>,-mbranch-protection=pac-ret,-fcf-protection>)
+  # Each program keeps only the functions that it calls.
+  add_compile_options(-ffunction-sections -fdata-sections)
+  add_link_options(-Wl,--gc-sections,--as-needed)
   add_compile_definitions(_FORTIFY_SOURCE=3 _GLIBCXX_ASSERTIONS)
   add_link_options($<$<NOT:$<BOOL:${RESCUE_STATIC}>>:-pie> -Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
@@ -50,12 +53,12 @@ endif()
 if(RESCUE_STATIC)
   add_compile_definitions(RESCUE_STATIC)
   # Unwind tables remain for exceptions. The rest serves debuggers, and this binary is stripped.
-  add_compile_options(-ffunction-sections -fdata-sections -fno-asynchronous-unwind-tables)
-  add_link_options(-static-pie -Wl,--gc-sections,--icf=all,-O2,-z,pack-relative-relocs,-s)
+  add_compile_options(-fno-asynchronous-unwind-tables)
+  add_link_options(-static-pie -Wl,--icf=all,-O2,-z,pack-relative-relocs,-s)
 endif()
 
+include(rescue/groups.cmake)
 include(rescue/libraries.cmake)
 
 add_subdirectory(rescue)
-add_subdirectory(tui)
 add_subdirectory(tests)

@@ -11,17 +11,21 @@ else()
   set(cold_level hot)
 endif()
 
-# With RESCUE_BATCH the libraries are compiled as five files of about equal size. The libraries of
-# one batch must all be hot or all be cold. All that are not listed here go into batch_interfaces.
+# With RESCUE_BATCH the libraries of each of these lists are compiled as one file. They must all be hot
+# or all be cold, and a program that links one of them links them all.
+set(batches batch_formats batch_plans batch_knowledge batch_agent batch_network batch_toolbox)
 set(batch_formats base edit bolt raftlog kubernetes mvcc)
-set(batch_repair inspect plan backup undelete)
-set(batch_machine host node secret disk http store)
-set(batch_advice causes procedures datadir live observe report rejoin check)
+set(batch_plans inspect plan backup)
+set(batch_knowledge secret disk node causes procedures)
+set(batch_agent report datadir observe session unattended rpc tui shared agent)
+set(batch_network network store_reader)
+set(batch_toolbox cluster local rejoin check initialize toolbox)
 
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
-set(test_batch_1 base host edit raftlog kubernetes mvcc node secret disk http store)
-set(test_batch_2 inspect backup causes procedures report decisions datadir live rejoin observe session_disk undelete unattended)
+set(test_batch_1 base edit raftlog kubernetes mvcc node secret disk network store store_reader shared agent)
+set(test_batch_2 inspect backup causes procedures report decisions datadir cluster local rejoin undelete
+                 unattended initialize)
 
 # These check a decision or a repair on every case of a model, which takes minutes under sanitizers.
 # CI runs a sample of them under sanitizers, and all of it with the libraries as they are shipped.
@@ -52,8 +56,7 @@ macro(find_library_target name)
   endif()
   set(target lib_${name})
   if(RESCUE_BATCH)
-    set(target batch_interfaces)
-    foreach(batch IN ITEMS batch_formats batch_repair batch_machine batch_advice)
+    foreach(batch IN LISTS batches)
       if(${name} IN_LIST ${batch})
         set(target ${batch})
       endif()
@@ -148,7 +151,6 @@ function(add_unit_tests name files libraries)
 endfunction()
 
 if(RESCUE_BATCH)
-  add_library(batches INTERFACE)
   # Compiling a batch takes up to 2.5 GiB of memory.
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
   math(EXPR compilers "(${memory_mib} + 1000) / 2560")
@@ -169,17 +171,16 @@ function(rescue_library name)
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 
+  declare_library(${name} ${LIB_DEPENDS})
   find_library_target(${name})
   if(NOT TARGET ${target})
     add_library_target(${target} ${level})
   endif()
-  if(RESCUE_BATCH)
-    target_link_libraries(batches INTERFACE ${target})
-    add_library(lib_${name} ALIAS batches)
-    list(FILTER LIB_DEPENDS EXCLUDE REGEX "^lib_")
-    # A batch includes the headers of the others, so it needs their dependencies too.
-    set_property(GLOBAL APPEND PROPERTY batch_dependencies ${LIB_DEPENDS})
-    get_property(LIB_DEPENDS GLOBAL PROPERTY batch_dependencies)
+  if(NOT target STREQUAL lib_${name})
+    add_library(lib_${name} ALIAS ${target})
+    # A batch cannot link itself.
+    list(TRANSFORM ${target} PREPEND lib_ OUTPUT_VARIABLE in_same_batch)
+    list(REMOVE_ITEM LIB_DEPENDS ${in_same_batch})
   endif()
   target_sources(${target} PRIVATE ${sources})
   target_link_libraries(${target} PUBLIC ${LIB_DEPENDS})
@@ -189,6 +190,14 @@ function(rescue_library name)
   elseif(RESCUE_MODEL_CHECKS)
     add_model_checks(${name} "${tests}" "${LIB_TEST_DEPENDS}")
   endif()
+endfunction()
+
+# add_program(NAME SOURCE LIBRARY): a program whose main() uses the project's headers.
+function(add_program name source library)
+  add_executable(${name} ${source})
+  target_link_libraries(${name} PRIVATE ${library})
+  target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the shared headers
+  share_headers(${name} ${cold_level})
 endfunction()
 
 # compile_separately(NAME file...): these files of a library are never joined with others.

@@ -20,7 +20,7 @@ if(RESCUE_TESTS)
     add_executable(${name} EXCLUDE_FROM_ALL ${source})
     add_dependencies(fuzzers ${name})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE lib_rpc lib_rejoin test_support)
+    target_link_libraries(${name} PRIVATE lib_rpc lib_rejoin lib_undelete test_support)
     target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})  # as the headers of a library were compiled
     share_headers(${name} ${cold_level})
   endforeach()
@@ -30,7 +30,7 @@ add_subdirectory(decisions)
 
 # What the tiers and bench/ run beside the program itself.
 add_executable(die-everywhere crash/die_everywhere.cc)
-target_link_libraries(die-everywhere PRIVATE lib_session test_support)
+target_link_libraries(die-everywhere PRIVATE lib_local test_support)
 add_executable(reshape-backend peers/reshape_backend.cc)
 target_link_libraries(reshape-backend PRIVATE lib_bolt)
 add_executable(check-speed bench/check_speed.cc)

@@ -1,4 +1,4 @@
-rescue_library(tui DEPENDS lib_session PkgConfig::ncursesw)
+rescue_library(tui DEPENDS lib_session PkgConfig::ncursesw TEST_DEPENDS lib_local)
 # ncurses' headers make macros of ordinary words.
 compile_separately(tui terminal.cc terminfo.cc)
 

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 
-#include "rescue/common/host/rescue_image.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/prompt.h"
 #include "tui/terminfo.h"
 #include "tui/view.h"

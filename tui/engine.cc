@@ -8,7 +8,7 @@
 
 #include "rescue/common/base/exception.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/disk/choose_disk.h"
+#include "rescue/repair/session/choose_disk.h"
 #include "rescue/unlock/secret/tpm_places.h"
 #include "rescue/unlock/secret/tpm_seal.h"
 
@@ -41,7 +41,7 @@ bool WaitForBoot(const std::string& file, const std::stop_token& stop) {
 Status SealToTpm(const secret::Secret& secret, const SecretBytes& pin) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
   const secret::SecretSources sources = secret::DefaultSources();
-  ASSIGN_OR_RETURN(const secret::Tpm tpm, secret::Tpm::Open(sources.tpm));
+  ASSIGN_OR_RETURN(const secret::Tpm tpm, secret::Tpm::Open(sources.tpm, sources.connect_socket));
   secret::SealOptions options;
   ASSIGN_OR_RETURN(options.key, secret::ReadImageKey(sources.image_key));
   ASSIGN_OR_RETURN(options.signatures, secret::ReadPcrSignatures(sources.image_signature));
@@ -134,6 +134,7 @@ Result<secret::Secret> Engine::ReadOnce(const SecretFrom& from) {
 
 session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secret) {
   session::Request request;
+  request.live = live_;
   request.journal_directory = journal_directory_;
   request.data_directory = place.data_directory;
   if (!place.is_disk()) return request;

@@ -8,10 +8,10 @@
 #include <stop_token>
 
 #include "rescue/common/base/base.h"
-#include "rescue/repair/session/disk/auxiliary_disk.h"
-#include "rescue/repair/session/disk/secret_source.h"
+#include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/repair/session/open_file.h"
 #include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/secret_source.h"
 #include "rescue/repair/session/worker.h"
 #include "tui/examine.h"
 
@@ -77,9 +77,9 @@ using Report = std::variant<StageBegan, StageEnded, Progressed, Finished>;
 
 class Engine {
  public:
-  // An empty journal directory: beside the data directory.
-  explicit Engine(std::string journal_directory = {})
-      : journal_directory_(std::move(journal_directory)) {}
+  // Both are as in session::Request.
+  explicit Engine(const session::LiveNode* live, std::string journal_directory = {})
+      : live_(live), journal_directory_(std::move(journal_directory)) {}
 
   // Only when the last task has finished.
   void Start(Task task);
@@ -102,6 +102,7 @@ class Engine {
   session::Request MakeRequest(const Place& place, const SecretFrom* secret);
   Result<secret::Secret> ReadOnce(const SecretFrom& from);
 
+  const session::LiveNode* live_;
   std::string journal_directory_;
   std::stop_source shutdown_;
   // These are the worker's while its task runs.

@@ -6,6 +6,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
+#include "rescue/live/local/this_node.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::tui {
@@ -37,7 +38,7 @@ RunTask LookAt(Place place) {
 
 TEST_CASE("ShutdownDoesNotWaitForTheEndOfTheBoot") {
   const rescue::testing::TemporaryDirectory run;
-  Engine engine;
+  Engine engine(live::ThisNode());
   const auto start = std::chrono::steady_clock::now();
   engine.Start(FindTask{{}, false, (run.path() / "booted").string()});
   engine.Shutdown();
@@ -52,7 +53,7 @@ TEST_CASE("ShutdownDoesNotWaitForTheEndOfTheBoot") {
 
 TEST_CASE("AnEngineRunsTheWholeWayOneTaskAtATime") {
   const Survivor survivor;
-  Engine engine;
+  Engine engine(live::ThisNode());
   std::vector<session::Stage> stages;
   const auto look = Do(engine, LookAt(survivor.place()), stages);
   REQUIRE(look.status);
@@ -81,7 +82,7 @@ TEST_CASE("AnEngineRunsTheWholeWayOneTaskAtATime") {
 
 TEST_CASE("ARestoreWithNewIdsGivesThePlanThatWasConfirmed") {
   const Survivor survivor;
-  Engine engine;
+  Engine engine(live::ThisNode());
   std::vector<session::Stage> stages;
   const auto look = Do(engine, LookAt(survivor.place()), stages);
   REQUIRE(look.status);
@@ -101,7 +102,7 @@ TEST_CASE("ARestoreWithNewIdsGivesThePlanThatWasConfirmed") {
 TEST_CASE("DisksAreLookedAtOnceTheMachineIsReady") {
   const rescue::testing::TemporaryDirectory run;
   const std::string ready = (run.path() / "closed").string();
-  Engine engine;
+  Engine engine(live::ThisNode());
   // What it then finds on this machine is not the question, but it is a disk of no kind.
   engine.Start(FindTask{{(run.path() / "no-such-disk").string()}, false, ready});
   pollfd wait{engine.fd(), POLLIN, 0};
@@ -118,7 +119,7 @@ TEST_CASE("DisksAreLookedAtOnceTheMachineIsReady") {
 TEST_CASE("TwoSurvivorsAreCompared") {
   const Survivor one;
   const Survivor two;
-  Engine engine;
+  Engine engine(live::ThisNode());
   std::vector<session::Stage> stages;
   const auto compared = Do(engine, ExamineTask{{one.place(), two.place()}, {}}, stages);
   REQUIRE(compared.status);
@@ -130,7 +131,7 @@ TEST_CASE("TwoSurvivorsAreCompared") {
 }
 
 TEST_CASE("AFailureIsReportedAndTheNextTaskRuns") {
-  Engine engine;
+  Engine engine(live::ThisNode());
   std::vector<session::Stage> stages;
   const auto look = Do(engine, LookAt({"/nowhere/etcd", "", ""}), stages);
   REQUIRE_FALSE(look.status);
@@ -140,7 +141,7 @@ TEST_CASE("AFailureIsReportedAndTheNextTaskRuns") {
 
 TEST_CASE("AReportIsSavedAsTextAndJson") {
   const rescue::testing::TemporaryDirectory directory;
-  Engine engine;
+  Engine engine(live::ThisNode());
   std::vector<session::Stage> stages;
   const std::string path = (directory.path() / "report").string();
   for (const auto* text : {"first", "second"}) {

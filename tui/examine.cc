@@ -40,7 +40,8 @@ void FindOwnBackups(Examined& examined, session::Request request) {
   };
   (void)session::Run(request, silent, outcome);
   // Only this run opens a disk whose data is gone.
-  if (examined.is_empty()) examined.known_to_node = session::MembersKnownToNode(outcome);
+  if (examined.is_empty())
+    examined.known_to_node = session::MembersKnownToNode(outcome, outcome.node);
 }
 
 Examined ExamineOne(const Place& place, const RequestFor& request_for,
@@ -53,7 +54,7 @@ Examined ExamineOne(const Place& place, const RequestFor& request_for,
   request.diagnose = true;
   examined.status = session::Run(request, observer, examined.look);
   static_cast<session::MemberCopy&>(examined) = session::MemberCopyOf(examined.look, place.Name());
-  examined.known_to_node = session::MembersKnownToNode(examined.look);
+  examined.known_to_node = session::MembersKnownToNode(examined.look, examined.look.node);
   Propose(examined, request_for(place), observer);
   if (place.is_disk() && (examined.look.findings || examined.is_empty()))
     FindOwnBackups(examined, request_for(place));

@@ -1,7 +1,7 @@
 #include "tui/find_backups.h"
 
 #include "rescue/etcd/backup/store.h"
-#include "rescue/repair/session/disk/auxiliary_disk.h"
+#include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/repair/session/open_backups.h"
 
 namespace rescue::tui {
@@ -104,7 +104,7 @@ std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks) 
     if (kIsOneFile || !MayHoldBackups(disk)) continue;
     session::BackupOptions options;
     options.from = disk.path;
-    const auto open = session::OpenBackups::Open(options);
+    const auto open = session::OpenBackups::Open(options, /*live=*/nullptr);
     if (open) std::ranges::move(FindBackupsIn(open->files(), disk.path), std::back_inserter(found));
   }
   return NewestFirst(std::move(found));

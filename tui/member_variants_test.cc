@@ -2,6 +2,7 @@
 
 #include "rescue/common/base/proto.h"
 #include "rescue/etcd/raftlog/continuation.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
 #include "tui/member_variants_testing.h"
@@ -75,6 +76,7 @@ void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
 
 void RescueByMistake(const fs::path& directory) {
   session::Request request;
+  request.live = live::ThisNode();
   request.command = session::Command::kApply;
   request.data_directory = directory;
   session::Observer silent;

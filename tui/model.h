@@ -9,7 +9,7 @@
 #include <deque>
 
 #include "rescue/common/base/base.h"
-#include "rescue/common/host/rescue_image.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/prompt.h"
 #include "tui/assessment.h"
 #include "tui/engine.h"

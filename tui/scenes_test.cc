@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/live/local/this_node.h"
 #include "tui/member_variants_testing.h"
 #include "tui/steps_testing.h"
 
@@ -178,6 +179,7 @@ Finished Story::Examine(const ExamineTask& task) {
   if (own_ || !seen.contains(key)) {
     const auto request_for = [&](const Place& place) {
       session::Request request;
+      request.live = live::ThisNode();
       request.data_directory = DirectoryOf(place);
       return request;
     };
@@ -202,6 +204,7 @@ Finished Story::Examine(const ExamineTask& task) {
 
 Finished Story::Run(const RunTask& task) {
   session::Request request;
+  request.live = live::ThisNode();
   request.data_directory = DirectoryOf(task.place);
   request.command = task.command;
   request.change = task.change;
@@ -215,6 +218,7 @@ Finished Story::Run(const RunTask& task) {
   Finished finished;
   if (task.base) {
     session::Request base;
+    base.live = live::ThisNode();
     base.data_directory = DirectoryOf(*task.base);
     finished.status = RunOnBase(request, base, silent, finished.outcome);
   } else {

@@ -1,8 +1,8 @@
 // The side paths to a plan: another strategy or disk, a backup, and the settings of either.
 
 #include "rescue/advice/procedures/steps.h"
-#include "rescue/live/store_reader/access.h"
 #include "rescue/repair/session/options.h"
+#include "rescue/repair/store/access.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

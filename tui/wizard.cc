@@ -67,7 +67,7 @@ Encoding FindEncoding() {
 class Wizard {
  public:
   explicit Wizard(const WizardOptions& options)
-      : engine_(options.journal_directory),
+      : engine_(options.live, options.journal_directory),
         ends_with_line_(options.consoles.size() <= 1 && !options.setup.appliance) {
     model_.setup = options.setup;
     model_.now = Now();

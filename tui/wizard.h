@@ -14,7 +14,8 @@ struct WizardOptions {
   // the first key takes the wizard, and the others watch.
   std::vector<std::string> consoles;
   bool mono = false;
-  std::string journal_directory;  // empty: beside the data directory
+  std::string journal_directory;            // empty: beside the data directory
+  const session::LiveNode* live = nullptr;  // without it, the wizard works only on disks
 };
 
 // What the machine says beside the command line: the credentials etcd-rescue.master-secret and

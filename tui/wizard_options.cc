@@ -3,7 +3,7 @@
 
 #include <cstdlib>
 
-#include "rescue/common/host/rescue_image.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/supply.h"
 #include "rescue/unlock/secret/tpm_places.h"
 #include "tui/wizard.h"
@@ -27,10 +27,6 @@ void CompleteFromMachine(WizardOptions& options) {
     if (ui == "screen") options.interface = WizardOptions::Interface::kScreen;
   }
   Setup& setup = options.setup;
-  if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
-    setup.data_directories = datadir::LocalDataDirectories().value_or(std::vector<std::string>());
-    setup.found_here = !setup.data_directories.empty();
-  }
   if (setup.appliance) {
     setup.tpm = ::access("/dev/tpmrm0", R_OK | W_OK) == 0;
     setup.secure_boot = !kIsOneFile && secret::SecureBootIsOn();

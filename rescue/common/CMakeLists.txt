@@ -1,3 +1,2 @@
 add_subdirectory(base)
-add_subdirectory(host)
 add_subdirectory(edit)

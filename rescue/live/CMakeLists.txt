@@ -1,6 +1,8 @@
 add_subdirectory(network)
 add_subdirectory(store_reader)
 add_subdirectory(cluster)
+add_subdirectory(local)
 add_subdirectory(rejoin)
 add_subdirectory(check)
 add_subdirectory(undelete)
+add_subdirectory(initialize)

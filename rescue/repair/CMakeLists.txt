@@ -1,6 +1,7 @@
 add_subdirectory(report)
 add_subdirectory(datadir)
 add_subdirectory(observe)
+add_subdirectory(store)
 add_subdirectory(session)
 add_subdirectory(unattended)
 add_subdirectory(rpc)

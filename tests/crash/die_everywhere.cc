@@ -23,6 +23,7 @@
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/live/local/directories.h"
 #include "rescue/repair/datadir/data_dir.h"
 #include "tests/support/fault_file_system.h"
 
@@ -130,7 +131,7 @@ Result<Death> DieOnce(const datadir::Target& target, const edit::EditList& edits
 
 Result<std::string> LeaveAt(const std::string& directory, const etcd::PlanOptions& options,
                             std::uint64_t at, bool& died) {
-  ASSIGN_OR_RETURN(const datadir::Target target, datadir::OpenDirectory(directory, ""));
+  ASSIGN_OR_RETURN(const datadir::Target target, live::OpenDirectory(directory, ""));
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
   ASSIGN_OR_RETURN(const auto plan, etcd::MakePlan(*target.data, findings, options));
   testing::FaultScript script;
@@ -170,7 +171,7 @@ Status CheckSame(const Tree& before, const Tree& after, std::string_view when) {
 }
 
 Result<std::string> DieEverywhere(const std::string& directory, const etcd::PlanOptions& options) {
-  ASSIGN_OR_RETURN(const datadir::Target target, datadir::OpenDirectory(directory, ""));
+  ASSIGN_OR_RETURN(const datadir::Target target, live::OpenDirectory(directory, ""));
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
   ASSIGN_OR_RETURN(const auto plan, etcd::MakePlan(*target.data, findings, options));
   if (plan.nothing_to_do()) return Wrong("there is nothing to apply");

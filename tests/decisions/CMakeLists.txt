@@ -12,7 +12,7 @@ endif()
 # add_recording_tool(NAME SOURCE...): a program with which real scenes are recorded and checked.
 function(add_recording_tool name)
   add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
-  target_link_libraries(${name} PRIVATE recordings lib_cli)
+  target_link_libraries(${name} PRIVATE recordings lib_toolbox)
   target_compile_options(${name} PRIVATE -fPIC ${RESCUE_COLD_OPTIMIZATION})
   share_headers(${name} ${cold_level})
 endfunction()

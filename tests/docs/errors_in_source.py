@@ -22,7 +22,7 @@ TABLES = [
     ("rescue/etcd/raftlog/log_reader.cc", r"Damage\{\s*LogEndKind::\w+,\s+" + CODE),
     ("rescue/repair/rpc/message.cc", r"\bBad\([^,]+,[^,]+,\s+" + CODE),
     ("rescue/unlock/secret/tpm_seal.cc", r'"(tpm-pcr-\{\})"'),
-    ("rescue/repair/unattended/initialize.cc", r"\{DirectoryState::\w+,\s+" + CODE),
+    ("rescue/live/initialize/initialize.cc", r"\{DirectoryState::\w+,\s+" + CODE),
 ]
 
 

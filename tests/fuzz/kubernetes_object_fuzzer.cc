@@ -3,10 +3,10 @@
 // Promises: a decoded object can be printed as JSON, before and after it is prepared for `kubectl
 // create`, and both ways to read a key agree.
 #include "rescue/common/base/json.h"
-#include "rescue/etcd/kubernetes/creation.h"
-#include "rescue/etcd/kubernetes/encryption.h"
 #include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/live/undelete/creation.h"
+#include "rescue/live/undelete/encryption.h"
 #include "tests/fuzz/fuzz.h"
 
 using namespace rescue;  // NOLINT(google-build-using-namespace): the hooks are global

@@ -1,10 +1,8 @@
 #include "rescue/advice/node/local_members.h"
 
-#include <filesystem>
 #include <ranges>
 
 #include "rescue/advice/node/etcd_start.h"
-#include "rescue/advice/node/machine.h"
 #include "rescue/common/base/json.h"
 
 namespace rescue::node {
@@ -267,21 +265,6 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
     }
   }
   return clusters;
-}
-
-LocalCluster FindLocalCluster(const std::string& directory) {
-  namespace fs = std::filesystem;
-  const auto files = MachineFiles();
-  const std::vector<Running> running = RunningEtcds();
-  auto directories = FindDataDirectories(*files, running).value_or(std::vector<std::string>());
-  // The node may know the directory by another path.
-  std::error_code error;
-  const auto known = std::ranges::find_if(
-      directories, [&](const std::string& path) { return fs::equivalent(path, directory, error); });
-  const std::string own =
-      known != directories.end() ? *known : NormalPath(fs::absolute(directory, error).string());
-  directories.insert(directories.begin(), own);
-  return std::move(FindLocalClusters(*files, directories, running).front());
 }
 
 std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::string& directory,

@@ -36,8 +36,6 @@ std::vector<LocalCluster> GroupByCluster(std::vector<LocalMember> members);
 std::vector<LocalCluster> FindLocalClusters(const FileView& root,
                                             const std::vector<std::string>& directories,
                                             std::span<const Running> running = {});
-// Returns the cluster of a data directory of this machine, with that directory's member first.
-LocalCluster FindLocalCluster(const std::string& directory);
 // Returns the directories of this machine that may have data of the same cluster: `others` without
 // the containers of other networks, and with the volumes of this cluster's removed containers.
 std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::string& directory,

@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "rescue/advice/node/layout.h"
-#include "rescue/advice/node/machine.h"
 #include "rescue/advice/node/manifest_fixture.h"
+#include "rescue/common/base/linked_files.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::node::testing {

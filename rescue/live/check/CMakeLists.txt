@@ -1,1 +1,1 @@
-rescue_library(check DEPENDS lib_session)
+rescue_library(check DEPENDS lib_local)

@@ -6,8 +6,9 @@
 #include "rescue/common/base/step_list.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/check/readiness_backup.h"
-#include "rescue/live/cluster/certificate_checks.h"
-#include "rescue/repair/observe/observe.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/observe_directory.h"
+#include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/session/unlock.h"
 #include "rescue/unlock/disk/tree.h"
 
@@ -40,7 +41,7 @@ Status TryToUnlock(const session::DiskRequest& request) {
   ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(request.name));
   ASSIGN_OR_RETURN(const auto header, disk::ReadHeader(disk));
   RETURN_IF_ERROR(disk::CheckHeader(header, disk.size, request.policy));
-  RETURN_IF_ERROR(session::Unlock(request, disk, header));
+  RETURN_IF_ERROR(session::FindVolumeKey(request, disk, header));
   return {};
 }
 
@@ -121,7 +122,7 @@ class LookAhead {
   }
 
   void LookAtCertificates() {
-    const auto faults = live::FindCertificateFaults(target_);
+    const auto faults = observe::FindCertificateFaults(target_);
     ready_.certificates_until = faults.until;
     if (Has(Topic::kCerts) || faults.until == 0) return;
     const std::int64_t left = faults.until - std::time(nullptr);
@@ -175,11 +176,11 @@ Readiness CheckSecretOnly(const session::DiskRequest& disk) {
 
 Result<Readiness> CheckReadiness(const session::Request& request, const CheckOptions& options) {
   const observe::Options how{.probe = options.probe, .before_reading = options.step_back};
-  const auto target = datadir::OpenDirectory(request.data_directory, request.journal_directory,
-                                             request.log_directory);
+  const auto target =
+      live::OpenDirectory(request.data_directory, request.journal_directory, request.log_directory);
   ASSIGN_OR_RETURN(const observe::Observed observed,
-                   target ? observe::Observe(*target, how)
-                          : observe::ObserveUnopened(request.data_directory, target.error(), how));
+                   target ? live::Observe(*target, how)
+                          : live::ObserveUnopened(request.data_directory, target.error(), how));
   Readiness ready = FromDiagnosis(observed, options.probe);
   if (options.step_back) options.step_back();
   if (target && observed.findings) LookAhead(*target, observed, ready).Run(options);

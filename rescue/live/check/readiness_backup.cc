@@ -3,6 +3,8 @@
 #include <ctime>
 #include <ranges>
 
+#include "rescue/live/local/this_node.h"
+
 namespace rescue::check {
 namespace {
 
@@ -136,7 +138,7 @@ std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t 
 void CheckBackup(const session::BackupOptions& options, const datadir::Target& target,
                  const std::string& backend_path, const std::string& save, Readiness& readiness) {
   const auto check = [&]() -> Status {
-    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options));
+    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
     RETURN_IF_ERROR(CheckOpenBackups(backups, target, backend_path, save, readiness));
     return backups.Close();
   };

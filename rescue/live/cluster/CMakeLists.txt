@@ -1,1 +1,1 @@
-rescue_library(live DEPENDS lib_datadir lib_causes lib_http PkgConfig::nghttp2 TEST_DEPENDS lib_session)
+rescue_library(cluster DEPENDS lib_observe lib_network PkgConfig::nghttp2)

@@ -45,9 +45,6 @@ bool EtcdSaid(const Error& error, std::string_view text);
 // Returns whether other credentials are needed, so that a retry is useless.
 bool IsAccessError(const Error& error);
 
-// etcd enables authentication only if this user exists, and has the root role.
-inline constexpr std::string_view kRootUser = "root";
-
 // Thread-safe. It logs in when an endpoint asks for a user, and again when a token expires.
 class EtcdClient {
  public:

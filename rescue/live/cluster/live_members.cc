@@ -1,44 +1,20 @@
 #include "rescue/live/cluster/live_members.h"
 
-#include "rescue/common/host/sockets.h"
-#include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/cluster/endpoints.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/network/message.h"
+#include "rescue/live/network/sockets.h"
+#include "rescue/repair/observe/listed_members.h"
 
 namespace rescue::live {
 namespace {
 
+using observe::FindAt;
+using observe::kMaxConfiguredMembers;
 using raftlog::Member;
 
-// Configurations, logs and member lists are untrusted input, and each member can cost a timeout.
-constexpr std::size_t kMaxConfiguredMembers = 32;
+// Logs and sockets are untrusted input, and each caller can cost a timeout.
 constexpr std::size_t kMaxCallers = 8;
-
-// Returns the entry of `members` that shares a peer URL with `member`, or null.
-const Member* FindAt(const std::vector<Member>& members, const Member& member) {
-  const auto found = std::ranges::find_if(members, [&](const Member& other) {
-    return std::ranges::find_first_of(other.peer_urls, member.peer_urls) != other.peer_urls.end();
-  });
-  return found == members.end() ? nullptr : &*found;
-}
-
-// Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
-etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
-                             const std::string& name) {
-  const node::Manifest* const etcd = target.manifest();
-  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
-  if (!identity) {
-    etcd::Identity cluster;
-    if (findings.backend) cluster.others = findings.backend->members;
-    return cluster;
-  }
-  const std::vector<Member> revived = FindRevivedMembers(findings);
-  std::erase_if(identity->others, [&](const Member& member) {
-    return std::ranges::contains(revived, member.id, &Member::id);
-  });
-  return *std::move(identity);
-}
 
 // Returns the URLs of which one must be local before the members in the data are probed.
 std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
@@ -48,35 +24,6 @@ std::vector<std::string> OwnUrls(const etcd::Identity& stored) {
     std::ranges::copy(member.peer_urls, std::back_inserter(urls));
   }
   return urls;
-}
-
-// Without a WAL and without --initial-* flags, as under K3s, etcd bootstraps a member at its default
-// URL. That is no member of the cluster, whose database still lists the real one.
-void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stored) {
-  const Member* const own = FindAt(stored.others, configured.self);
-  if (own == nullptr || own->name != configured.self.name ||
-      stored.self.peer_urls != std::vector<std::string>{"http://localhost:2380"} ||
-      std::ranges::any_of(own->peer_urls, etcd::IsLoopback)) {
-    return;
-  }
-  stored.self = *own;
-  std::erase(stored.others, stored.self);
-}
-
-// If the data is that of another member of this node's cluster, that member is one of the others.
-bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
-  const Member* const own = FindAt(stored.others, configured.self);
-  if (own == nullptr || own->name != configured.self.name || stored.self.peer_urls.empty()) {
-    return false;
-  }
-  Member owner = stored.self;
-  // Once etcd has started on the data, it has published this node's name for the owner.
-  if (owner.name == own->name) {
-    const Member* const listed = FindAt(configured.others, owner);
-    owner.name = listed != nullptr ? listed->name : owner.peer_urls.front();
-  }
-  stored.others[static_cast<std::size_t>(own - stored.others.data())] = std::move(owner);
-  return true;
 }
 
 // A member that was bootstrapped again knows nobody, but its old cluster keeps connecting to it.
@@ -158,48 +105,13 @@ void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool 
 
 }  // namespace
 
-etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
-  etcd::Identity cluster;
-  cluster.self.name = etcd.name;
-  cluster.self.peer_urls = etcd.initial_advertise_peer_urls;
-  for (const std::string& entry : etcd.initial_cluster) {
-    const std::size_t equals = entry.find('=');
-    if (equals == std::string::npos || cluster.others.size() == kMaxConfiguredMembers) continue;
-    const std::string name = entry.substr(0, equals);
-    std::string url = entry.substr(equals + 1);
-    Member* member = &cluster.self;
-    if (name != etcd.name && !std::ranges::contains(cluster.self.peer_urls, url)) {
-      const auto known = std::ranges::find(cluster.others, name, &Member::name);
-      member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
-    }
-    member->name = name;
-    if (!std::ranges::contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
-  }
-  return cluster;
-}
-
-std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
-  std::vector<Member> revived;
-  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
-  if (!state || state->voters.empty() || etcd::LogIsForeign(findings)) return revived;
-  for (const auto& [id, member] : state->backend_store.members) {
-    if (!state->voters.contains(id) && !state->learners.contains(id)) revived.push_back(member);
-  }
-  return revived;
-}
-
 MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
                            const SurveyOptions& options) {
-  etcd::Identity stored =
-      findings != nullptr ? StoredMembers(target, *findings, options.name) : etcd::Identity();
-  const etcd::Identity configured =
-      target.manifest() != nullptr ? ConfiguredMembers(*target.manifest()) : etcd::Identity();
-  ReplaceDefaultMember(configured, stored);
+  const observe::ListedMembers listed = observe::ListMembers(target, findings, options.name);
+  const etcd::Identity& stored = listed.stored;
+  const etcd::Identity& configured = listed.configured;
   MemberSurvey survey;
-  survey.self = stored.self;
-  if (survey.self.name.empty()) survey.self.name = configured.self.name;
-  if (survey.self.name.empty()) survey.self.name = options.name;
-  if (survey.self.peer_urls.empty()) survey.self.peer_urls = configured.self.peer_urls;
+  survey.self = listed.self;
   survey.cluster_id = stored.cluster_id;
   survey.is_removed = stored.self_removed;
 
@@ -208,10 +120,10 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   };
   // The two sources are judged separately: the data may be a copy from another cluster, and the
   // node may have a new address.
-  const bool is_others_data = TakeOwnerAsOther(configured, stored);
   // K3s writes its configuration into the data directory, so that always belongs to this data.
-  const bool is_configured_here = is_others_data || (target.places.kind->checks_own_address &&
-                                                     !configured.self.peer_urls.empty());
+  const bool is_configured_here =
+      listed.is_others_data ||
+      (target.places.kind->checks_own_address && !configured.self.peer_urls.empty());
   const std::string stored_skipped =
       stored.others.empty()
           ? ""
@@ -242,7 +154,7 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   const bool may_ask = options.why_not.empty();
   const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
   std::vector<Peer> informants = endpoints;
-  if (may_ask && stored.others.empty() && target.node && !IsCopy(target)) {
+  if (may_ask && stored.others.empty() && target.node && !target.is_copy()) {
     std::ranges::move(AskNamedNodes(target, options), std::back_inserter(informants));
   }
   TakeOwnEntry(informants, survey.self);
@@ -271,8 +183,8 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   };
   // Without a WAL, this machine may be any of the stored members.
   survey.is_from_elsewhere =
-      !members.empty() && (IsCopy(target) || (std::ranges::none_of(own, is_here) &&
-                                              !HasOwnAddress(target, OwnUrls(stored))));
+      !members.empty() && (target.is_copy() || (std::ranges::none_of(own, is_here) &&
+                                                !HasOwnAddress(target, OwnUrls(stored))));
   if (survey.is_from_elsewhere) CompleteFromClientPorts(target, endpoints, survey.others);
   return survey;
 }

@@ -37,12 +37,4 @@ struct SurveyOptions {
 MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
                            const SurveyOptions& options);
 
-// Returns the members in --initial-cluster. The entry for the local etcd has its advertised URLs
-// too, and is returned as `self`.
-etcd::Identity ConfiguredMembers(const node::Manifest& etcd);
-
-// Returns the members that the database lists although they are not in the Raft configuration.
-// etcd 3.6 takes its member list from the database, and so brings them back.
-std::vector<raftlog::Member> FindRevivedMembers(const etcd::Findings& findings);
-
 }  // namespace rescue::live

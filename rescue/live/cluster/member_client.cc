@@ -113,19 +113,6 @@ TlsFiles ClientTlsFiles(const datadir::Target& target) {
                    target.node ? ClientFilesOf(target.node->layout) : TlsFiles());
 }
 
-std::string FormatAccess(const datadir::ClusterAccess& access) {
-  std::vector<std::string> words;
-  const auto add = [&](std::string_view option, const std::string& value) {
-    if (!value.empty()) words.push_back(fmt::format("{}={}", option, ShellWord(value)));
-  };
-  add("--endpoints", fmt::format("{}", fmt::join(access.endpoints, ",")));
-  add("--cacert", access.tls.cacert);
-  add("--cert", access.tls.cert);
-  add("--key", access.tls.key);
-  if (access.tls.insecure_skip_tls_verify) words.emplace_back("--insecure-skip-tls-verify");
-  return fmt::format("{}", fmt::join(words, " "));
-}
-
 Result<http::TlsContext> LoadTls(const TlsFiles& files) {
   http::TlsContext context = NewMemberContext();
   RETURN_IF_ERROR(LoadFiles(context.get(), files));

@@ -14,9 +14,6 @@ TlsFiles PeerTlsFiles(const datadir::Target& target);
 // Returns the operator's files, completed by those of the node that etcd's client port should accept.
 TlsFiles ClientTlsFiles(const datadir::Target& target);
 
-// Returns the options that give another command the same access, quoted for a shell.
-std::string FormatAccess(const datadir::ClusterAccess& access);
-
 // Errors: kUsage "bad-certificate" names a file that cannot be loaded.
 Result<http::TlsContext> LoadTls(const TlsFiles& files);
 // Loads what it can, and accepts any server, because a member with an invalid certificate is alive

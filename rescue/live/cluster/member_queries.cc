@@ -4,9 +4,9 @@
 #include <mutex>
 
 #include "rescue/common/base/json.h"
-#include "rescue/common/host/sockets.h"
 #include "rescue/live/cluster/etcd_client.h"
 #include "rescue/live/network/connect.h"
+#include "rescue/live/network/sockets.h"
 
 namespace rescue::live {
 namespace {

@@ -7,11 +7,11 @@
 #include <ranges>
 #include <thread>
 
-#include "rescue/common/host/network.h"
-#include "rescue/common/host/sockets.h"
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/cluster/probe_result.h"
 #include "rescue/live/network/connect.h"
+#include "rescue/live/network/network.h"
+#include "rescue/live/network/sockets.h"
 
 namespace rescue::live {
 namespace {
@@ -274,10 +274,6 @@ class Probe {
 
 }  // namespace
 
-bool IsCopy(const datadir::Target& target) {
-  return target.volume != nullptr || (target.node && target.node->layout.is_mounted);
-}
-
 bool IsLocalUrl(const std::string& url) {
   return IsHttpUrl(url) && !FindLocalAddresses(url, {.total = kToResolveOwnName}).local.empty();
 }
@@ -297,7 +293,7 @@ bool HasOwnAddress(const datadir::Target& target, const std::vector<std::string>
 
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls) {
   if (!target.access.endpoints.empty()) return {};
-  if (IsCopy(target)) return "the data is on another node's disk";
+  if (target.is_copy()) return "the data is on another node's disk";
   if (std::ranges::any_of(own_urls, IsPodInThisCluster) || HasOwnAddress(target, own_urls))
     return {};
   return "this machine does not have the member's peer address";

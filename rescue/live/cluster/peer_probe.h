@@ -4,7 +4,6 @@
 // A copy or another node's disk never causes a connection by itself: WhyNotProbed has the rule.
 #pragma once
 
-#include "rescue/live/cluster/certificate_checks.h"
 #include "rescue/live/cluster/peer.h"
 #include "rescue/repair/datadir/data_dir.h"
 
@@ -17,9 +16,6 @@ inline constexpr std::chrono::milliseconds kProbeTime{2400};
 // With kFull, a member whose peer port does not show whether it has a leader is asked on its client
 // port too.
 enum class Detail { kPeerPort, kFull };
-
-// Returns whether the data is on another node's disk, as far as that can be seen.
-bool IsCopy(const datadir::Target& target);
 
 // Returns whether the URL's host is, or resolves to, an address of this machine.
 bool IsLocalUrl(const std::string& url);

@@ -1,1 +1,1 @@
-rescue_library(http DEPENDS lib_host OpenSSL::SSL)
+rescue_library(network DEPENDS lib_base OpenSSL::SSL)

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <thread>
 
-#include "rescue/common/host/network.h"
+#include "rescue/live/network/network.h"
 
 namespace rescue::http {
 namespace {

@@ -6,11 +6,6 @@
 
 namespace rescue::http {
 
-std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise) {
-  const auto found = fields.find(name);
-  return found == fields.end() || found->second.empty() ? std::string(otherwise) : found->second;
-}
-
 Server Server::Of(std::string_view url) {
   Server server;
   server.tls = !url.starts_with("http:");

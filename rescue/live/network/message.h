@@ -2,13 +2,9 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/common/base/fields.h"
 
 namespace rescue::http {
-
-// Headers, a query or a form.
-using Fields = std::map<std::string, std::string>;
-// Returns `otherwise` if the field is missing or empty.
-std::string ValueIn(const Fields& fields, const std::string& name, std::string_view otherwise = {});
 
 // The scheme, host and port of a URL.
 struct Server {

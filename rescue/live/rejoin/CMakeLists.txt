@@ -1,1 +1,1 @@
-rescue_library(rejoin DEPENDS lib_live lib_report)
+rescue_library(rejoin DEPENDS lib_local)

@@ -9,8 +9,8 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/whole_file.h"
-#include "rescue/common/host/network.h"
-#include "rescue/live/cluster/local_etcd.h"
+#include "rescue/live/local/local_etcd.h"
+#include "rescue/live/network/network.h"
 
 namespace rescue::rejoin {
 namespace {

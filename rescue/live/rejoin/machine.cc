@@ -4,14 +4,16 @@
 
 #include <filesystem>
 
-#include "rescue/advice/node/machine.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/live/cluster/etcd_network.h"
 #include "rescue/live/cluster/live_members.h"
 #include "rescue/live/cluster/peer_probe.h"
-#include "rescue/live/cluster/rejoin_site.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/etcd_network.h"
+#include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/rejoin/cluster.h"
 #include "rescue/live/rejoin/member_files.h"
+#include "rescue/repair/observe/listed_members.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -19,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<std::string> FindDirectory() {
-  const auto found = datadir::LocalDataDirectories();
+  const auto found = live::LocalDataDirectories();
   if (!found && found.error().code == "permission") return Fail(found.error());
   if (found && found->size() == 1) return found->front();
   if (found && !found->empty()) {
@@ -28,7 +30,7 @@ Result<std::string> FindDirectory() {
                             fmt::join(*found, ", ")),
                 "specify one of the data directories: etcd-rescue rejoin DIR");
   }
-  const auto place = node::FindPlaceForData(*node::MachineFiles());
+  const auto place = node::FindPlaceForData(*MachineFiles());
   if (place) return "/" + place->data_directory;
   return Fail(ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
               "specify etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
@@ -41,13 +43,13 @@ Result<datadir::Target> OpenTarget(const Request& request) {
                                                : Result<std::string>(request.data_directory));
   std::error_code error;
   if (fs::exists(path, error) || error) {
-    return datadir::OpenDirectory(path, {}, request.wal_directory);
+    return live::OpenDirectory(path, {}, request.wal_directory);
   }
   datadir::Target target;
   target.name = path;
   target.words = ShellWord(path);
   node::Layout& layout = target.node.emplace().layout;
-  layout = node::LayoutOnMachine(*node::MachineFiles(), fs::absolute(path, error).string());
+  layout = node::LayoutOnMachine(*MachineFiles(), fs::absolute(path, error).string());
   target.places.kind = layout.kind;
   if (layout.etcd || !request.peer_urls.empty()) return target;
   return Fail(ErrorKind::kUsage, "not-found",
@@ -97,7 +99,7 @@ Status ReadData(Machine& machine) {
 std::vector<raftlog::Member> ConfiguredOthers(const Machine& machine) {
   const node::Manifest* const etcd = machine.target.manifest();
   if (etcd == nullptr) return {};
-  std::vector<raftlog::Member> others = live::ConfiguredMembers(*etcd).others;
+  std::vector<raftlog::Member> others = observe::ConfiguredMembers(*etcd).others;
   std::erase_if(others, [&](const raftlog::Member& member) {
     return member.name == machine.local.name ||
            std::ranges::any_of(machine.local.others, [&](const raftlog::Member& other) {

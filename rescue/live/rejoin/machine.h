@@ -1,7 +1,8 @@
 // Reads what this machine knows about its member and its cluster. Nothing is written.
 #pragma once
 
-#include "rescue/common/host/network.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/network/network.h"
 #include "rescue/live/rejoin/old_data.h"
 #include "rescue/live/rejoin/request.h"
 #include "rescue/repair/datadir/data_dir.h"
@@ -21,7 +22,7 @@ struct Machine {
 std::optional<host::Network> FindNetwork(const Request& request);
 
 // Errors: kUsage "no-target", "not-found", "bad-peer-url"; kRefused "other-directory",
-// "force-new-cluster"; those of datadir::OpenDirectory and datadir::RefuseUnfinished.
+// "force-new-cluster"; those of live::OpenDirectory and datadir::RefuseUnfinished.
 Result<Machine> ReadMachine(const Request& request);
 
 // Fills in LocalMember::site, which also gets the given peer URLs.

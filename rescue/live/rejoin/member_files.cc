@@ -8,7 +8,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/etcd/raftlog/continuation.h"
-#include "rescue/live/cluster/rejoin_site.h"
+#include "rescue/live/local/rejoin_site.h"
 
 namespace rescue::rejoin {
 namespace {

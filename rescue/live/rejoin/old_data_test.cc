@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/live/local/directories.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "tests/support/fixtures.h"
 
@@ -25,7 +26,7 @@ struct GuardedDirectory {
   }
 
   const rescue::testing::Unpacked unpacked;
-  const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
+  const datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
   const DataPosition original = Position();
   MemberFiles files{target, NextKeptData(target).value()};
 };

@@ -1,8 +1,9 @@
 #include "rescue/live/rejoin/rejoin.h"
 
 #include "rescue/advice/procedures/replace_member.h"
-#include "rescue/live/cluster/local_etcd.h"
 #include "rescue/live/cluster/member_client.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/local_etcd.h"
 #include "rescue/live/rejoin/local_etcd.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/new_member.h"
@@ -33,7 +34,7 @@ void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
 }
 
 std::string DiagnoseCommand(const datadir::Target& target) {
-  const std::string access = live::FormatAccess(target.access);
+  const std::string access = datadir::FormatAccess(target.access);
   return fmt::format("etcd-rescue diagnose {}{}{}", target.words, access.empty() ? "" : " ",
                      access);
 }
@@ -147,7 +148,7 @@ Status Rejoin::WithAdvice(Status status) {
     if (!kept.empty()) outcome_.kept_after_failure = kept.front().path;
   }
   if (error.code == "access-denied" && client_ && client_->lacks_login()) {
-    error.steps = {{.command = fmt::format("{} --user {}", request_.command, live::kRootUser),
+    error.steps = {{.command = fmt::format("{} --user {}", request_.command, datadir::kRootUser),
                     .action = Action::kRejoin}};
   }
   // The same command continues once the cause is removed.
@@ -284,7 +285,7 @@ Status Rejoin::Replace(const Progress& progress) {
   outcome_.has_begun = true;
   RETURN_IF_ERROR(CreateMemberDirectory(target));
   if (!target.data) {
-    ASSIGN_OR_RETURN(target, datadir::OpenDirectory(target.name, {}, request_.wal_directory));
+    ASSIGN_OR_RETURN(target, live::OpenDirectory(target.name, {}, request_.wal_directory));
     ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
   }
   const Status joined = Join(plan, progress);

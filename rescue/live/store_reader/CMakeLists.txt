@@ -1,1 +1,1 @@
-rescue_library(store DEPENDS lib_http nlohmann_json::nlohmann_json OpenSSL::SSL)
+rescue_library(store_reader DEPENDS lib_network lib_store)

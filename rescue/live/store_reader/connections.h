@@ -4,7 +4,7 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/network/client.h"
-#include "rescue/live/store_reader/access.h"
+#include "rescue/repair/store/access.h"
 
 namespace rescue::store {
 

@@ -1,7 +1,7 @@
 #include "rescue/live/store_reader/provider.h"
 
 #include "rescue/common/base/file.h"
-#include "rescue/live/store_reader/credentials.h"
+#include "rescue/repair/store/credentials.h"
 
 namespace rescue::store {
 
@@ -28,11 +28,6 @@ bool IsExcluded(const Element& parent) {
 
 std::string Quoted(const std::string& tag) {
   return tag.empty() || tag.starts_with('"') ? tag : fmt::format("\"{}\"", tag);
-}
-
-std::unexpected<Error> Strange() {
-  return Fail(ErrorKind::kOther, "io", "read the object store's response: unexpected content",
-              "check that --store-endpoint is the address of the object store");
 }
 
 bool HasUniqueName(std::string_view key) {

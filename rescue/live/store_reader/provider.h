@@ -6,6 +6,7 @@
 #include "rescue/live/store_reader/connections.h"
 #include "rescue/live/store_reader/sign.h"
 #include "rescue/live/store_reader/xml.h"
+#include "rescue/repair/store/read_json.h"
 
 namespace rescue::store {
 
@@ -67,21 +68,6 @@ Result<Element> XmlOf(const Answer& answer);
 bool IsExcluded(const Element& parent);
 // A tag as If-Match wants it.
 std::string Quoted(const std::string& tag);
-
-std::unexpected<Error> Strange();
-
-// What `read` makes of JSON that others sent. nlohmann's value() throws where a type is another one
-// than expected.
-template <typename Read>
-auto ReadJson(std::string_view text, Read read) -> decltype(read(nlohmann::json())) {
-  const auto document = ParseJson(text);
-  if (!document) return Strange();
-  try {
-    return read(*document);
-  } catch (const nlohmann::json::exception&) {
-    return Strange();
-  }
-}
 
 // Asks who gives tokens. Errors: those of Connections; "io" when it is busy, "permission" when it
 // refuses.

@@ -1,1 +1,1 @@
-rescue_library(undelete DEPENDS lib_session lib_kubernetes)
+rescue_library(undelete DEPENDS lib_local)

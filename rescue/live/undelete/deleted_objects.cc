@@ -4,10 +4,10 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/kubernetes/content.h"
-#include "rescue/etcd/kubernetes/helm.h"
 #include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/live/undelete/content.h"
+#include "rescue/live/undelete/helm.h"
 #include "rescue/live/undelete/incidents.h"
 
 namespace rescue::undelete {

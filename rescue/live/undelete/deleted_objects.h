@@ -2,10 +2,10 @@
 // deletion began, and what has become of it since.
 #pragma once
 
-#include "rescue/etcd/kubernetes/encryption.h"
-#include "rescue/etcd/kubernetes/rules.h"
 #include "rescue/live/undelete/deleted_values.h"
+#include "rescue/live/undelete/encryption.h"
 #include "rescue/live/undelete/report.h"
+#include "rescue/live/undelete/rules.h"
 
 namespace rescue::undelete {
 

@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_request.h"
 #include "rescue/etcd/mvcc/stable_read.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/live/undelete/doubtful_writes.h"
 #include "rescue/repair/session/open_backups.h"
 
@@ -117,7 +118,7 @@ std::unique_ptr<FileView> ViewOfSnapshot(const ReadableFile& snapshot) {
 
 Status VisitBackups(const DataSource& source, const BackupVisitor& visitor) {
   if (source.backup.from.empty()) return {};
-  ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(source.backup));
+  ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(source.backup, live::ThisNode()));
   RETURN_IF_ERROR(backups.is_file() ? VisitFull(source.data, backups, backups.path(), visitor)
                                     : VisitStore(source.data, backups, visitor));
   return backups.Close();

@@ -1,7 +1,8 @@
 #include "rescue/live/undelete/encryption_config.h"
 
-#include "rescue/advice/node/machine.h"
-#include "rescue/common/host/processes.h"
+#include "rescue/common/base/linked_files.h"
+#include "rescue/live/local/process.h"
+#include "rescue/live/local/running_etcds.h"
 
 namespace rescue::undelete {
 namespace {
@@ -49,7 +50,7 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
       if (named) add(ReadHere(node::SeenBy(process, *named)));
     }
   }
-  const auto files = volume == nullptr ? node::MachineFiles() : node::VolumeFiles(*volume);
+  const auto files = volume == nullptr ? MachineFiles() : VolumeFiles(*volume);
   for (const std::string_view pod : kPods) {
     const auto manifest = node::ReadManifest(*files, pod, node::ManifestForm::kApiServer, pod);
     const auto named = manifest ? NamedBy(*manifest) : std::nullopt;

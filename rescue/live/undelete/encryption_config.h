@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/common/base/real_file_system.h"
-#include "rescue/etcd/kubernetes/encryption.h"
+#include "rescue/live/undelete/encryption.h"
 
 namespace rescue::undelete {
 

@@ -3,7 +3,7 @@
 #include <numeric>
 #include <ranges>
 
-#include "rescue/etcd/kubernetes/helm.h"
+#include "rescue/live/undelete/helm.h"
 
 namespace rescue::undelete {
 namespace {

@@ -1,8 +1,8 @@
 #include "rescue/live/undelete/live_objects.h"
 
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/kubernetes/api_version.h"
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/live/undelete/api_version.h"
 
 namespace rescue::undelete {
 

@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "rescue/etcd/kubernetes/rules.h"
 #include "rescue/live/undelete/deleted_values.h"
+#include "rescue/live/undelete/rules.h"
 #include "rescue/repair/report/lines.h"
 
 namespace rescue::undelete {

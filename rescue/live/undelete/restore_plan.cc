@@ -1,7 +1,7 @@
 #include "rescue/live/undelete/restore_plan.h"
 
-#include "rescue/etcd/kubernetes/creation.h"
-#include "rescue/etcd/kubernetes/helm.h"
+#include "rescue/live/undelete/creation.h"
+#include "rescue/live/undelete/helm.h"
 #include "rescue/live/undelete/kubectl_commands.h"
 #include "rescue/live/undelete/live_objects.h"
 

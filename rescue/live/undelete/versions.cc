@@ -3,9 +3,9 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/kubernetes/content.h"
-#include "rescue/etcd/kubernetes/creation.h"
 #include "rescue/etcd/mvcc/key_request.h"
+#include "rescue/live/undelete/content.h"
+#include "rescue/live/undelete/creation.h"
 #include "rescue/live/undelete/live_objects.h"
 
 namespace rescue::undelete {

@@ -1,6 +1,6 @@
-rescue_library(cli DEPENDS lib_rpc lib_check lib_rejoin lib_undelete lib_unattended lib_tui CLI11::CLI11)
+rescue_library(toolbox DEPENDS lib_shared lib_check lib_rejoin lib_undelete lib_initialize CLI11::CLI11)
 add_executable(etcd-rescue main/main.cc)
-target_link_libraries(etcd-rescue PRIVATE lib_cli)
+target_link_libraries(etcd-rescue PRIVATE lib_toolbox)
 target_compile_definitions(etcd-rescue PRIVATE ETCD_RESCUE_COMMIT="$ENV{ETCD_RESCUE_COMMIT}")  # of a release
 
 # Completion, manual page and the schema of a job come from the program itself.
@@ -11,21 +11,21 @@ install(TARGETS etcd-rescue RUNTIME DESTINATION bin)
 # Debian's own Python: that one has jsonschema (python3-jsonschema).
 set(python /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py /usr/bin/python3)
 set(program $<TARGET_FILE:etcd-rescue>)
-set(output_schema "cli: what --json prints is in the schema")
+set(output_schema "toolbox: what --json prints is in the schema")
 set(check_output ${python} ${PROJECT_SOURCE_DIR}/rescue/repair/session/output_schema_test.py ${program})
-set(released "cli: what was released keeps working")
+set(released "toolbox: what was released keeps working")
 set(check_released ${python} ${PROJECT_SOURCE_DIR}/tests/released/check ${program})
 if(RESCUE_MODEL_CHECKS)
   add_labeled_test("${output_schema} (in full)" exhaustive ${check_output})
   add_labeled_test("${released} (in full)" exhaustive ${check_released})
 endif()
 if(RESCUE_TESTS)
-  add_labeled_test("cli: every command is in the manual page" unit ${make_documents})
-  add_labeled_test("cli: what README, manual and guides name is there" unit
+  add_labeled_test("toolbox: every command is in the manual page" unit ${make_documents})
+  add_labeled_test("toolbox: what README, manual and guides name is there" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py ${program})
-  add_labeled_test("cli: the README's installation steps work" unit
+  add_labeled_test("toolbox: the README's installation steps work" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)
-  set(job_schema "cli: the job's schema and run --check say the same")
+  set(job_schema "toolbox: the job's schema and run --check say the same")
   add_labeled_test(${job_schema} unit ${python} ${PROJECT_SOURCE_DIR}/rescue/repair/unattended/job_schema_test.py
                    ${program} $<TARGET_FILE:check-jobs>)
   add_labeled_test(${output_schema} unit ${check_output})

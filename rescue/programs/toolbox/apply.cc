@@ -1,7 +1,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/json.h"
-#include "rescue/programs/toolbox/at_boot.h"
+#include "rescue/programs/shared/at_boot.h"
 #include "rescue/programs/toolbox/conversation.h"
 
 namespace rescue::cli {

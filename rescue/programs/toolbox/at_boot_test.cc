@@ -1,4 +1,4 @@
-#include "rescue/programs/toolbox/at_boot.h"
+#include "rescue/programs/shared/at_boot.h"
 
 #include <fcntl.h>
 #include <linux/input.h>

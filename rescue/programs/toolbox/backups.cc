@@ -1,3 +1,4 @@
+#include "rescue/live/local/this_node.h"
 #include "rescue/programs/toolbox/look.h"
 
 namespace rescue::cli {
@@ -22,7 +23,8 @@ struct BackupsCommand {
 
  private:
   Status List(Looking& looking, Found& found) const {
-    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(places.request.change.backup));
+    ASSIGN_OR_RETURN(auto backups,
+                     session::OpenBackups::Open(places.request.change.backup, live::ThisNode()));
     ASSIGN_OR_RETURN(auto listing,
                      session::ListBackups(backups, !places.request.quick, looking.Progress()));
     if (!places.directories.empty() || !places.disks.empty()) {

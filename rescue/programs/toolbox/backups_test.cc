@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/etcd/backup/store_testing.h"
+#include "rescue/live/initialize/initialize.h"
 #include "rescue/programs/toolbox/run_program_testing.h"
 #include "rescue/repair/session/open_backups.h"
-#include "rescue/repair/unattended/initialize.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
 

@@ -3,10 +3,11 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/live/check/readiness.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/check_textfile.h"
 #include "rescue/programs/toolbox/check_unit.h"
 #include "rescue/programs/toolbox/local_diagnosis.h"
-#include "rescue/programs/toolbox/output.h"
 #include "rescue/programs/toolbox/places.h"
 #include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/report.h"
@@ -105,7 +106,7 @@ struct CheckCommand {
   // Returns at least one. Any member of this machine may be the one that survives, so each is checked.
   std::vector<CheckedEtcd> LookAtAll() const {
     const auto directories = places.directories.empty()
-                                 ? datadir::LocalDataDirectories().value_or(places.directories)
+                                 ? live::LocalDataDirectories().value_or(places.directories)
                                  : std::vector<std::string>();
     if (directories.size() < 2) return {{"", Look(places)}};
     const std::vector<node::LocalCluster> clusters = FindClusters(directories);
@@ -144,12 +145,12 @@ struct CheckCommand {
     here.disks.clear();
     here.secrets.clear();
     NameTheOnly(here);
-    if (const std::string missing = here.directories.empty() ? observe::FindMissingDirectory() : "";
+    if (const std::string missing = here.directories.empty() ? live::FindMissingDirectory() : "";
         !missing.empty()) {
       here.directories = {missing};
     }
     if (here.directories.empty() && locked.disk) {
-      const auto found = datadir::LocalDataDirectories();
+      const auto found = live::LocalDataDirectories();
       const bool has_no_etcd = found && found->empty();
       // Metrics without a member would hide that it is gone.
       if (has_no_etcd && backup.from.empty() && textfile.empty()) {

@@ -7,7 +7,7 @@
 #include "rescue/common/base/exception.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/programs/toolbox/output.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/suggestions.h"
 #include "rescue/programs/toolbox/words.h"
 #include "rescue/repair/report/report.h"

@@ -10,11 +10,12 @@
 #include "rescue/common/base/step_list.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/whole_file.h"
+#include "rescue/live/local/observe_directory.h"
+#include "rescue/live/local/running_etcds.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/confirmation.h"
 #include "rescue/programs/toolbox/new_machine.h"
-#include "rescue/programs/toolbox/output.h"
 #include "rescue/programs/toolbox/whole_command.h"
-#include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/diagnosis_text.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/steps_text.h"
@@ -272,7 +273,7 @@ Status Conversation::Work() {
     const bool is_unnamed = words_.places.directories.empty() && words_.places.disks.empty();
     const bool explains = command_ == session::Command::kInspect || NeedsPlan(command_);
     if (is_unnamed && explains && words_.places.request.change.backup.from.empty()) {
-      if (auto observed = observe::ObserveMissingDirectory()) {
+      if (auto observed = live::ObserveMissingDirectory()) {
         outcome_.diagnosis = std::move(observed->diagnosis);
         // The error would suggest a restore, which is wrong if only this member's data is gone.
         const auto permit = causes::MayApply(observed->observations, {});

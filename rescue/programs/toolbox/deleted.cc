@@ -5,6 +5,7 @@
 
 #include "rescue/advice/node/etcdctl.h"
 #include "rescue/common/base/json.h"
+#include "rescue/live/local/directories.h"
 #include "rescue/live/undelete/deleted_keys.h"
 #include "rescue/live/undelete/encryption_config.h"
 #include "rescue/live/undelete/versions.h"
@@ -155,9 +156,7 @@ struct DeletedCommand {
     std::error_code error;
     if (places.directories.empty() && places.disks.empty() &&
         fs::is_regular_file(backup.from, error) &&
-        datadir::LocalDataDirectories()
-            .transform(&std::vector<std::string>::empty)
-            .value_or(true)) {
+        live::LocalDataDirectories().transform(&std::vector<std::string>::empty).value_or(true)) {
       places.directories.push_back(std::exchange(backup.from, ""));
     }
     if (!since.empty()) {

@@ -3,7 +3,7 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/programs/toolbox/output.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/places.h"
 
 namespace rescue::cli {

@@ -2,10 +2,11 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/live/cluster/member_client.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/access_options.h"
 #include "rescue/programs/toolbox/conversation.h"
 #include "rescue/programs/toolbox/local_diagnosis.h"
-#include "rescue/programs/toolbox/output.h"
 #include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/diagnosis_text.h"
 #include "rescue/repair/report/report.h"
@@ -91,7 +92,7 @@ struct DiagnoseCommand {
   // Returns at least one, the worst first.
   std::vector<DiagnosedCluster> DiagnoseAll(const Typed& typed) const {
     std::vector<DiagnosedCluster> all;
-    for (node::LocalCluster& local : WithPodsApart(FindClusters(observe::FindAllDirectories()))) {
+    for (node::LocalCluster& local : WithPodsApart(FindClusters(live::FindAllDirectories()))) {
       all.push_back(DiagnoseCluster(std::move(local), DiagnoserFor(typed)));
     }
     if (all.empty()) return {DiagnoseNamed(typed)};

@@ -1,4 +1,4 @@
-#include "rescue/repair/unattended/initialize.h"
+#include "rescue/live/initialize/initialize.h"
 
 #include "rescue/programs/toolbox/look.h"
 

@@ -1,10 +1,8 @@
-// Commands that nobody types: the rescue image starts them, or this program itself.
-#include <fcntl.h>
-#include <unistd.h>
-
-#include "rescue/live/store_reader/remote_files.h"
-#include "rescue/programs/toolbox/at_boot.h"
-#include "rescue/programs/toolbox/output.h"
+// Commands that no help lists. This program starts `read-store` itself. The others are the agent's,
+// and work only in the rescue image.
+#include "rescue/live/store_reader/serve.h"
+#include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/words.h"
 
 namespace rescue::cli {
@@ -18,14 +16,7 @@ struct ReadStoreCommand {
   void Declare(CLI::App& command) { command.add_option("--pipes", pipes); }
   int Run(const Typed&) const {
     GuardSecrets();
-    UniqueFd in(STDIN_FILENO);
-    UniqueFd out(STDOUT_FILENO);
-    if (!pipes.empty()) {
-      in = UniqueFd(::open((pipes + "/ask").c_str(), O_RDONLY | O_CLOEXEC));
-      out = UniqueFd(::open((pipes + "/answer").c_str(), O_WRONLY | O_CLOEXEC));
-    }
-    // Its threads may still wait for the store.
-    std::_Exit(store::ServeStore(in.get(), out.get()) ? 0 : 1);
+    store::ServeAndExit(pipes);
   }
 };
 

@@ -3,8 +3,9 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
-#include "rescue/advice/node/machine.h"
 #include "rescue/advice/procedures/local_steps.h"
+#include "rescue/common/base/linked_files.h"
+#include "rescue/live/local/running_etcds.h"
 
 namespace rescue::cli {
 namespace {
@@ -41,7 +42,7 @@ report::MemberOutcomes DiagnosedCluster::outcomes() const {
 
 std::vector<node::LocalCluster> FindClusters(const std::vector<std::string>& directories) {
   if (directories.empty()) return {};
-  return node::FindLocalClusters(*node::MachineFiles(), directories, node::RunningEtcds());
+  return node::FindLocalClusters(*MachineFiles(), directories, node::RunningEtcds());
 }
 
 DiagnosedCluster DiagnoseCluster(node::LocalCluster local, const Diagnoser& diagnose) {

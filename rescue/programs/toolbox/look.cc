@@ -8,7 +8,8 @@
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/backup/save.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/live/cluster/changing_files.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/open_file.h"
 
@@ -41,11 +42,11 @@ Status Looking::Beside(PlaceWords words, Look look) {
   NameTheOnly(words);
   ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
   ASSIGN_OR_RETURN(const auto target,
-                   datadir::OpenDirectory(request.data_directory, request.journal_directory,
-                                          request.log_directory));
+                   live::OpenDirectory(request.data_directory, request.journal_directory,
+                                       request.log_directory));
   // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
   Result<std::string> read;
-  (void)live::ReadConsistently(target, [&] {
+  (void)datadir::ReadConsistently(target, [&] {
     read = look(target);
     return read || !IsReadError(read.error());
   });
@@ -109,10 +110,10 @@ int LookAtBackend(const PlaceWords& words, const char* name,
     if (reading != BackendReading::kWhileRunning) return looking.Into(words, read);
     return looking.Beside(words, [&](const datadir::Target& target) -> Result<std::string> {
       Result<std::string> done;
-      if (live::ReadConsistently(target, [&] { return (done = read(target)).has_value(); })) {
+      if (datadir::ReadConsistently(target, [&] { return (done = read(target)).has_value(); })) {
         return done;
       }
-      return live::WritesTooMuch(target);
+      return datadir::WritesTooMuch(target);
     });
   });
 }
@@ -123,7 +124,7 @@ int ShowAfterwards(const PlaceWords& words, const char* name,
                    [&](Looking& looking, Found& found) -> Status {
                      PlaceWords here = words;
                      if (here.directories.empty() && here.disks.empty()) {
-                       ASSIGN_OR_RETURN(here.directories, datadir::LocalDataDirectories());
+                       ASSIGN_OR_RETURN(here.directories, live::LocalDataDirectories());
                        if (here.directories.empty()) {
                          return Fail(ErrorKind::kUsage, "no-target",
                                      "no etcd data directory was found on this machine",

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/etcd/plan/json.h"
-#include "rescue/programs/toolbox/output.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/places.h"
 #include "rescue/repair/report/findings_text.h"
 #include "rescue/repair/report/initialized.h"

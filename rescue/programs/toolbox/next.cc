@@ -1,13 +1,14 @@
 #include <unistd.h>
 
 #include "rescue/common/base/json.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/observe_directory.h"
+#include "rescue/live/local/rejoin_status.h"
 #include "rescue/programs/toolbox/conversation.h"
 #include "rescue/programs/toolbox/local_diagnosis.h"
 #include "rescue/programs/toolbox/look.h"
-#include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/diagnosis_text.h"
 #include "rescue/repair/report/disk.h"
-#include "rescue/repair/session/rejoin_status.h"
 
 namespace rescue::cli {
 namespace {
@@ -23,14 +24,14 @@ struct Progress {
 
 Status FindWay(const datadir::Target& target, session::Outcome& outcome,
                std::optional<report::WayBack>& way) {
-  observe::Observed observed = observe::Observe(target);
+  observe::Observed observed = live::Observe(target);
   outcome.diagnosis = observed.diagnosis;
   if (observed.error) return Fail(*observed.error);
   if (const auto& summary = observed.observations.data.summary; summary.usable()) {
     outcome.summary = summary;
   }
-  way = session::FindWayBack(target, *observed.findings, observed.observations,
-                             std::move(observed.diagnosis));
+  way = live::FindWayBack(target, *observed.findings, observed.observations,
+                          std::move(observed.diagnosis));
   return {};
 }
 
@@ -59,10 +60,10 @@ class WayFinder {
     DiagnosedEtcd one{.directory = words.directories.front()};
     one.status = [&]() -> Status {
       ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
-      const auto target = datadir::OpenDirectory(request.data_directory, request.journal_directory,
-                                                 request.log_directory);
+      const auto target = live::OpenDirectory(request.data_directory, request.journal_directory,
+                                              request.log_directory);
       if (target) return FindWay(*target, one.outcome, ways_[one.directory]);
-      auto observed = observe::ObserveUnopened(request.data_directory, target.error());
+      auto observed = live::ObserveUnopened(request.data_directory, target.error());
       if (observed) one.outcome.diagnosis = std::move(observed->diagnosis);
       return Fail(target.error());
     }();
@@ -99,14 +100,14 @@ class WayFinder {
 // Returns at least one: one for each cluster of this machine, unless a directory was named.
 std::vector<Progress> FindProgressHere(const PlaceWords& words) {
   if (!words.directories.empty()) return {WayFinder().OfNamed(words)};
-  const auto directories = datadir::LocalDataDirectories();
+  const auto directories = live::LocalDataDirectories();
   std::vector<Progress> all;
   for (node::LocalCluster& local : FindClusters(directories.value_or(std::vector<std::string>()))) {
     all.push_back(WayFinder().OfCluster(std::move(local), words));
   }
   if (!all.empty()) return all;
   Progress& nothing = all.emplace_back();
-  if (auto observed = observe::ObserveMissingDirectory()) {
+  if (auto observed = live::ObserveMissingDirectory()) {
     nothing.diagnosis = std::move(observed->diagnosis);
   }
   nothing.status =

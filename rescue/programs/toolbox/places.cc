@@ -4,8 +4,11 @@
 
 #include <filesystem>
 
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/this_node.h"
+#include "rescue/live/network/sockets.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/local_diagnosis.h"
-#include "rescue/programs/toolbox/output.h"
 #include "rescue/repair/session/open_backups.h"
 #include "rescue/unlock/secret/prompt.h"
 
@@ -48,7 +51,7 @@ std::unexpected<Error> NoTarget(std::string message, std::string_view hint) {
 
 // The data directories of this machine are worth a word to somebody who named none.
 Result<std::string> OfferPlaces(const std::string& backup) {
-  const auto found = datadir::LocalDataDirectories();
+  const auto found = live::LocalDataDirectories();
   if (!found && found.error().code == "permission") return Fail(found.error());
   if ((!found || found->empty()) && !backup.empty()) {
     return fmt::format("specify the data directory to restore into: {}",
@@ -129,6 +132,12 @@ std::function<Result<secret::Secret>()> ReaderOf(const PlaceWords& words,
 
 }  // namespace
 
+PlaceWords::PlaceWords() {
+  request.live = live::ThisNode();
+  secret::SecretSources& sources = request.disk.emplace().sources = secret::DefaultSources();
+  sources.connect_socket = host::ConnectUnixSocket;
+}
+
 CLI::Option* AddChoice(CLI::App& command, const std::string& name, const session::OneOf& one,
                        const std::string& help) {
   const auto choose = [one](const std::string& word) {
@@ -191,24 +200,10 @@ void PlaceWords::AddProgress(CLI::App& command) {
       ->check(CLI::IsMember({"json"}));
 }
 
-secret::SecretSources SourcesFrom(const PlaceWords& words,
-                                  const std::vector<std::string>& consoles) {
+secret::SecretSources SourcesFrom(const PlaceWords& words) {
   secret::SecretSources sources = words.request.disk->sources;
-  if (!consoles.empty()) sources.terminals = consoles;
   if (sources.pin_file == "prompt") sources.pin_file.clear();
   return sources;
-}
-
-std::function<Result<secret::Secret>()> SecretFrom(std::string option,
-                                                   secret::SecretSources sources) {
-  return [option = std::move(option), sources = std::move(sources)]() -> Result<secret::Secret> {
-    if (!option.empty()) return secret::Obtain(option, sources);
-    if (!sources.credentials.empty()) return secret::Obtain("credential", sources);
-    if (::isatty(STDIN_FILENO) == 1) return secret::Obtain("prompt", sources);
-    return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                "a secret is required to unlock the disk, but none was given",
-                "use --secret FILE, --secret - to read standard input, or --secret tpm");
-  };
 }
 
 Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
@@ -261,7 +256,7 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
 
 void NameTheOnly(PlaceWords& words) {
   if (!words.directories.empty() || !words.disks.empty()) return;
-  auto found = datadir::LocalDataDirectories();
+  auto found = live::LocalDataDirectories();
   if (found && found->size() == 1) words.directories = *std::move(found);
 }
 

@@ -1,6 +1,7 @@
 // What a command works on, and where the secret of a disk comes from.
 #pragma once
 
+#include "rescue/programs/shared/secret_option.h"
 #include "rescue/programs/toolbox/words.h"
 #include "rescue/repair/session/pipeline.h"
 
@@ -15,13 +16,7 @@ Result<session::Request> MakeRequest(const PlaceWords& words);
 // before.
 void NameTheOnly(PlaceWords& words);
 
-// `consoles`: ask on these instead of on the controlling terminal, when there are any.
-secret::SecretSources SourcesFrom(const PlaceWords& words,
-                                  const std::vector<std::string>& consoles = {});
-// Reads the secret that --secret names; none, or "": the credential where there are credentials,
-// else prompt.
-std::function<Result<secret::Secret>()> SecretFrom(std::string option,
-                                                   secret::SecretSources sources);
+secret::SecretSources SourcesFrom(const PlaceWords& words);
 inline std::string OnlySecret(const PlaceWords& words) {
   return words.secrets.empty() ? "" : words.secrets.front();
 }

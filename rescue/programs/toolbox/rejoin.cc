@@ -4,9 +4,9 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/live/rejoin/answer.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/access_options.h"
 #include "rescue/programs/toolbox/confirmation.h"
-#include "rescue/programs/toolbox/output.h"
 #include "rescue/programs/toolbox/words.h"
 #include "rescue/repair/report/steps_text.h"
 #include "rescue/unlock/secret/prompt.h"

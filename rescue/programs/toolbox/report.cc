@@ -1,7 +1,7 @@
+#include "rescue/live/local/observe_directory.h"
+#include "rescue/live/local/rejoin_status.h"
 #include "rescue/programs/toolbox/look.h"
-#include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/markdown.h"
-#include "rescue/repair/session/rejoin_status.h"
 
 namespace rescue::cli {
 namespace {
@@ -10,11 +10,10 @@ namespace {
 Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   const datadir::JournalPlace& journal = target.journal;
   ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
-  const observe::Observed observed = observe::Observe(target, {.check_database = false});
+  const observe::Observed observed = live::Observe(target, {.check_database = false});
   std::optional<report::WayBack> way;
   if (!observed.error) {
-    way =
-        session::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
+    way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
   }
   std::string page = kept ? report::Page(*kept, way && way->runs) : "";
   if (page.empty()) {

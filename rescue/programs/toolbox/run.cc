@@ -4,12 +4,9 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/common/base/unique_fd.h"
-#include "rescue/common/host/rescue_image.h"
-#include "rescue/programs/toolbox/at_boot.h"
+#include "rescue/programs/shared/run_job.h"
 #include "rescue/programs/toolbox/job_console.h"
-#include "rescue/programs/toolbox/places.h"
-#include "rescue/programs/toolbox/seal_secret.h"
+#include "rescue/repair/report/report.h"
 
 namespace rescue::cli {
 namespace {
@@ -32,36 +29,11 @@ Status CheckSpelling(std::string_view text, const unattended::Job& job) {
                           uuid));
 }
 
-// By its descriptor: ssh gives a socket, which cannot be opened as /dev/stdin.
-Result<std::optional<Bytes>> ReadInput() {
-  Bytes text(kLargestJob + 1);
-  const ssize_t size = ReadFrom(STDIN_FILENO, text);
-  if (size < 0 || static_cast<std::uint64_t>(size) > kLargestJob) {
-    return FailErrno("read", "standard input", size < 0 ? errno : EFBIG);
-  }
-  text.resize(static_cast<std::size_t>(size));
-  return std::optional(std::move(text));
-}
-
-// `at_failure`: what the machine is to do when this is no job.
-Result<unattended::Job> ReadJob(const std::vector<std::string>& jobs, bool check,
-                                unattended::AtEnd& at_failure) {
-  // One that is there and cannot be read is an error, not a reason to take another.
-  const auto there = std::ranges::find_if(jobs, [](const std::string& path) {
-    return path == "-" || ::access(path.c_str(), F_OK) == 0 || errno != ENOENT;
-  });
-  const std::string& path = there == jobs.end() ? jobs.front() : *there;
-  const auto text = path == "-" ? ReadInput() : ReadSmallFile(path, kLargestJob);
-  if (text && *text) {
-    auto job = unattended::ParseJob(AsText(**text));
-    if (!job) at_failure = unattended::AtFailureOf(AsText(**text));
-    if (job && check) RETURN_IF_ERROR(CheckSpelling(AsText(**text), *job));
-    return job;
-  }
-  return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("cannot read the job: {}",
-                          text ? Printable(path) + ": no such file" : text.error().message),
-              "specify a readable job file of at most 1 MiB");
+Result<unattended::Job> ReadAndCheck(const std::vector<std::string>& files) {
+  ASSIGN_OR_RETURN(const Bytes text, ReadJobFile(files));
+  ASSIGN_OR_RETURN(unattended::Job job, unattended::ParseJob(AsText(text)));
+  RETURN_IF_ERROR(CheckSpelling(AsText(text), job));
+  return job;
 }
 
 std::string DescribeJob(const unattended::Job& job) {
@@ -109,73 +81,28 @@ struct RunCommand {
   }
 
   int Run(const Typed&) const {
-    unattended::AtEnd at_failure = unattended::AtEnd::kWait;
-    const auto job = ReadJob(jobs, check, at_failure);
-    if (check) {
-      if (words.json) {
-        const Status status = job ? Status() : Fail(job.error());
-        return Finish(status, /*has_written=*/false,
-                      [&](Console& out) { out.Line(JsonText(report::FrameJson("run", status))); });
-      }
-      if (!job) return Finish(Fail(job.error()));
-      Console(STDOUT_FILENO).Line(DescribeJob(*job));
-      Console(STDERR_FILENO).Lines(job->notes, "note: ");
-      return 0;
-    }
-    GuardSecrets();
-    Console console(words.json ? -1 : STDOUT_FILENO);
-    for (const auto& device : terminals.consoles) console.Add(device);
-    console.Line("etcd-rescue " RESCUE_VERSION ": running an unattended job");
-    if (const auto mark = host::ImageMark(); !mark.empty()) console.Line(mark);
-    unattended::JobEnd end;
-    if (job) {
-      StageLines lines(console, /*brief=*/false, !words.progress.empty());
-      end = Do(*job, lines);
-    } else {
-      end.text = job.error().message;
-      end.status = Fail(Error(job.error()));
-    }
-    ShowEnd(console, end, !job || job->report.console);
-    if (words.json) {
-      nlohmann::json document = report::ToJson(session::Command::kApply, end.outcome, end.status);
-      document.update({{"command", "run"},
-                       {"text", end.text},
-                       {"warnings", end.warnings},
-                       {"refuses_writes", end.refuses_writes}});
-      if (!end.blob_lines.empty()) document["blob"] = end.blob_lines;
-      Console(STDOUT_FILENO).Line(JsonText(document));
-    }
-    if (terminals.appliance) {
-      console.Drain();
-      (void)host::CarryOut(
-          job ? unattended::ActionAfter(*job, end.status.has_value(), unattended::AtEnd::kPowerOff)
-              : at_failure);
-    }
-    return end.exit_code();
+    if (check) return Check();
+    return RunJobFile(
+        {.service = terminals.With(words),
+         .files = jobs,
+         .wait_for_disk = std::chrono::seconds(wait_for_disk),
+         .secret = words.secrets.empty() ? std::nullopt : std::optional(OnlySecret(words)),
+         .json = words.json,
+         .json_progress = !words.progress.empty()});
   }
 
  private:
-  unattended::JobEnd Do(unattended::Job job, session::Observer& observer) const {
-    session::DiskRequest& disk = *job.request.disk;
-    disk.wait = std::chrono::seconds(wait_for_disk);
-    disk.sources = SourcesFrom(words, terminals.consoles);
-    unattended::JobHooks hooks;
-    hooks.seal = [sources = disk.sources](const unattended::SealJob& seal, const auto& read) {
-      return Seal(seal, "", read, sources);
-    };
-    disk.sources.any_text = !job.seal;
-    if (!words.secrets.empty()) disk.secret_from = OnlySecret(words);
-    const auto read = SecretFrom(disk.secret_from, disk.sources);
-    disk.secret = [this, read]() -> Result<secret::Secret> {
-      auto given = read();
-      if (!given && given.error().code == "no-secret" && terminals.appliance) {
-        given.error().hint =
-            "pass the secret to the machine as the systemd credential etcd-rescue.master-secret";
-      }
-      return given;
-    };
-    if (disk.use_token) disk.secret = {};
-    return unattended::RunJob(job, hooks, observer);
+  int Check() const {
+    const auto job = ReadAndCheck(jobs);
+    if (words.json) {
+      const Status status = job ? Status() : Fail(job.error());
+      return Finish(status, /*has_written=*/false,
+                    [&](Console& out) { out.Line(JsonText(report::FrameJson("run", status))); });
+    }
+    if (!job) return Finish(Fail(job.error()));
+    Console(STDOUT_FILENO).Line(DescribeJob(*job));
+    Console(STDERR_FILENO).Lines(job->notes, "note: ");
+    return 0;
   }
 };
 

@@ -1,6 +1,7 @@
 #include "rescue/etcd/backup/backups_json.h"
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/backup/snapshot_file.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/programs/toolbox/look.h"
 
 namespace rescue::cli {
@@ -34,7 +35,7 @@ Status ShowDelta(const std::string& path, const backup::ObjectName& name, Found&
   const auto read = [&]() -> Status {
     session::BackupOptions options;
     options.from = path;
-    ASSIGN_OR_RETURN(const auto place, session::OpenBackups::Open(options));
+    ASSIGN_OR_RETURN(const auto place, session::OpenBackups::Open(options, live::ThisNode()));
     ASSIGN_OR_RETURN(const FileStatus status, place.files().Stat(place.path()));
     object.object = {place.path(), name, status.size, 0};
     object.read = true;

@@ -1,7 +1,9 @@
 // wizard: its options; the screens are in tui/.
 #include "tui/wizard.h"
 
-#include "rescue/programs/toolbox/output.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/this_node.h"
+#include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/words.h"
 
 namespace rescue::cli {
@@ -61,6 +63,12 @@ struct WizardCommand {
     if (ui != "auto") {
       wizard.interface = ui == "line" ? tui::WizardOptions::Interface::kLines
                                       : tui::WizardOptions::Interface::kScreen;
+    }
+    wizard.live = live::ThisNode();
+    tui::Setup& setup = wizard.setup;
+    if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
+      setup.data_directories = live::LocalDataDirectories().value_or(std::vector<std::string>());
+      setup.found_here = !setup.data_directories.empty();
     }
     tui::CompleteFromMachine(wizard);
     return tui::RunWizard(wizard);

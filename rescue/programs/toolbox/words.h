@@ -62,7 +62,7 @@ struct PlaceWords {
   bool verbose = false;
   std::string progress;  // "json", or ""
 
-  PlaceWords() { request.disk.emplace().sources = secret::DefaultSources(); }
+  PlaceWords();
   // The options of these kinds (session::Option::Kind).
   void Add(CLI::App& command, unsigned kinds);
   void AddProgress(CLI::App& command);

@@ -1,1 +1,1 @@
-rescue_library(datadir DEPENDS lib_plan lib_backup lib_node lib_host lib_kubernetes TEST_DEPENDS lib_session)
+rescue_library(datadir DEPENDS lib_backup lib_node TEST_DEPENDS lib_local)

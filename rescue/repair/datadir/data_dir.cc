@@ -7,19 +7,17 @@
 #include <filesystem>
 #include <system_error>
 
-#include "rescue/advice/node/machine.h"
+#include "rescue/common/base/holders.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mounted_file_system.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/common/host/process.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
 #include "rescue/repair/datadir/kind_for_data.h"
-#include "rescue/repair/datadir/unlinked_files.h"
 #include "rescue/repair/datadir/wal_dir.h"
 
 namespace rescue::datadir {
@@ -35,9 +33,8 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
   struct stat status{};
   (void)::fstat(fd.get(), &status);
   const pid_t locker = host::LockerOf(status.st_dev, status.st_ino);
-  const host::Process holder(locker);
-  const std::string& who = holder.name();
-  if (locker != 0 && !holder.IsNamed(kind.program)) {
+  const std::string who = locker == 0 ? "" : host::ProcessName(locker);
+  if (locker != 0 && host::ProgramOf(locker) != kind.program) {
     return Fail(
         ErrorKind::kRefused, "in-use",
         fmt::format("cannot lock {}: it is locked by {}, which is not etcd", path, who),
@@ -136,9 +133,9 @@ Result<NodeFacts> ReadNodeFacts(const FileView& volume, const std::string& data_
 }
 
 // The same for a directory of this machine, and the data directories that are in use beside it.
-NodeFacts ReadMachineFacts(const fs::path& directory, std::vector<std::string>& others) {
-  const auto files = node::MachineFiles();
-  const auto running = node::RunningEtcds();
+NodeFacts ReadMachineFacts(const fs::path& directory, std::span<const node::Running> running,
+                           std::vector<std::string>& others) {
+  const auto files = MachineFiles();
   std::string path = directory;
   others = node::FindDataDirectories(*files, running).value_or(std::vector<std::string>());
   std::erase_if(others, [&](const std::string& other) {
@@ -308,8 +305,8 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
 }  // namespace
 
 Result<Target> OpenDirectory(const std::string& data_directory,
-                             const std::string& journal_directory,
-                             const std::string& log_directory) {
+                             const std::string& journal_directory, const std::string& log_directory,
+                             std::span<const node::Running> running) {
   std::error_code error;
   const fs::path directory = fs::canonical(data_directory, error);
   if (error && error != std::errc::no_such_file_or_directory) {
@@ -321,10 +318,9 @@ Result<Target> OpenDirectory(const std::string& data_directory,
                 "specify etcd's --data-dir, the directory that contains member/");
   }
   Target target;
-  RETURN_IF_ERROR(RefuseDeleted(directory.string()));
   ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(directory.string()));
   RETURN_IF_ERROR(CheckIsDataDirectory(*files, directory));
-  NodeFacts node = ReadMachineFacts(directory, target.other_directories);
+  NodeFacts node = ReadMachineFacts(directory, running, target.other_directories);
   ASSIGN_OR_RETURN(LogPlace log,
                    FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
@@ -354,7 +350,7 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
   Target target;
   target.volume = &volume;
   // They say where etcd's files are, and whose.
-  ASSIGN_OR_RETURN(target.node, ReadAll(*node::VolumeFiles(volume), [&](const FileView& view) {
+  ASSIGN_OR_RETURN(target.node, ReadAll(*VolumeFiles(volume), [&](const FileView& view) {
                      return ReadNodeFacts(view, data_directory, beside, may_be_emptied);
                    }));
   const node::Layout& layout = target.node->layout;
@@ -376,32 +372,18 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
 
 Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
                                            const std::string& data_directory) {
-  ASSIGN_OR_RETURN(const auto emptied,
-                   ReadAll(*node::VolumeFiles(volume), [&](const FileView& view) {
+  ASSIGN_OR_RETURN(const auto emptied, ReadAll(*VolumeFiles(volume), [&](const FileView& view) {
                      return FindEmptied(view, data_directory);
                    }));
   if (!emptied) return std::string();
   const std::string& path = emptied->data_directory;
-  ASSIGN_OR_RETURN(const bool exists, Exists(*node::VolumeFiles(volume), path));
+  ASSIGN_OR_RETURN(const bool exists, Exists(*VolumeFiles(volume), path));
   if (exists) return std::string();
   ASSIGN_OR_RETURN(FileStatus parent, volume.Stat(ParentPath(path)));
   parent.attributes.mode = 0700;
   RETURN_IF_ERROR(volume.MakeDirectory(path, parent.attributes));
   RETURN_IF_ERROR(volume.SyncDirectory(ParentPath(path)));
   return path;
-}
-
-Result<std::vector<std::string>> LocalDataDirectories() {
-  const auto files = node::MachineFiles();
-  const WatchedView watched(*files);
-  auto found = node::FindDataDirectories(watched, node::RunningEtcds());
-  const Status read = watched.WasRead();
-  if (read || read.error().code != "permission" || (found && !found->empty())) return found;
-  // Whoever forgot sudo has lost nothing.
-  return Fail(ErrorKind::kUsage, "permission",
-              "cannot search for etcd's data directory: permission denied for some of the possible "
-              "locations",
-              read.error().hint);
 }
 
 bool StartsPod(const Target& target) {

@@ -8,6 +8,7 @@
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/repair/datadir/cluster_access.h"
 
 namespace rescue::datadir {
 
@@ -63,20 +64,6 @@ Fact IsLocked(const DataPlaces& places, std::string_view database = etcd::kBacke
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
                              const node::NodeKind& kind = node::NodeKinds().back());
 
-// PEM files on this machine, named like etcdctl's options. Any of them may be empty.
-struct TlsFiles {
-  std::string cacert = {};
-  std::string cert = {};
-  std::string key = {};
-  bool insecure_skip_tls_verify = false;
-};
-
-// How the operator says that the cluster is reached. What is empty comes from the node.
-struct ClusterAccess {
-  std::vector<std::string> endpoints = {};  // client URLs
-  TlsFiles tls = {};
-};
-
 struct Target {
   std::string name;  // a path, or a disk's
   // Rooted at the data directory, with the log at member/wal wherever it lies.
@@ -92,6 +79,8 @@ struct Target {
   std::vector<std::string> other_directories;
   ClusterAccess access;
 
+  // Whether the data is on another node's disk, as far as that can be seen.
+  bool is_copy() const { return volume != nullptr || (node && node->layout.is_mounted); }
   // What its etcd is started with; null when that is not known.
   const node::Manifest* manifest() const {
     return node && node->layout.etcd ? &*node->layout.etcd : nullptr;
@@ -104,10 +93,10 @@ struct Target {
 // or at member/wal, where a link is followed as far as the file system of the data directory
 // reaches. Errors: kUsage "not-found"; kRefused "link-leaves-volume", "link-unsupported" (member or
 // member/snap is a link), "log-overlaps" (the log is among other files of etcd), "inside-member"
-// (the journal would be).
+// (the journal would be). `running` are the machine's etcd processes; live::OpenDirectory finds them.
 Result<Target> OpenDirectory(const std::string& data_directory,
-                             const std::string& journal_directory,
-                             const std::string& log_directory = {});
+                             const std::string& journal_directory, const std::string& log_directory,
+                             std::span<const node::Running> running);
 
 // Finds the node layout in an open volume; `volume_path` is where it is mounted. `data_directory`
 // is a path in the volume; when it is empty, it is in one of the usual places. An empty journal
@@ -132,10 +121,6 @@ Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
 
 // etcd is a pod whose manifest lies where kubelet looks: it starts it, again and again.
 bool StartsPod(const Target& target);
-
-// The data directories that this machine's etcds use, by their paths. Errors: "no-data-directory"
-// when the node names one that is not there; "permission" when this user may not look for them.
-Result<std::vector<std::string>> LocalDataDirectories();
 
 // Error kRefused "other-directory" when the node's etcd uses another data directory than this one,
 // and "managed-etcd" when something there rescues it by itself; both unless they were accepted by

@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
+#include "rescue/live/local/directories.h"
 #include "rescue/repair/datadir/set_aside.h"
 #include "tests/support/fixtures.h"
 
@@ -31,7 +32,7 @@ struct BegunRejoin : rescue::testing::Unpacked {
   }
 
   void CheckIsPutBack() const {
-    const Target target = OpenDirectory(root, {}).value();
+    const Target target = live::OpenDirectory(root, {}).value();
     CHECK(!target.data->Stat(kRejoinGuard));
     const etcd::Findings findings = etcd::Inspect(*target.data).value();
     CHECK(findings.LastIndex() == last_index);
@@ -42,7 +43,7 @@ struct BegunRejoin : rescue::testing::Unpacked {
   std::string root = std::filesystem::canonical(data());
   std::string kept = root + "/before-rejoin-1";
   std::uint64_t last_index =
-      etcd::Inspect(*OpenDirectory(root, {}).value().data).value().LastIndex();
+      etcd::Inspect(*live::OpenDirectory(root, {}).value().data).value().LastIndex();
 };
 
 TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedAsideIsFoundAndPutBack") {
@@ -61,12 +62,12 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedAsideIsFoundAndPutBack") {
   std::filesystem::create_directories(root + "/before-rejoin-2/member/snap");
   std::filesystem::create_directories(root + "/before-rejoin-2/member/wal");
 
-  const Target target = OpenDirectory(root, {}, wal_option).value();
+  const Target target = live::OpenDirectory(root, {}, wal_option).value();
   CHECK(NextRejoinName(target) == "before-rejoin-3");
   const std::vector<KeptData> found = FindKeptData(target);
   REQUIRE(found.size() == 1);
   CHECK(found[0].path == kept);
-  CHECK(OpenDirectory(found[0].path, {}, found[0].wal_path));
+  CHECK(live::OpenDirectory(found[0].path, {}, found[0].wal_path));
   CHECK(RemoveGuardSteps(target).empty());
   CarryOut(PutBackSteps(target, FindSetAside(target).at(0)));
   CheckIsPutBack();
@@ -82,7 +83,7 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedByHandIsFoundReadAndPutBack") {
     std::filesystem::rename(root, root + ".old");
     std::filesystem::create_directory(root);
   }
-  const Target target = OpenDirectory(root, {}).value();
+  const Target target = live::OpenDirectory(root, {}).value();
   const std::vector<SetAside> found = FindSetAside(target);
   REQUIRE(found.size() == 1);
   CHECK(found[0].origin == SetAside::Origin::kByHand);
@@ -93,7 +94,7 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedByHandIsFoundReadAndPutBack") {
 
 TEST_CASE_METHOD(BegunRejoin, "APartialRestoreIsToldApart") {
   std::filesystem::create_directories(root + ".part/member/snap");
-  const std::vector<SetAside> found = FindSetAside(OpenDirectory(root, {}).value());
+  const std::vector<SetAside> found = FindSetAside(live::OpenDirectory(root, {}).value());
   REQUIRE(found.size() == 1);
   CHECK(found[0].origin == SetAside::Origin::kPartialRestore);
 }
@@ -102,7 +103,7 @@ TEST_CASE_METHOD(BegunRejoin, "ARunThatHasMovedOnlyTheWalIsTakenBack") {
   Move("member/wal", "before-rejoin-1/member/wal");
   std::filesystem::create_directory(root + "/member/wal");
   Touch(JoinPath(root, kRejoinGuard));
-  const Target target = OpenDirectory(root, {}).value();
+  const Target target = live::OpenDirectory(root, {}).value();
   CHECK(FindKeptData(target).empty());
   CarryOut(RemoveGuardSteps(target));
   CheckIsPutBack();

@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
 
@@ -17,6 +18,7 @@ struct MemberWithOneSegment : rescue::testing::Unpacked {
 
   Status Plan() const {
     session::Request request;
+    request.live = live::ThisNode();
     request.command = report::Command::kPlan;
     request.data_directory = data();
     session::Observer silent;

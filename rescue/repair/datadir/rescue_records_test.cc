@@ -4,6 +4,8 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
 
@@ -11,7 +13,7 @@ namespace rescue::datadir {
 namespace {
 
 etcd::Copy DescribeDirectory(const std::string& directory, bool with_records) {
-  const Target target = OpenDirectory(directory, {}).value();
+  const Target target = live::OpenDirectory(directory, {}).value();
   return etcd::DescribeCopy(
       *target.data, etcd::Inspect(*target.data).value(), directory,
       with_records ? ReadRescueRecords(target).bumps : std::vector<etcd::RevisionBump>());
@@ -22,9 +24,10 @@ TEST_CASE("ARescueAddsNoWriteWhateverItsBumpAndShowsWhereItForked") {
       GENERATE(std::optional<std::uint64_t>(), std::optional<std::uint64_t>(5000));
   const rescue::testing::Unpacked survivor;
   const etcd::Copy before = DescribeDirectory(survivor.data(), false);
-  CHECK(!CanUndoRescue(OpenDirectory(survivor.data(), {}).value()));
+  CHECK(!CanUndoRescue(live::OpenDirectory(survivor.data(), {}).value()));
 
   session::Request request;
+  request.live = live::ThisNode();
   request.command = session::Command::kApply;
   request.data_directory = survivor.data();
   request.change.options.bump_revision = bump;
@@ -33,7 +36,7 @@ TEST_CASE("ARescueAddsNoWriteWhateverItsBumpAndShowsWhereItForked") {
   session::Outcome outcome;
   REQUIRE(session::Run(request, silent, outcome));
 
-  const Target target = OpenDirectory(survivor.data(), {}).value();
+  const Target target = live::OpenDirectory(survivor.data(), {}).value();
   const std::vector<etcd::RevisionBump> bumps = {{before.revision, outcome.plan->revision_after}};
   CHECK(CanUndoRescue(target));
   CHECK(ReadRescueRecords(target).bumps == bumps);

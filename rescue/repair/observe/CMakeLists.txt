@@ -1,1 +1,1 @@
-rescue_library(observe DEPENDS lib_live lib_procedures OpenSSL::Crypto)
+rescue_library(observe DEPENDS lib_datadir lib_procedures)

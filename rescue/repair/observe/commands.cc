@@ -1,14 +1,11 @@
 #include "rescue/repair/observe/commands.h"
 
 #include "rescue/advice/causes/cures.h"
-#include "rescue/advice/node/machine.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/command.h"
-#include "rescue/live/cluster/etcd_client.h"
-#include "rescue/live/cluster/member_client.h"
-#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/full_disk.h"
 
 namespace rescue::observe {
@@ -33,9 +30,9 @@ std::string RejoinArguments(const datadir::Target& target, const raftlog::Member
       self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
   if (!is_name_known && !self.name.empty())
     words += " --name=" + ShellWord(Printable(self.name, 100));
-  const std::string access = live::FormatAccess(target.access);
+  const std::string access = datadir::FormatAccess(target.access);
   if (!access.empty()) words += " " + access;
-  return needs_login ? fmt::format("{} --user {}", words, live::kRootUser) : words;
+  return needs_login ? fmt::format("{} --user {}", words, datadir::kRootUser) : words;
 }
 
 std::string WithAddress(std::string_view command, const raftlog::Member& self) {
@@ -53,15 +50,14 @@ Steps ShutDownSteps(const node::NodeKind& kind, const raftlog::Member& self) {
 void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
                      const causes::Observations& observed, causes::Commands& commands) {
   const std::string& name = observed.self.member.name;
-  commands.start = live::IsCopy(target)
-                       ? procedures::StartNodeStep(kind, name)
-                       : procedures::StartStep(kind, datadir::StartsPod(target), name);
+  commands.start = target.is_copy() ? procedures::StartNodeStep(kind, name)
+                                    : procedures::StartStep(kind, datadir::StartsPod(target), name);
   const bool is_stopped_for_good =
       target.node && target.node->layout.stays_stopped && !observed.process.is_running;
   // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
   const bool is_left_crashing =
       kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
-  if (!is_stopped_for_good && !is_left_crashing && !live::IsCopy(target))
+  if (!is_stopped_for_good && !is_left_crashing && !target.is_copy())
     commands.stop = procedures::StopStep(kind);
   // The commands for a StatefulSet scale all of it, which would stop the other members.
   const bool may_have_running_members =
@@ -69,7 +65,7 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
         return other.reach != causes::Reach::kDown && other.reach != causes::Reach::kUnreachable;
       });
   if (kind.supervisor == node::Supervisor::kStatefulSet && may_have_running_members &&
-      !live::IsCopy(target)) {
+      !target.is_copy()) {
     commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
                                    "pod to skip the back-off",
                        .action = Action::kWait}};
@@ -98,8 +94,8 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   causes::Commands commands;
   commands.target = target.words;
   commands.directory = ShellWord(target.name);
-  commands.access = live::FormatAccess(target.access);
-  if (!live::IsCopy(target)) commands.launcher = WithAddress(kind.launcher, self);
+  commands.access = datadir::FormatAccess(target.access);
+  if (!target.is_copy()) commands.launcher = WithAddress(kind.launcher, self);
   commands.shut_down = ShutDownSteps(kind, self);
   commands.has_etcdctl = kind.compacts;
   commands.is_etcdctl_portable = kind.is_etcdctl_portable();
@@ -123,7 +119,7 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.rejoin = procedures::ReplaceMemberStep(
       kind, self, RejoinArguments(target, self, NeedsLogin(observed, backend.users)), healthy);
   if (observed.access.free_bytes) {
-    commands.free_disk = datadir::FreeDiskStep(target, *node::MachineFiles());
+    commands.free_disk = datadir::FreeDiskStep(target, *MachineFiles());
   }
   commands.free_quota = procedures::CompactionStep(
       kind, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);

@@ -7,9 +7,9 @@
 #include "rescue/etcd/inspect/online_inspection.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/usage.h"
-#include "rescue/live/cluster/changing_files.h"
-#include "rescue/live/cluster/live_members.h"
+#include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/node_etcd.h"
+#include "rescue/repair/observe/listed_members.h"
 
 namespace rescue::observe {
 namespace {
@@ -87,7 +87,7 @@ causes::Alarms FindAlarms(const etcd::Findings& findings) {
 causes::UpgradeObstacles FindUpgradeObstacles(const etcd::Findings& findings) {
   causes::UpgradeObstacles obstacles;
   if (findings.MinorVersion() < kEtcd35 || !findings.backend) return obstacles;
-  obstacles.revived = live::FindRevivedMembers(findings);
+  obstacles.revived = FindRevivedMembers(findings);
   if (findings.MinorVersion() > kEtcd35) return obstacles;
   obstacles.v2_data = etcd::FindRejectedV2Data(findings, etcd::BootRule::kBackend36);
   const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
@@ -133,7 +133,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   bool gave_up = false;
   const auto deadline = std::chrono::steady_clock::now() + kForRetries;
   std::set<std::pair<std::string, std::uint64_t>> wal_ends;
-  const bool is_unchanged = live::ReadConsistently(target, [&] {
+  const bool is_unchanged = datadir::ReadConsistently(target, [&] {
     data.findings = etcd::Inspect(*target.data, options);
     // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
     if (!data.findings && data.findings.error().code == "io") return false;

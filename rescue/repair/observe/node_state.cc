@@ -1,17 +1,12 @@
 #include "rescue/repair/observe/node_state.h"
 
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include <ranges>
 
 #include "rescue/advice/node/address.h"
-#include "rescue/advice/node/machine.h"
 #include "rescue/advice/node/quota.h"
-#include "rescue/common/host/sockets.h"
-#include "rescue/live/cluster/local_etcd.h"
-#include "rescue/live/cluster/peer_probe.h"
-#include "rescue/live/network/message.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
 namespace rescue::observe {
@@ -19,34 +14,6 @@ namespace {
 
 // etcd preallocates its next WAL segment in full.
 constexpr std::uint64_t kWalSegmentSize = 64'000'000;
-
-// A container that has the node's files below /host, or a pod's volume, may have a network of its
-// own.
-bool SeesNodeFromContainer(const node::Layout& layout) {
-  return layout.data_directory.starts_with("host/") || layout.pod ||
-         layout.data_directory.contains("/kubelet/pods/");
-}
-
-// Returns an IP address that etcd is to listen on, and that this machine does not have.
-std::string FindForeignAddress(const datadir::Target& target) {
-  const node::Manifest& etcd = *target.manifest();
-  const node::NodeKind& kind = *target.places.kind;
-  const bool has_own_network =
-      !etcd.mounts.empty() && !node::IsStaticPod(kind) && !kind.checks_own_address;
-  if (live::IsCopy(target) || has_own_network || SeesNodeFromContainer(target.node->layout)) {
-    return {};
-  }
-  for (const auto* urls : {&etcd.listen_peer_urls, &etcd.listen_client_urls}) {
-    for (const std::string& url : *urls) {
-      std::string name = http::Server::Of(url).host;
-      const auto address = host::ParseIpAddress(name);
-      if (address && name != "0.0.0.0" && name != "::" && !host::IsOfThisMachine(*address)) {
-        return name;
-      }
-    }
-  }
-  return {};
-}
 
 // Reads /etc/passwd itself, because the node may be a disk.
 std::optional<std::uint32_t> FindUid(const node::NodeFiles& files, const std::string& user) {
@@ -127,7 +94,7 @@ Steps FindForceFlag(const datadir::Target& target, bool is_running) {
   if (!etcd->force_new_cluster || (is_generated && !is_running)) return {};
   node::Layout configured;
   if (is_running) {
-    configured = node::LayoutOnMachine(*node::MachineFiles(), datadir::RealPathOf(target));
+    configured = node::LayoutOnMachine(*MachineFiles(), datadir::RealPathOf(target));
     if (configured.etcd && !configured.etcd->shell_command) etcd = &*configured.etcd;
   }
   if (!etcd->force_new_cluster) return {};
@@ -141,7 +108,7 @@ Steps FindForceFlag(const datadir::Target& target, bool is_running) {
 }  // namespace
 
 NodeView::NodeView(const datadir::Target& target)
-    : view_(target.volume != nullptr ? node::VolumeFiles(*target.volume) : node::MachineFiles()) {
+    : view_(target.volume != nullptr ? VolumeFiles(*target.volume) : MachineFiles()) {
   if (!target.node) return;
   const node::Layout& layout = target.node->layout;
   if (layout.is_mounted || !layout.instead.empty()) return;
@@ -149,32 +116,6 @@ NodeView::NodeView(const datadir::Target& target)
   if (target.volume == nullptr) root = layout.data_directory.starts_with("host/") ? "host" : "";
   files_.emplace(*view_, *target.places.kind, root);
   unit_ = node::ReadUnit(*files_, target.places.kind->unit);
-}
-
-LocalProcess FindProcess(const datadir::Target& target) {
-  LocalProcess process;
-  if (target.volume != nullptr || !target.data) return process;
-  live::LocalEtcd local(target);
-  const live::LocalEtcd::State state = local.Look();
-  const host::Process& found = local.process();
-  const auto age = host::AgeOf(found.id());
-  if (state == live::LocalEtcd::State::kForeignHolder) {
-    // This program holds the lock while it plans.
-    if (found.id() == ::getpid() || found.IsNamed("etcd-rescue") || !age) return process;
-    return {.observed = {.lock_holder = found.name(), .lock_holder_id = found.id()}};
-  }
-  process.id = found.id();
-  process.observed.is_running = found.id() != 0 || local.IsRunning().is_yes();
-  if (age) process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
-  return process;
-}
-
-Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
-                         const etcd::Findings* findings) {
-  if (!process.observed.is_running) return Fact::No();
-  live::LocalEtcd local(target);
-  (void)local.Look();
-  return local.IsConnectedToMember(findings);
 }
 
 causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
@@ -202,7 +143,6 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   if (node::CompareAddress(*etcd, self.name, self.peer_urls) == node::Address::kMoved) {
     configuration.new_peer_urls = etcd->initial_advertise_peer_urls;
   }
-  if (!is_running) configuration.foreign_address = FindForeignAddress(target);
   return configuration;
 }
 

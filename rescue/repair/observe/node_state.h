@@ -1,5 +1,4 @@
-// Observes the node around the data: the etcd process, its configuration, and its access to the data
-// directory. Private to this library.
+// Observes the node around the data: etcd's configuration, and its access to the data directory.
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
@@ -25,15 +24,6 @@ class NodeView {
   std::optional<node::NodeFiles> files_;
   std::optional<node::Unit> unit_;
 };
-
-struct LocalProcess {
-  causes::Process observed;
-  pid_t id = 0;  // of etcd; 0 if it is not running, or cannot be seen from here
-};
-LocalProcess FindProcess(const datadir::Target& target);
-// `findings` may be null.
-Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& process,
-                         const etcd::Findings* findings);
 
 // `self` is this member as its data has it.
 causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,

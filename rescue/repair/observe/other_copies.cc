@@ -1,7 +1,7 @@
 #include "rescue/repair/observe/other_copies.h"
 
 #include "rescue/advice/node/local_members.h"
-#include "rescue/advice/node/machine.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/datadir/set_aside.h"
 #include "rescue/repair/observe/repair.h"
@@ -97,13 +97,13 @@ class CopyReader {
   std::vector<std::string> FindStoppedNeighbors() const {
     if (target_.volume != nullptr || !MayHaveNeighbors(target_)) return target_.other_directories;
     std::vector<std::string> stopped = target_.other_directories;
-    const auto configured = node::FindDataDirectories(*node::MachineFiles());
+    const auto configured = node::FindDataDirectories(*MachineFiles());
     std::erase_if(stopped, [&](const std::string& directory) {
       return !configured || !std::ranges::contains(*configured, directory);
     });
     if (!IsContainer(target_)) return stopped;
-    return node::FindNeighborVolumes(*node::MachineFiles(),
-                                     "/" + target_.node->layout.data_directory, std::move(stopped));
+    return node::FindNeighborVolumes(*MachineFiles(), "/" + target_.node->layout.data_directory,
+                                     std::move(stopped));
   }
 
   void AddNeighbor(const std::string& directory) {

@@ -5,6 +5,7 @@
 #include <catch2/matchers/catch_matchers_string.hpp>
 
 #include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/outcome_testing.h"
 
 namespace rescue::report {
 namespace {
@@ -28,7 +29,7 @@ Outcome Applied() {
                            MemberAt(3, "m3", "http://10.0.0.3:2380")};
   outcome.plan->revision_before = outcome.plan->revision_after = 81;
   outcome.applied.emplace();
-  outcome.findings.emplace().backend.emplace().cluster_version = "3.6.0";
+  testing::EditFindings(outcome).backend.emplace().cluster_version = "3.6.0";
   return outcome;
 }
 
@@ -43,7 +44,7 @@ std::string Said(const Outcome& outcome) {
 TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   Outcome outcome = Applied();
   CHECK(StepsText(outcome).find("defrag") == std::string::npos);
-  outcome.findings->backend->alarms = {{1, etcd::AlarmType::kNoSpace}};
+  testing::EditFindings(outcome).backend->alarms = {{1, etcd::AlarmType::kNoSpace}};
   const std::string steps = StepsText(outcome);
   const std::size_t compact = steps.find("here:  etcdctl compact --physical 81 ");
   const std::size_t defrag = steps.find("here:  etcdctl defrag ");
@@ -102,7 +103,7 @@ TEST_CASE("AnEtcdThatWouldRefuseTheDataIsNotStartedNext") {
   outcome.server_version = "3.5.16";
   CHECK(StepsText(outcome).starts_with(
       "configure the node to run etcd 3.6: the node is set to run 3.5.16"));
-  outcome.findings->backend->downgrade = "3.5.0";
+  testing::EditFindings(outcome).backend->downgrade = "3.5.0";
   CHECK(StepsText(outcome).starts_with("start etcd"));
   CHECK_THAT(StepsText(outcome),
              ContainsSubstring("\nwait 10 seconds for etcd to finish the downgrade"));

@@ -81,7 +81,8 @@ std::string ChangeVersion(const Outcome& outcome) {
 // On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.
 Steps FirstStart(const Outcome& outcome) {
   const node::NodeKind& kind = *outcome.kind;
-  if (const std::string other = OtherOrigin(outcome); !other.empty()) return {{.sentence = other}};
+  if (const std::string other = OtherOrigin(outcome.origin, kind); !other.empty())
+    return {{.sentence = other}};
   Steps steps = WithAction(Action::kStart, kind.first_start);
   if (outcome.origin != nullptr || !kind.home.usual.empty()) return steps;
   return Prefixed(
@@ -121,9 +122,7 @@ bool IsFull(const Outcome& outcome) {
                                 &etcd::Alarm::type));
 }
 
-std::string OtherOrigin(const Outcome& outcome) {
-  const node::NodeKind& here = *outcome.kind;
-  const node::NodeKind* const origin = outcome.origin;
+std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here) {
   if (origin == nullptr || origin->annotation == here.annotation || here.data_directory.empty() ||
       (here.annotation.empty() && here.data_directory == origin->data_directory)) {
     return {};

@@ -10,7 +10,7 @@ namespace rescue::report {
 std::vector<Steps> NextSteps(const Outcome& outcome);
 
 // Of a backup that comes from another kind of node than it is restored to; "" of any other.
-std::string OtherOrigin(const Outcome& outcome);
+std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here);
 // The alarm NOSPACE is set, or is cleared with this plan: what it was set for is still there.
 bool IsFull(const Outcome& outcome);
 

@@ -1,4 +1,4 @@
-// What came of a command, as values: every interface shows the same.
+// The results of the pipeline's stages, as values: every interface shows the same.
 #pragma once
 
 #include "rescue/advice/causes/diagnosis.h"
@@ -70,63 +70,98 @@ struct DiskFacts {
   std::vector<std::string> warnings;
 };
 
-// Filled as far as the pipeline came, also when it ended with an error.
-struct Outcome {
-  std::vector<StageTime> stages;
+// ---- the result of each stage ----
+//
+// A stage that fails leaves what it has found out until then, so most values are optional.
+
+// Of find and unlock.
+struct Opened {
   std::optional<DiskFacts> disk;
+  std::string running;        // the etcd that runs on the data, or was killed for the apply; or ""
+  std::int64_t ended_at = 0;  // when it was killed, in seconds since 1970; 0 if it was not
+};
+
+// The node around the open data directory.
+struct Site {
   std::optional<node::NodeFacts> node;
   const node::NodeKind* kind = &node::NodeKinds().back();
-  std::string server_version;  // of the etcd that the node starts; "" when that is not known
-  std::string running;         // the etcd that runs on the data, or was ended for the apply; or ""
-  bool starts_itself = false;  // what starts it here tries again and again, as kubelet does
-  bool new_machine = false;    // nothing that would start etcd is there yet
+  std::string server_version;  // of the etcd that the node starts; "" if it is unknown
+  bool starts_itself = false;  // its supervisor keeps restarting etcd, as kubelet does
+  bool new_machine = false;    // nothing that would start etcd is installed yet
   Steps full_disk;             // free space for etcd; empty if there is enough
   Steps api_server;            // end kube-apiserver's back-off; empty without one
-  std::optional<bool> leads;   // whether an etcd was started again since, and leads
-  // Between the two no etcd ran here; seconds since 1970, 0: not known.
-  std::int64_t ended_at = 0;
-  std::int64_t started_at = 0;
   std::string journal_path;
-  std::string log_path;                        // empty: in the data directory
+  std::string log_path;                        // empty if the WAL is in the data directory
   std::vector<std::string> other_directories;  // beside this one, of other clusters
-  std::vector<edit::JournalInfo> journals;     // that are there at the end
-  std::optional<etcd::Findings> findings;      // as found
-  std::optional<causes::Diagnosis> diagnosis;  // of kDiagnose, and where it was asked for
-  std::optional<etcd::Findings> restored;      // what comes from a backup, as far as it was read
-  std::optional<etcd::Copy> summary;           // of kInspect, and with a diagnosis
-  std::optional<etcd::Advice> advice;  // when it was asked for, or the plan could not be made
-  std::optional<etcd::Plan> plan;
-  causes::ApplyPermit members;                // what is unknown about the other members
-  std::vector<std::string> lasting_warnings;  // those that still need attention after an apply
-  // Of a plan that examines a backup: why apply would refuse to restore it now.
-  std::optional<Error> apply_refusal;
-  etcd::PlanOptions options;         // those of the plan: said again, they lead to it
-  std::optional<KeptReport> former;  // of the rescue before, when there is nothing to do any more
-  // Whom rescues before this one have removed, and who were to come back.
-  std::vector<raftlog::Member> missing_before;
-  std::optional<etcd::BootVerdict> verdict;  // of the rehearsal, then of the verification
-  std::optional<edit::ApplyOutcome> applied;
-  std::optional<edit::UndoOutcome> undone;
-  // Of a restore from a backup: what it goes back to, and which options the plan has beside those
-  // that were given, because they are recommended.
-  std::optional<backup::Moment> backup;
-  std::string added;
-  const node::NodeKind* origin = nullptr;  // the kind of node that it comes from; null: not known
-  std::optional<backup::Built> built;
-  std::optional<disk::CloseReport> closed;  // the disk
   // This member and the others of its cluster on the same node. It may be empty if there are none.
   node::LocalCluster local_cluster;
-  // Of the disk's other etcds that were worked on in the same run; `disk` and `closed` are the
-  // same.
-  std::vector<Outcome> others;
+};
 
-  // There is a plan, and nobody would write anything for it.
+struct Inspected {
+  std::vector<edit::JournalInfo> journals;
+  std::shared_ptr<const etcd::Findings> findings;  // null if a backup replaces unreadable data
+  std::optional<etcd::Copy> summary;               // of kInspect, and with a diagnosis
+};
+
+struct Planned : Inspected {
+  std::optional<etcd::Advice> advice;  // if it was asked for, or if the plan could not be made
+  std::optional<etcd::Plan> plan;
+  etcd::PlanOptions options;                  // with these, the same plan is made again
+  std::vector<std::string> lasting_warnings;  // those that still need attention after an apply
+  // The members that earlier rescues have removed, and that have not come back yet.
+  std::vector<raftlog::Member> missing_before;
+  // Of a restore: the time and revision of the backup, and the recommended options that were added.
+  std::optional<backup::Moment> backup;
+  std::string added;
+};
+
+struct Rehearsed : Planned {
+  std::optional<etcd::BootVerdict> verdict;
+  causes::ApplyPermit members;  // what is unknown about the other members
+  // Of a plan that examines a backup: why apply would refuse to restore it now.
+  std::optional<Error> apply_refusal;
+  std::optional<KeptReport> former;        // of the last rescue, if there is nothing to do any more
+  std::optional<etcd::Findings> restored;  // the content of a backup, as far as it was read
+  const node::NodeKind* origin = nullptr;  // the kind of node that made the backup; null if unknown
+
+  // The data that etcd starts on after the plan, with its alarms and its version; null if unknown.
+  const etcd::Findings* result() const {
+    return restored ? &*restored : backup ? nullptr : findings.get();
+  }
+};
+
+struct Applied : Rehearsed {
+  std::optional<edit::ApplyOutcome> applied;
+  std::optional<backup::Built> built;
+};
+
+// `verdict` and `journals` now describe the data as it was written.
+struct Verified : Applied {};
+
+struct Undone {
+  std::optional<edit::UndoOutcome> undone;
+};
+
+struct Diagnosed {
+  std::optional<causes::Diagnosis> diagnosis;  // of kDiagnose, and if it was asked for
+};
+
+struct Closed {
+  std::optional<disk::CloseReport> closed;
+  std::optional<bool> leads;    // whether the etcd that was killed has restarted and is the leader
+  std::int64_t started_at = 0;  // when it was seen to, in seconds since 1970
+};
+
+// ---- all of them ----
+
+// The results of the stages that have run, which is what every interface shows.
+struct Outcome : Opened, Site, Verified, Undone, Diagnosed, Closed {
+  std::vector<StageTime> stages;
+  std::vector<Outcome> others;  // of the disk's other etcd instances, such as the one for events
+
+  // There is a plan, and it writes nothing.
   bool nothing_to_do() const {
     return plan && plan->nothing_to_do() && std::ranges::all_of(others, &Outcome::nothing_to_do);
-  }
-  // What etcd starts on after the plan, with its alarms and its version; null: not known.
-  const etcd::Findings* result() const {
-    return restored ? &*restored : findings && !backup ? &*findings : nullptr;
   }
 };
 

@@ -2,6 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/repair/report/outcome_testing.h"
+
 namespace rescue::report {
 namespace {
 
@@ -15,8 +17,8 @@ Outcome Planned() {
   plan.lists_again = true;
   plan.revision_before = 81;
   plan.revision_after = 1081;
-  outcome.findings.emplace().backend.emplace().cluster_version = "3.5.0";
-  outcome.findings->last_written = 1'766'000'000;
+  testing::EditFindings(outcome).backend.emplace().cluster_version = "3.5.0";
+  testing::EditFindings(outcome).last_written = 1'766'000'000;
   outcome.verdict.emplace();
   return outcome;
 }
@@ -44,7 +46,7 @@ TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
 
 TEST_CASE("ALeaseRenewalIsPreferredToFileTimes") {
   Outcome outcome = Planned();
-  outcome.findings->last_renewed = outcome.findings->last_written - 3600;
+  testing::EditFindings(outcome).last_renewed = 1'766'000'000 - 3600;
   CHECK(Screen(outcome).contains("last change 2025-12-17 18:33 UTC (a Kubernetes lease renewal)"));
 }
 

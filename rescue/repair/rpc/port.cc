@@ -4,7 +4,7 @@
 #include <linux/serial.h>
 #include <sys/ioctl.h>
 
-#include "rescue/common/host/rescue_image.h"
+#include "rescue/common/base/rescue_image.h"
 
 namespace rescue::rpc {
 namespace {

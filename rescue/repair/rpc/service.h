@@ -14,7 +14,7 @@
 
 #include "rescue/repair/rpc/message.h"
 #include "rescue/repair/rpc/record.h"
-#include "rescue/repair/session/disk/choose_disk.h"
+#include "rescue/repair/session/choose_disk.h"
 #include "rescue/repair/session/worker.h"
 #include "rescue/repair/unattended/job_run.h"
 

@@ -1,2 +1,1 @@
-add_subdirectory(disk)
-rescue_library(session DEPENDS lib_session_disk lib_observe lib_report lib_store)
+rescue_library(session DEPENDS lib_observe lib_report lib_store TEST_DEPENDS lib_local)

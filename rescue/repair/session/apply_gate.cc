@@ -3,42 +3,39 @@
 namespace rescue::session {
 namespace {
 
-std::optional<observe::Observed> ObserveForApply(const Context& context,
-                                                 const datadir::Target& target) {
-  const Request& request = context.request;
-  const etcd::PlanOptions& plan = request.change.options;
+observe::Options OptionsForApply(const etcd::PlanOptions& plan, const Inspected& inspected) {
   observe::Options options;
   // Nothing overrides the refusal to compact beside a leader.
   options.probe = plan.compact || !plan.accepted.contains("members-answer");
   options.check_database = false;
   options.is_for_apply = true;
   options.name = plan.name;
-  if (context.outcome.findings) options.findings = &*context.outcome.findings;
-  if (target.data) return observe::Observe(target, options);
-  if (request.disk) return std::nullopt;
-  auto observed = observe::ObserveDirectory(request.data_directory, request.journal_directory,
-                                            request.log_directory, options);
-  return observed ? std::optional(*std::move(observed)) : std::nullopt;
+  options.findings = inspected.findings.get();
+  return options;
 }
 
 }  // namespace
 
-Status ApplyGate::Check(const Context& context, const datadir::Target& target) {
-  if (!observed_) observed_ = ObserveForApply(context, target);
-  if (!observed_) return {};
-  const Request& request = context.request;
-  Outcome& outcome = context.outcome;
+Status ApplyGate::Check(const Request& request, const datadir::Target& target,
+                        const Planned& planned) {
+  const etcd::PlanOptions& options = request.change.options;
+  if (!observed_) {
+    auto observed = observer_.Observe(request, target, OptionsForApply(options, planned));
+    // The data cannot be opened, so there is nothing to write to.
+    if (!observed) return {};
+    observed_ = *std::move(observed);
+  }
   causes::ApplyIntent intent = {.restores_backup = RestoresBackup(request),
-                                .backup_revision = outcome.backup ? outcome.backup->revision : 0,
-                                .compacts = request.change.options.compact,
-                                .accepts_loss = request.change.options.accept_loss,
-                                .writes = outcome.plan && !outcome.plan->nothing_to_do(),
-                                .accepted = request.change.options.accepted};
+                                .backup_revision = planned.backup ? planned.backup->revision : 0,
+                                .compacts = options.compact,
+                                .accepts_loss = options.accept_loss,
+                                .writes = planned.plan && !planned.plan->nothing_to_do(),
+                                .accepted = options.accepted};
   auto permit = causes::MayApply(observed_->observations, intent);
   // `plan --from` is also the way to examine a backup while the cluster works.
   const bool only_examines = intent.restores_backup && request.command == Command::kPlan;
   if (!permit && only_examines) {
-    outcome.apply_refusal = permit.error();
+    apply_refusal_ = permit.error();
     intent.ignores_running_members = true;
     permit = causes::MayApply(observed_->observations, intent);
   }
@@ -47,14 +44,14 @@ Status ApplyGate::Check(const Context& context, const datadir::Target& target) {
   return {};
 }
 
-Status ApplyGate::Explain(const Context& context, const datadir::Target& target, Status failure) {
-  const Status allowed = Check(context, target);
-  const bool is_about_cluster = !allowed && (allowed.error().code == "members-answer" ||
-                                             allowed.error().code == "certificates-ended");
+Error ApplyGate::Explain(const Request& request, const datadir::Target& target, Error failure) {
+  Status allowed = Check(request, target);
+  if (allowed) return failure;
+  const std::string& code = allowed.error().code;
   // A running etcd keeps its own refusal, unless expired certificates are why it waits.
-  const bool stays = failure.error().code == "in-use" && is_about_cluster &&
-                     allowed.error().code == "members-answer";
-  return is_about_cluster && !stays ? allowed : failure;
+  const bool is_the_reason =
+      code == "certificates-ended" || (code == "members-answer" && failure.code != "in-use");
+  return is_the_reason ? std::move(allowed).error() : std::move(failure);
 }
 
 void ApplyGate::AddMembersOfBackup(const std::vector<raftlog::Member>& members) {

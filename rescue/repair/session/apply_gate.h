@@ -3,33 +3,39 @@
 #pragma once
 
 #include "rescue/advice/causes/may_apply.h"
-#include "rescue/repair/observe/observe.h"
-#include "rescue/repair/session/stages.h"
+#include "rescue/repair/session/member_observer.h"
 
 namespace rescue::session {
 
 class ApplyGate {
  public:
-  // Observes at the first call, and judges by the plan that the outcome has by now. The target need
-  // not be open.
-  Status Check(const Context& context, const datadir::Target& target);
+  // Observes at the first call, and judges by as much of the plan as there is. The target need not
+  // be open.
+  Status Check(const Request& request, const datadir::Target& target, const Planned& planned = {});
   // Returns the refusal instead of `failure` if the cluster is the reason not to go on. The usual
   // advice for missing data, a restore, is wrong while other members are running.
-  Status Explain(const Context& context, const datadir::Target& target, Status failure);
+  Error Explain(const Request& request, const datadir::Target& target, Error failure);
   // The next Check observes again.
-  void Forget() { observed_.reset(); }
+  void Forget() {
+    observed_.reset();
+    observer_ = {};
+  }
 
   bool has_refused() const { return has_refused_; }
   // Of the last Check that passed.
   const causes::ApplyPermit& permit() const { return permit_; }
+  // What apply would answer to a plan that only examines a backup.
+  const std::optional<Error>& apply_refusal() const { return apply_refusal_; }
   // For a backup, whose members are known only once it has been read.
   void AddMembersOfBackup(const std::vector<raftlog::Member>& members);
-  // Null if nothing has been observed.
-  const live::MemberSurvey* survey() const { return observed_ ? &observed_->survey : nullptr; }
+  // A diagnosis that uses it need not ask the other members again.
+  MemberObserver& observer() { return observer_; }
 
  private:
+  MemberObserver observer_;
   std::optional<observe::Observed> observed_;
   causes::ApplyPermit permit_;
+  std::optional<Error> apply_refusal_;
   bool has_refused_ = false;
 };
 

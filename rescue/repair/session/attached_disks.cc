@@ -1,7 +1,7 @@
 #include "rescue/repair/session/attached_disks.h"
 
-#include "rescue/common/host/rescue_image.h"
-#include "rescue/repair/session/disk/choose_disk.h"
+#include "rescue/common/base/rescue_image.h"
+#include "rescue/repair/session/choose_disk.h"
 #include "rescue/unlock/disk/tree.h"
 
 namespace rescue::session {
@@ -175,7 +175,7 @@ Result<secret::Secret> AttachedDisks::ReadSecretOnce() {
   return Fail(secret_->error());
 }
 
-Status AttachedDisks::Compare(const disk::FoundDisk& own) {
+Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::string>& warnings) {
   const bool plans = NeedsPlan(request_.command);
   // An interface that keeps keys may plan later, when the secret is no longer available.
   const bool keeps_keys = context_.request.disk->unlocked != nullptr && secret_.has_value();
@@ -187,7 +187,7 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own) {
   has_master_secret_ = own.has_state_token && secret_ && *secret_ &&
                        std::holds_alternative<secret::MasterSecret>(**secret_);
   ASSIGN_OR_RETURN(const auto others, FindOtherDisks(own));
-  for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other);
+  for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, warnings);
   const bool is_compared = plans && !copies_.others.empty();
   if (is_compared) {
     Request inspection = request_;
@@ -200,7 +200,8 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own) {
   return is_compared && !RestoresBackup(request_) ? Judge(std::nullopt) : Status();
 }
 
-void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other) {
+void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
+                                  std::vector<std::string>& warnings) {
   auto found = InspectDisk(RequestForOtherDisk(request_, other));
   if (found) {
     std::ranges::move(*found, std::back_inserter(copies_.others));
@@ -214,21 +215,22 @@ void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundD
     cache.NoteOtherCluster(own.luks_uuid, other.luks_uuid);
   }
   if (cache.IsOtherCluster(own.luks_uuid, other.luks_uuid)) {
-    context_.outcome.disk->warnings.push_back(fmt::format(
+    warnings.push_back(fmt::format(
         "{} belongs to another cluster: the master secret does not unlock it", other.path));
   } else {
     copies_.others.emplace_back().data = UnreadablePlace(other.path, error);
   }
 }
 
-Status AttachedDisks::JudgeBackup() {
-  const Outcome& outcome = context_.outcome;
-  if (copies_.own.empty() || !outcome.backup || !outcome.plan || outcome.plan->nothing_to_do()) {
-    return {};
+Status AttachedDisks::Weigh(Planned& planned) {
+  Status judged;
+  if (!copies_.own.empty() && planned.backup && !planned.plan->nothing_to_do()) {
+    // With its own WAL on top of the backup, the member keeps its position.
+    const bool keeps_wal = planned.plan->carried_entries > 0;
+    judged = Judge(keeps_wal ? std::nullopt : std::optional(planned.backup->revision));
   }
-  // With its own WAL on top of the backup, the member keeps its position.
-  const bool keeps_wal = outcome.plan->carried_entries > 0;
-  return Judge(keeps_wal ? std::nullopt : std::optional(outcome.backup->revision));
+  AddLossesTo(*planned.plan);
+  return judged;
 }
 
 Status AttachedDisks::Judge(std::optional<std::uint64_t> backup_revision) {

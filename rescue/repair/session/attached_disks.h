@@ -3,8 +3,8 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/session/context.h"
 #include "rescue/repair/session/member_copy.h"
-#include "rescue/repair/session/stages.h"
 
 namespace rescue::session {
 
@@ -36,14 +36,15 @@ class AttachedDisks {
   const DiskRequest& unlocking() const { return *request_.disk; }
   // Reads the disks one after the other, and then wipes the secret. `own` is unlocked, but not open.
   // Errors: those of RefuseLosses, unless a backup is restored.
-  Status Compare(const disk::FoundDisk& own);
-  // Is called with the finished plan, because that has the revision of a backup.
-  Status JudgeBackup();
+  Status Compare(const disk::FoundDisk& own, std::vector<std::string>& warnings);
+  // States the losses in the finished plan. A backup is judged only here, once its revision is known.
+  Status Weigh(Planned& planned);
   void AddLossesTo(etcd::Plan& plan) const { StateLosses(losses_, plan); }
 
  private:
   Result<secret::Secret> ReadSecretOnce();
-  void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other);
+  void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
+                     std::vector<std::string>& warnings);
   Status Judge(std::optional<std::uint64_t> backup_revision);
 
   const Context context_;

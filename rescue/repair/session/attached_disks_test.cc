@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/live/local/this_node.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::session::attached_disks_test {
@@ -13,6 +14,7 @@ namespace {
 MemberCopy Member(const std::string& name) {
   static const rescue::testing::UnpackedFixture members("wizard/members.tar.xz");
   Request request;
+  request.live = live::ThisNode();
   request.data_directory = members.path() / name;
   Observer silent;
   Outcome outcome;

@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
@@ -224,6 +225,7 @@ struct Ran {
 Ran RunCommand(const Unpacked& survivor, Command command, const etcd::PlanOptions& options = {},
                bool recommend = false) {
   Request request;
+  request.live = live::ThisNode();
   request.command = command;
   request.data_directory = survivor.data();
   request.change.options = options;

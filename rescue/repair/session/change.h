@@ -1,9 +1,9 @@
-// What a rescue makes the survivor's new state from: its own data; a backup; or a backup and all
-// that the survivor's log has after it. Each function is the work of one stage and gives its line.
-// Private to this library.
+// The source of the survivor's new state: its own data, a backup, or a backup plus its WAL. Each
+// function completes the result of one stage, and returns the line for that stage. Private to this
+// library.
 #pragma once
 
-#include "rescue/repair/session/stages.h"
+#include "rescue/repair/session/place.h"
 
 namespace rescue::session {
 
@@ -14,22 +14,28 @@ class Change {
   Change(const Change&) = delete;
   Change& operator=(const Change&) = delete;
 
-  virtual Result<std::string> Inspect(const Context& context, const datadir::Target& target) = 0;
-  virtual Result<std::string> Plan(const Context& context, const datadir::Target& target) = 0;
-  // False: it is proven while it is carried out, before anything old goes.
+  virtual Result<std::string> Inspect(const Context& context, const Place& place,
+                                      Inspected& result) = 0;
+  virtual Result<std::string> Plan(const Context& context, const Place& place, Planned& result) = 0;
+  // False if the new data is instead verified while it is built, before any old data is moved.
   virtual bool IsRehearsed(const Request& /*request*/) const { return true; }
-  virtual Result<std::string> Rehearse(const Context& context, const datadir::Target& target) = 0;
-  // On data that were opened anew. Error: kRefused "plan-stale" when it is another plan now.
-  virtual Status PlanAgain(const Context& context, const datadir::Target& target) = 0;
-  // Carries the plan out behind a journal that stays.
-  virtual Result<std::string> Apply(const Context& context, const datadir::Target& target) = 0;
+  virtual Result<std::string> Rehearse(const Context& context, const Place& place,
+                                       Rehearsed& result) = 0;
+  // For data that was reopened. Error: kRefused "plan-stale" if the plan is no longer the same.
+  virtual Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) = 0;
+  // Hands the plan to edit::Apply, which writes the undo journal and then the data.
+  virtual Result<std::string> Apply(const Context& context, const Place& place,
+                                    Applied& result) = 0;
 };
 
 std::unique_ptr<Change> FromSurvivor();
 std::unique_ptr<Change> FromBackup();
 
-// Looks at the member that is there.
-Result<std::string> InspectMember(const Context& context, const datadir::Target& target);
+// Inspects the member's own data.
+Result<std::string> InspectMember(const Context& context, const datadir::Target& target,
+                                  Inspected& result);
+// The line for the stage that has applied a plan.
+std::string ApplyText(const edit::ApplyOutcome& applied, const datadir::Target& target);
 // Name and peer URLs, where nobody has said them: what the node starts its etcd with.
 void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options);
 // What this kind of node reads beside the member when it starts: the member's name belongs there, and

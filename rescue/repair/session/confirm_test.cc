@@ -2,6 +2,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 
 namespace rescue::session {
@@ -17,6 +19,7 @@ struct Asking {
   testing::Tree Files() const { return testing::TreeOf(*survivor.Files()); }
   // `answer` is called at the question.
   Status Do(Command command, const std::function<Status()>& answer = [] { return Status(); }) {
+    request.live = live::ThisNode();
     request.command = command;
     request.confirm = [&] {
       ++questions;
@@ -32,7 +35,7 @@ TEST_CASE("WhoIsAskedIsAskedOnceAndKeepsNoEtcdWaiting") {
   Asking asking;
   const testing::Tree before = asking.Files();
   const auto as_etcd = [&]() -> Status {
-    const datadir::Target target = datadir::OpenDirectory(asking.survivor.data(), "").value();
+    const datadir::Target target = live::OpenDirectory(asking.survivor.data(), "").value();
     RETURN_IF_ERROR(datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kExclusive));
     return {};
   };

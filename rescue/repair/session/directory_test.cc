@@ -8,6 +8,9 @@
 
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/observe_directory.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/observe/observe.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/report.h"
@@ -29,6 +32,7 @@ Tree TreeOf(const Unpacked& unpacked) { return testing::TreeOf(*unpacked.Files()
 
 Result<Outcome> RunOn(const Unpacked& unpacked, Command command, const std::string& journal = {}) {
   Request request;
+  request.live = live::ThisNode();
   request.command = command;
   request.data_directory = unpacked.data();
   request.journal_directory = journal;
@@ -47,6 +51,7 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   const ByteView index = std::as_bytes(std::span(&applied, 1));
   testing::damage::Set("meta", "consistent_index", std::string(AsText(index)))(*files);
   Request request;
+  request.live = live::ThisNode();
   request.command = kPlan;
   request.data_directory = unpacked.data();
   Observer silent;
@@ -58,10 +63,10 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
 
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
   const Unpacked unpacked("3614-leader");
-  const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
-  CHECK_FALSE(observe::Observe(target).observations.data.alarms.no_space);
+  const datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
+  CHECK_FALSE(live::Observe(target).observations.data.alarms.no_space);
   testing::damage::NoSpaceInLog(*unpacked.Files());
-  CHECK(observe::Observe(target).observations.data.alarms.no_space);
+  CHECK(live::Observe(target).observations.data.alarms.no_space);
 }
 
 // Whoever joins later gets the same keys from the log, and needs no snapshot.
@@ -213,7 +218,7 @@ TEST_CASE("DyingAnywhereInAnApplyCanBeUndone") {
   int crashes = 0;
   for (std::uint64_t point = 0;; ++point) {
     INFO("operation " << point);
-    const datadir::Target target = datadir::OpenDirectory(unpacked.data(), "").value();
+    const datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
     rescue::testing::FaultScript script;
     script.fail_at = point;
     script.after = rescue::testing::FaultScript::After::kDead;
@@ -298,6 +303,7 @@ TEST_CASE("ReportsAreKeptBesideTheJournal") {
 
 TEST_CASE("AMissingDirectoryIsAUsageError") {
   Request request;
+  request.live = live::ThisNode();
   request.data_directory = "does/not/exist";
   Observer silent;
   Outcome outcome;

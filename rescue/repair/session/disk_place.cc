@@ -1,9 +1,10 @@
 // A state disk: its header checked, its key found once, and its file system open on a view in
 // memory until something is written.
 #include "rescue/advice/node/layout.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/attached_disks.h"
-#include "rescue/repair/session/disk/node_root.h"
+#include "rescue/repair/session/node_root.h"
 #include "rescue/repair/session/place.h"
 #include "rescue/repair/session/unlock.h"
 #include "rescue/unlock/disk/tree.h"
@@ -52,20 +53,24 @@ class Disk final : public Place {
  public:
   explicit Disk(const Context& context) : Place(context), attached_(context) {}
 
-  Status OpenToLook() override;
-  Status Read(const std::function<Status(const Context& context)>& read) override;
+  Status Find() override;
+  Status OpenToRead() override;
+  Status WeighOtherDisks(Planned& planned) override { return attached_.Weigh(planned); }
+  void RestateLosses(etcd::Plan& plan) const override { attached_.AddLossesTo(plan); }
+  Result<bool> OpenToWrite(const etcd::Plan* plan) override;
+  Status SwitchTo(const Request& request) override;
+  Status Close(Status done, const etcd::Plan* plan, report::Closed& result) override;
+  report::Opened facts() const override;
   bool is_scratch() const override { return access_ == disk::Access::kScratchView; }
-  Result<bool> OpenToWrite() override;
-  Status SwitchTo(const Context& context) override;
-  void Describe(const Context& context) const override;
-  Status Close(Status done) override;
 
  private:
+  node::LocalCluster FindLocalCluster() const override {
+    return node::FindClusterOnVolume(*VolumeFiles(*target_.volume), target_.node->layout);
+  }
   // Whether it may be used as the request wants to.
   Status CheckConsent();
-  // What is opened for writing at once has nothing to plan.
-  Status FindAndOpen(disk::Access access);
-  Result<std::string> Find();
+  Result<std::string> FindAndCheck();
+  Result<std::string> UnlockAndOpen(disk::Access access);
   // A LUKS2 disk; its header has passed the check.
   struct Encrypted {
     disk::FoundDisk disk;
@@ -91,14 +96,15 @@ class Disk final : public Place {
   Status AskItsNode();
   std::string UnlockText() const;
   BootQuestion AskBoot(BootSafety::Basis basis) const;
+  BootSafety JudgeOpenVolume() const;
   std::string Unfinished() const;
   Result<disk::CloseReport> CloseVolume();
-  Result<std::string> CloseAndJudge();
+  Result<std::string> CloseAndJudge(report::Closed& result);
 
   const DiskRequest& asked() const { return attached_.unlocking(); }
-  DiskFacts& facts() const { return *context_.outcome.disk; }
 
   AttachedDisks attached_;
+  std::optional<DiskFacts> facts_;
   disk::FoundDisk found_;
   // The first is the one that the volume lies on, or several: a group's disks may each be encrypted.
   std::vector<Encrypted> encrypted_;
@@ -109,50 +115,47 @@ class Disk final : public Place {
   std::optional<node::Layout> beside_;  // what the node's root says of this etcd
 };
 
-Status Disk::OpenToLook() {
+Status Disk::Find() {
+  RETURN_IF_ERROR(context_.Do(Stage::kFind, [&] { return FindAndCheck(); }));
+  return CheckNotCancelled(context_);
+}
+
+Status Disk::OpenToRead() {
   const Command command = context_.request.command;
   const bool tries =
       (NeedsPlan(command) && command != Command::kPlan) || NeedsNoMember(context_.request);
-  return FindAndOpen(tries ? disk::Access::kScratchView : disk::Access::kView);
+  const disk::Access access = tries ? disk::Access::kScratchView : disk::Access::kView;
+  return context_.Do(Stage::kUnlock, [&] { return UnlockAndOpen(access); });
 }
 
-Status Disk::Read(const std::function<Status(const Context& context)>& read) {
-  RETURN_IF_ERROR(read(context_));
-  Status judged = attached_.JudgeBackup();
-  if (context_.outcome.plan) attached_.AddLossesTo(*context_.outcome.plan);
-  return judged;
-}
-
-// It is opened anew, never changed from a view.
-Result<bool> Disk::OpenToWrite() {
+// An overlay is never made writable: it is closed, and the disk itself is opened.
+Result<bool> Disk::OpenToWrite(const etcd::Plan* /*plan*/) {
   if (volume_) {
     RETURN_IF_ERROR(BeginWriting(context_));
     RETURN_IF_ERROR(CloseVolume());
     RETURN_IF_ERROR(Open(disk::Access::kReadWrite));
   } else {
-    RETURN_IF_ERROR(FindAndOpen(disk::Access::kReadWrite));
+    RETURN_IF_ERROR(
+        context_.Do(Stage::kUnlock, [&] { return UnlockAndOpen(disk::Access::kReadWrite); }));
   }
   return true;
 }
 
-Status Disk::FindAndOpen(disk::Access access) {
-  RETURN_IF_ERROR(context_.Do(Stage::kFind, [&] { return Find(); }));
-  RETURN_IF_ERROR(CheckNotCancelled(context_));
-  return context_.Do(Stage::kUnlock, [&]() -> Result<std::string> {
-    RETURN_IF_ERROR(FindKey());
-    RETURN_IF_ERROR(attached_.Compare(found_));
-    if (access == disk::Access::kReadWrite) RETURN_IF_ERROR(BeginWriting(context_));
-    RETURN_IF_ERROR(Open(access));
-    if (NeedsPlan(context_.request.command)) RETURN_IF_ERROR(AskItsNode());
-    for (const auto& note : volume_->notes()) facts().warnings.push_back(note);
-    return UnlockText();
-  });
+Result<std::string> Disk::UnlockAndOpen(disk::Access access) {
+  RETURN_IF_ERROR(FindKey());
+  RETURN_IF_ERROR(attached_.Compare(found_, facts_->warnings));
+  if (access == disk::Access::kReadWrite) RETURN_IF_ERROR(BeginWriting(context_));
+  RETURN_IF_ERROR(Open(access));
+  if (NeedsPlan(context_.request.command)) RETURN_IF_ERROR(AskItsNode());
+  for (const auto& note : volume_->notes()) facts_->warnings.push_back(note);
+  facts_->boot = JudgeOpenVolume();
+  return UnlockText();
 }
 
-Result<std::string> Disk::Find() {
+Result<std::string> Disk::FindAndCheck() {
   ASSIGN_OR_RETURN(const auto disks, FindInTime(asked(), PreferenceOf(context_.request)));
   found_ = disks.front();
-  DiskFacts& facts = context_.outcome.disk.emplace();
+  DiskFacts& facts = facts_.emplace();
   facts.found = found_;
   facts.profile = asked().policy.profile;
   RETURN_IF_ERROR(disk::CheckOpenable(found_.path, found_.inside));
@@ -182,7 +185,7 @@ Status Disk::CheckConsent() {
     ASSIGN_OR_RETURN(const auto beside, disk::FindBeside(found_));
     found_.unwritable = disk::RefuseSuspended(beside);
   }
-  facts().found = found_;
+  facts_->found = found_;
   if (!WritesData(context_.request.command)) return {};
   if (found_.unwritable) return Fail(*found_.unwritable);
   if (!found_.read_only) return {};
@@ -207,14 +210,14 @@ Status Disk::Take(const std::vector<disk::FoundDisk>& disks, bool beside) {
 
 // Of several disks, the facts are about the last that was checked.
 Status Disk::CheckHeader(const disk::FoundDisk& found, const disk::Header& header) {
-  facts().findings = header.findings;
+  facts_->findings = header.findings;
   BootQuestion question;
   question.header = &header;
-  question.profile = facts().profile;
-  facts().boot = JudgeBoot(question);
+  question.profile = facts_->profile;
+  facts_->boot = JudgeBoot(question);
   ASSIGN_OR_RETURN(const auto findings, disk::CheckHeader(header, found.size, asked().policy));
-  facts().findings.insert(facts().findings.end(), findings.begin(), findings.end());
-  facts().cost = disk::CostOf(header);
+  facts_->findings.insert(facts_->findings.end(), findings.begin(), findings.end());
+  facts_->cost = disk::CostOf(header);
   return {};
 }
 
@@ -225,7 +228,7 @@ Status Disk::Unlock() {
     if (one.unlocked) continue;
     if (cache != nullptr) one.unlocked = cache->Find(one.header);
     if (one.unlocked) continue;
-    auto unlocked = session::Unlock(asked(), one.disk, one.header);
+    auto unlocked = FindVolumeKey(asked(), one.disk, one.header);
     if (unlocked) {
       if (cache != nullptr) cache->Keep(one.header, *unlocked);
       one.unlocked = *std::move(unlocked);
@@ -260,8 +263,8 @@ Status Disk::FindKey() {
     RETURN_IF_ERROR(FindInside(std::move(closed)));
     RETURN_IF_ERROR(CheckConsent());
   }
-  facts().key_slot = encrypted_.front().unlocked->key_slot;
-  facts().token = encrypted_.front().unlocked->token;
+  facts_->key_slot = encrypted_.front().unlocked->key_slot;
+  facts_->token = encrypted_.front().unlocked->token;
   return {};
 }
 
@@ -312,7 +315,7 @@ Status Disk::FindInside(Status closed) {
   std::iter_swap(encrypted_.begin(), first);
   for (const Encrypted& one : encrypted_) {
     if (one.unlocked || one.beside) continue;
-    facts().warnings.push_back(
+    facts_->warnings.push_back(
         fmt::format("{} was not searched: this secret does not unlock it", one.disk.path));
   }
   return CheckHeader(encrypted_.front().disk, *header());
@@ -323,17 +326,16 @@ Status Disk::Open(disk::Access access) {
   ASSIGN_OR_RETURN(volume_, header() == nullptr
                                 ? disk::OpenVolume(found_, {}, access)
                                 : disk::OpenVolume(found_, Keys(), access, asked().policy.profile));
-  facts().file_system = volume_->file_system();
+  facts_->file_system = volume_->file_system();
   const Request& request = context_.request;
   if (access == disk::Access::kScratchView ? NeedsNoMember(request) : RestoresBackup(request)) {
     ASSIGN_OR_RETURN(created_,
                      datadir::CreateDeletedDirectory(volume_->files(), request.data_directory));
   }
-  return SwitchTo(context_);
+  return SwitchTo(context_.request);
 }
 
-Status Disk::SwitchTo(const Context& context) {
-  const Request& request = context.request;
+Status Disk::SwitchTo(const Request& request) {
   lock_ = {};
   auto opened = datadir::OpenVolumeData(
       volume_->files(), volume_->mount_point(), request.data_directory, request.journal_directory,
@@ -346,7 +348,6 @@ Status Disk::SwitchTo(const Context& context) {
   ASSIGN_OR_RETURN(target_, std::move(opened));
   target_.name = found_.path;
   if (!request.disk_words.empty()) target_.words = request.disk_words;
-  context.outcome.disk = facts();
   if (access_ != disk::Access::kReadWrite) return {};
   ASSIGN_OR_RETURN(lock_,
                    datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive));
@@ -367,8 +368,8 @@ Status Disk::AskItsNode() {
 std::string Disk::UnlockText() const {
   std::string how = "no encryption";
   if (header() != nullptr) {
-    how = fmt::format("key slot {}", facts().key_slot);
-    if (facts().token >= 0) how += fmt::format(" by token {}", facts().token);
+    how = fmt::format("key slot {}", facts_->key_slot);
+    if (facts_->token >= 0) how += fmt::format(" by token {}", facts_->token);
   }
   return fmt::format("{}, {} on {}{}", how, volume_->file_system(), found_.inside.uuid,
                      access_ == disk::Access::kReadWrite
@@ -389,19 +390,21 @@ std::string Disk::Unfinished() const {
   return datadir::RefuseUnfinished(target_) ? std::string() : target_.journal.display_path;
 }
 
-// With the node's own conditions, as far as the open volume shows them.
-void Disk::Describe(const Context& context) const {
-  Place::Describe(context);
-  // The plan was made again before it was applied.
-  if (context.outcome.applied && &context.outcome == &context_.outcome) {
-    attached_.AddLossesTo(*context.outcome.plan);
-  }
+// Applies the node's own conditions, as far as the open volume shows them.
+BootSafety Disk::JudgeOpenVolume() const {
   BootQuestion question = AskBoot(BootSafety::Basis::kVolume);
   question.file_system = volume_->file_system();
   question.layout = &target_.node->layout;
   question.node_state = &target_.node->node_state;
   question.unfinished_journal = Unfinished();
-  context.outcome.disk->boot = JudgeBoot(question);
+  return JudgeBoot(question);
+}
+
+report::Opened Disk::facts() const {
+  report::Opened opened;
+  opened.disk = facts_;
+  if (target_.data) opened.disk->boot = JudgeOpenVolume();
+  return opened;
 }
 
 Result<disk::CloseReport> Disk::CloseVolume() {
@@ -418,14 +421,14 @@ Result<disk::CloseReport> Disk::CloseVolume() {
 // The last word is from what is on the disk after it was closed: the header is read from it once
 // more, the file system was probed after the unmount, the node's file was read when all was
 // written. What cannot be read is not judged: the disk is closed, and what was changed stands.
-Result<std::string> Disk::CloseAndJudge() {
+Result<std::string> Disk::CloseAndJudge(report::Closed& result) {
   const node::Layout layout = target_.node->layout;
   const auto node_state = node::ReadNodeState(volume_->files(), layout);
   BootQuestion question = AskBoot(BootSafety::Basis::kClosedDisk);
   question.layout = &layout;
   question.unfinished_journal = Unfinished();
   ASSIGN_OR_RETURN(const disk::CloseReport report, CloseVolume());
-  context_.outcome.closed = report;
+  result.closed = report;
   const bool encrypted = header() != nullptr;
   const auto after = encrypted ? disk::ReadHeader(found_) : Result<disk::Header>();
   const std::string unreadable = !node_state ? node_state.error().message
@@ -435,10 +438,10 @@ Result<std::string> Disk::CloseAndJudge() {
     question.header = encrypted ? &*after : nullptr;
     question.file_system = report.file_system;
     question.node_state = &*node_state;
-    facts().boot = JudgeBoot(question);
+    facts_->boot = JudgeBoot(question);
   } else {
-    facts().boot = {};
-    facts().boot.because.push_back(unreadable);
+    facts_->boot = {};
+    facts_->boot.because.push_back(unreadable);
   }
   if (!report.header_digest) return std::string("the disk is closed");
   return fmt::format("the disk is closed; LUKS header unchanged (SHA-256 {})",
@@ -447,14 +450,14 @@ Result<std::string> Disk::CloseAndJudge() {
 
 // After an error the disk is closed as carefully as after success, and what goes wrong then is
 // heard. What was read through a view that overflowed is wrong, and so would be its error.
-Status Disk::Close(Status done) {
+Status Disk::Close(Status done, const etcd::Plan* /*plan*/, report::Closed& result) {
   if (!volume_) return done;
-  if (done) return context_.Do(Stage::kClose, [&] { return CloseAndJudge(); });
+  if (done) return context_.Do(Stage::kClose, [&] { return CloseAndJudge(result); });
   Error error = std::move(done).error();
   if (const auto view = volume_->CheckView(); !view) error = view.error();
   auto report = CloseVolume();
   if (report) {
-    context_.outcome.closed = *std::move(report);
+    result.closed = *std::move(report);
   } else if (report.error().code != error.code) {
     error.message += "; closing the disk also failed: " + report.error().message;
     error.hint += (error.hint.empty() ? "" : "; ") + report.error().hint;

@@ -12,7 +12,6 @@
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
-#include "rescue/live/cluster/local_etcd.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
@@ -56,23 +55,25 @@ Status CheckMemory(const backup::Source& source) {
 
 class FromElsewhere final : public Change {
  public:
-  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override;
-  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Inspect(const Context& context, const Place& place,
+                              Inspected& result) override;
+  Result<std::string> Plan(const Context& context, const Place& place, Planned& result) override;
   bool IsRehearsed(const Request& request) const override {
     return request.command != Command::kApply || request.confirm;
   }
-  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override;
-  Status PlanAgain(const Context& context, const datadir::Target& target) override {
-    const std::string expected = context.outcome.plan->fingerprint;
-    // To a disk nobody has written meanwhile.
-    if (target.volume == nullptr) {
-      context.outcome.findings.reset();
-      RETURN_IF_ERROR(Inspect(context, target));
+  Result<std::string> Rehearse(const Context& context, const Place& place,
+                               Rehearsed& result) override;
+  Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) override {
+    const std::string expected = result.plan->fingerprint;
+    // Only a data directory can have been written to meanwhile.
+    if (place.target().volume == nullptr) {
+      result.findings.reset();
+      RETURN_IF_ERROR(Inspect(context, place, result));
     }
-    RETURN_IF_ERROR(Plan(context, target));
-    return context.outcome.plan->fingerprint == expected ? Status() : IsStale("rehearsed");
+    RETURN_IF_ERROR(Plan(context, place, result));
+    return result.plan->fingerprint == expected ? Status() : IsStale("rehearsed");
   }
-  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
+  Result<std::string> Apply(const Context& context, const Place& place, Applied& result) override;
 
  private:
   // Where the backup is. `local` is the same as `files` if that is a file system of this machine.
@@ -81,14 +82,14 @@ class FromElsewhere final : public Change {
     const RealFileSystem* local = nullptr;
     std::string path;
   };
-  Result<Location> Locate(const BackupOptions& options, const datadir::Target& target);
-  Status OpenSource(const BackupOptions& options, const datadir::Target& target,
+  Result<Location> Locate(const Request& request, const datadir::Target& target);
+  Status OpenSource(const Request& request, const datadir::Target& target,
                     const etcd::Findings* old);
   Status CheckRoom(const datadir::Target& target) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
-  void TakeRestored(const Context& context, const etcd::Findings& restored,
-                    const std::string& node) const;
+  void TakeRestored(const datadir::Target& target, const etcd::Findings& restored,
+                    const std::string& node, Rehearsed& result) const;
 
   std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
   bool is_on_volume_ = false;
@@ -99,13 +100,15 @@ class FromElsewhere final : public Change {
 };
 
 // The member that is to be replaced need not be readable, nor be there at all.
-Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir::Target& target) {
+Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& place,
+                                           Inspected& result) {
+  const datadir::Target& target = place.target();
   ASSIGN_OR_RETURN(const bool present, Exists(*target.data, "member"));
   if (!present) {
-    RETURN_IF_ERROR(NoteJournals(context, target));
+    ASSIGN_OR_RETURN(result.journals, ListJournals(target));
     return std::string("the data directory contains no member data");
   }
-  auto text = InspectMember(context, target);
+  auto text = InspectMember(context, target, result);
   if (text) return text;
   Error error = std::move(text).error();
   if (error.kind == ErrorKind::kDataDamaged) return std::move(error.message);
@@ -117,8 +120,9 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const datadir
   return Fail(std::move(error));
 }
 
-Result<FromElsewhere::Location> FromElsewhere::Locate(const BackupOptions& options,
+Result<FromElsewhere::Location> FromElsewhere::Locate(const Request& request,
                                                       const datadir::Target& target) {
+  const BackupOptions& options = request.change.backup;
   elsewhere_.reset();
   is_on_volume_ = false;
   if (const datadir::Target* const member = options.open_member) {
@@ -136,7 +140,7 @@ Result<FromElsewhere::Location> FromElsewhere::Locate(const BackupOptions& optio
     is_on_volume_ = found || !std::filesystem::exists(named->path, error);
     if (is_on_volume_) return Location{target.volume, target.volume, std::move(path)};
   }
-  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options));
+  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options, request.live));
   elsewhere_.emplace(std::move(open));
   return Location{&elsewhere_->files(), elsewhere_->local(), elsewhere_->path()};
 }
@@ -149,9 +153,10 @@ bool IsMemberDirectory(const FileView& files, const std::string& path) {
   return !refused && refused.error().code == "data-directory";
 }
 
-Status FromElsewhere::OpenSource(const BackupOptions& options, const datadir::Target& target,
+Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& target,
                                  const etcd::Findings* old) {
-  ASSIGN_OR_RETURN(Location from, Locate(options, target));
+  const BackupOptions& options = request.change.backup;
+  ASSIGN_OR_RETURN(Location from, Locate(request, target));
   member_base_.reset();
   if (options.open_member != nullptr ||
       (backup::NeedsBase(old) && IsMemberDirectory(*from.files, from.path))) {
@@ -200,7 +205,9 @@ std::string FromElsewhere::PlanText() const {
       keeps_old ? "the old member directory is kept" : "there is no old member directory");
 }
 
-Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::Target& target) {
+Result<std::string> FromElsewhere::Plan(const Context& context, const Place& place,
+                                        Planned& result) {
+  const datadir::Target& target = place.target();
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   if (target.places.log != nullptr) {
@@ -216,9 +223,9 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
                     "remove --wal-dir from etcd's configuration and run this command again",
                     inside, ShellWord(target.places.log_path)));
   }
-  const auto& findings = context.outcome.findings;
-  const etcd::Findings* const old = findings ? &*findings : nullptr;
-  RETURN_IF_ERROR(OpenSource(context.request.change.backup, target, old));
+  const auto& findings = result.findings;
+  const etcd::Findings* const old = findings.get();
+  RETURN_IF_ERROR(OpenSource(context.request, target, old));
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);
   const auto first = finish ? finish->edits : edit::EditList();
@@ -258,12 +265,12 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
         "use a backup from this member's history, or run `apply --from` to discard the member's "
         "data");
   }
-  context.outcome.backup = source_.moment;
-  context.outcome.added = restore_.added;
+  result.backup = source_.moment;
+  result.added = restore_.added;
   etcd::Plan& plan = restore_.plan;
   if (is_done) {
     plan.edits.clear();
-    context.outcome.plan = plan;
+    result.plan = plan;
     return std::string(
         "nothing to do: this backup has already been restored with this cluster token");
   }
@@ -271,12 +278,12 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const datadir::T
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(CheckRoom(target));
   RETURN_IF_ERROR(CheckMemory(source_));
-  etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
+  etcd::PlanOptions& said = result.options = context.request.change.options;
   said.bump_revision = restore_.options.bump_revision;
   said.mark_compacted = restore_.options.mark_compacted;
   said.token = plan.token;
   RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan));
-  context.outcome.plan = plan;
+  result.plan = plan;
   return PlanText();
 }
 
@@ -289,62 +296,66 @@ std::vector<raftlog::Member> OthersIn(const etcd::Findings& restored, const etcd
   return known ? others : std::vector<raftlog::Member>();
 }
 
-void FromElsewhere::TakeRestored(const Context& context, const etcd::Findings& restored,
-                                 const std::string& node) const {
-  Outcome& outcome = context.outcome;
-  outcome.restored = restored;
-  outcome.restored->node = restore_.node;
-  backup::ExplainRestored(*outcome.restored, restore_, *outcome.plan);
-  if (outcome.plan->removed.empty()) outcome.plan->removed = OthersIn(restored, *outcome.plan);
-  outcome.origin = OriginOf(node);
-  if (const std::string other = report::OtherOrigin(outcome); !other.empty()) {
-    outcome.plan->warnings.push_back(other);
+void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Findings& restored,
+                                 const std::string& node, Rehearsed& result) const {
+  result.restored = restored;
+  result.restored->node = restore_.node;
+  backup::ExplainRestored(*result.restored, restore_, *result.plan);
+  if (result.plan->removed.empty()) result.plan->removed = OthersIn(restored, *result.plan);
+  result.origin = OriginOf(node);
+  if (const std::string other = report::OtherOrigin(result.origin, *target.places.kind);
+      !other.empty()) {
+    result.plan->warnings.push_back(other);
   }
-  const std::string strangers = StrangersWarning(outcome);
-  if (strangers.empty() || std::ranges::contains(outcome.plan->warnings, strangers)) return;
-  outcome.plan->warnings.push_back(strangers);
-  outcome.lasting_warnings.push_back(strangers);
+  const std::string strangers = StrangersWarning(result, target.node);
+  if (strangers.empty() || std::ranges::contains(result.plan->warnings, strangers)) return;
+  result.plan->warnings.push_back(strangers);
+  result.lasting_warnings.push_back(strangers);
 }
 
 // Reads all of the source and proves it.
-Result<std::string> FromElsewhere::Rehearse(const Context& context, const datadir::Target& target) {
+Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place& place,
+                                            Rehearsed& result) {
+  const datadir::Target& target = place.target();
   ASSIGN_OR_RETURN(const auto verified,
                    backup::Verify(source_, TellOf(Stage::kRehearse, context.observer)));
   RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
-  context.outcome.backup->revision = verified.revision;
-  std::ranges::copy(verified.notes, std::back_inserter(context.outcome.plan->warnings));
+  result.backup->revision = verified.revision;
+  std::ranges::copy(verified.notes, std::back_inserter(result.plan->warnings));
   if (!restore_.carries_log) {
-    etcd::Plan& plan = *context.outcome.plan;
+    etcd::Plan& plan = *result.plan;
     plan.revision_after = verified.revision + restore_.options.bump();
     if (plan.compaction) plan.compaction->revision = plan.revision_after;
   }
-  TakeRestored(context, verified.restored, verified.node);
+  TakeRestored(target, verified.restored, verified.node, result);
   return fmt::format("the backup is intact: {}, {} newer changes, revision {}",
                      Name(verified.base.verdict), verified.events, verified.revision);
 }
 
 // The locks that are held on the old files move with them.
-Result<std::string> FromElsewhere::Apply(const Context& context, const datadir::Target& target) {
+Result<std::string> FromElsewhere::Apply(const Context& context, const Place& place,
+                                         Applied& result) {
+  const datadir::Target& target = place.target();
   backup::RestoreBuilder builder(source_, restore_, TellOf(Stage::kApply, context.observer));
   UniqueFd lock;
   LockedBuild locked(builder, *target.places.directory, "snap/db", lock);
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
-                             live::CheckNoEtcdWaits(target, !context.request.change.leave_running));
-  context.outcome.built = builder.built();
+                             place.CheckAfterLastEdit());
+  result.built = builder.built();
   if (!applied) return Fail(std::move(applied).error());
   const backup::Built& built = builder.built();
   applied->data_bytes = built.copied_bytes + built.delta_bytes;
-  context.outcome.applied = *applied;
-  etcd::Plan& plan = *context.outcome.plan;
-  context.outcome.backup->revision = built.revision;
+  result.applied = *applied;
+  etcd::Plan& plan = *result.plan;
+  result.backup->revision = built.revision;
   plan.revision_after = built.revision + restore_.options.bump();
   if (built.compaction) {
     plan.compaction = built.compaction;
     NoteQuota(target, plan);
   }
   std::ranges::copy(built.notes, std::back_inserter(plan.warnings));
-  TakeRestored(context, built.restored, built.node);
+  TakeRestored(target, built.restored, built.node, result);
   if (built.unknown_leases > 0) {
     plan.warnings.push_back(
         fmt::format("{} leases are missing from the backup; the keys that use them keep their "

@@ -11,6 +11,7 @@
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/fixtures.h"
@@ -52,6 +53,7 @@ struct Scene {
 
   Scene() {
     SaveSnapshot(source, snapshot);
+    request.live = live::ThisNode();
     request.change.backup.from = snapshot;
     request.change.options.strategy = etcd::Strategy::kRestore;
   }

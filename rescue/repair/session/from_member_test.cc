@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/proto.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
@@ -59,6 +60,7 @@ struct TwoCopies {
   }
 
   Status Do(Command command) {
+    request.live = live::ThisNode();
     request.command = command;
     outcome = {};
     Observer observer;
@@ -99,6 +101,7 @@ TEST_CASE("AMemberThatTheCallerHasOpenIsTheBase") {
   copies.WriteWal(copies.applied() - 5, copies.newest());
   damage::BreakLeaf("key")(*copies.newer.Files());
   Request look;
+  look.live = live::ThisNode();
   look.command = Command::kReadOnlyTask;
   look.data_directory = copies.older.data();
   look.look = [&](const datadir::Target& older) -> Result<std::string> {

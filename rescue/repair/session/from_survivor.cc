@@ -5,7 +5,6 @@
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/live/cluster/local_etcd.h"
 #include "rescue/repair/report/compaction_text.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
@@ -107,8 +106,7 @@ Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::F
 }
 
 // The error of a plan that cannot be made, with the way that would work instead.
-Error WithAdvice(const Context& context, Error error) {
-  const auto& advice = context.outcome.advice;
+Error WithAdvice(const std::optional<etcd::Advice>& advice, Error error) {
   if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
   const auto& way = advice->alternatives[*advice->recommended];
   error.hint = fmt::format("use {} instead (loses {})", way.flags, etcd::Describe(way.loss));
@@ -137,19 +135,21 @@ std::string MeaningOf(const etcd::Plan& plan) {
 
 class FromItself final : public Change {
  public:
-  Result<std::string> Inspect(const Context& context, const datadir::Target& target) override {
-    return InspectMember(context, target);
+  Result<std::string> Inspect(const Context& context, const Place& place,
+                              Inspected& result) override {
+    return InspectMember(context, place.target(), result);
   }
-  Result<std::string> Plan(const Context& context, const datadir::Target& target) override;
-  Result<std::string> Rehearse(const Context& context, const datadir::Target& target) override {
-    return Rehearse(context, target, *context.outcome.findings, *context.outcome.plan);
+  Result<std::string> Plan(const Context& context, const Place& place, Planned& result) override;
+  Result<std::string> Rehearse(const Context& /*context*/, const Place& place,
+                               Rehearsed& result) override {
+    return RehearsePlan(place.target(), *result.findings, *result.plan, result);
   }
-  Status PlanAgain(const Context& context, const datadir::Target& target) override;
-  Result<std::string> Apply(const Context& context, const datadir::Target& target) override;
+  Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) override;
+  Result<std::string> Apply(const Context& context, const Place& place, Applied& result) override;
 
  private:
-  Result<std::string> Rehearse(const Context& context, const datadir::Target& target,
-                               const etcd::Findings& findings, etcd::Plan plan);
+  Result<std::string> RehearsePlan(const datadir::Target& target, const etcd::Findings& findings,
+                                   etcd::Plan plan, Rehearsed& result);
 
   etcd::PlanOptions options_;
   std::string moved_;  // what FollowAddress has said
@@ -157,14 +157,15 @@ class FromItself final : public Change {
   UniqueFd new_database_lock_;
 };
 
-Result<std::string> FromItself::Plan(const Context& context, const datadir::Target& target) {
-  const etcd::Findings& findings = *context.outcome.findings;
+Result<std::string> FromItself::Plan(const Context& context, const Place& place, Planned& result) {
+  const datadir::Target& target = place.target();
+  const etcd::Findings& findings = *result.findings;
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   options_ = CompleteOptions(context, target, findings);
   ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
-  auto& advice = context.outcome.advice;
-  etcd::PlanOptions& said = context.outcome.options = context.request.change.options;
+  auto& advice = result.advice;
+  etcd::PlanOptions& said = result.options = context.request.change.options;
   if ((context.request.change.advise || context.request.change.recommend) && !finish) {
     ASSIGN_OR_RETURN(advice, etcd::Advise(*target.data, findings, options_));
     if (context.request.change.recommend) {
@@ -178,9 +179,9 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
     if (!advice) {
       ASSIGN_OR_RETURN(advice, etcd::Advise(*target.data, findings, options_));
     }
-    return Fail(WithAdvice(context, std::move(made).error()));
+    return Fail(WithAdvice(advice, std::move(made).error()));
   }
-  etcd::Plan& plan = context.outcome.plan.emplace(*std::move(made));
+  etcd::Plan& plan = result.plan.emplace(*std::move(made));
   const ChangeRequest& change = context.request.change;
   if (!change.confirmed_plan.empty() && plan.revision_after > plan.revision_before &&
       !options_.bump_revision) {
@@ -203,28 +204,30 @@ Result<std::string> FromItself::Plan(const Context& context, const datadir::Targ
   // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
   const std::string meaning = MeaningOf(plan);
   const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
-  if (!context.outcome.running.empty() && is_shown) plan.fingerprint = meaning;
+  if (place.is_etcd_running() && is_shown) plan.fingerprint = meaning;
   said.token = plan.token;
   RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan, meaning));
   return PlanText(plan);
 }
 
-Result<std::string> FromItself::Rehearse(const Context& context, const datadir::Target& target,
-                                         const etcd::Findings& findings, etcd::Plan plan) {
+Result<std::string> FromItself::RehearsePlan(const datadir::Target& target,
+                                             const etcd::Findings& findings, etcd::Plan plan,
+                                             Rehearsed& result) {
   ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
-  context.outcome.plan = rehearsed_->plan();
-  const auto& verdict = context.outcome.verdict.emplace(rehearsed_->verdict());
+  result.plan = rehearsed_->plan();
+  const auto& verdict = result.verdict.emplace(rehearsed_->verdict());
   return fmt::format("{} would start as a single-member cluster with member ID {}",
                      findings.StartingRelease(), Hex16(verdict.self));
 }
 
-Status FromItself::PlanAgain(const Context& context, const datadir::Target& target) {
-  const etcd::Plan expected = *context.outcome.plan;
+Status FromItself::PlanAgain(const Context& context, const Place& place, Rehearsed& result) {
+  const datadir::Target& target = place.target();
+  const etcd::Plan expected = *result.plan;
   // The pages are the same as they were. Where some are damaged, what can be had of them again is
   // part of the plan.
-  const auto& check = context.outcome.findings->check;
-  const bool is_known = check && check->clean() && check->unreadable_count == 0 &&
-                        context.outcome.findings->amends.empty();
+  const auto& check = result.findings->check;
+  const bool is_known =
+      check && check->clean() && check->unreadable_count == 0 && result.findings->amends.empty();
   ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
                                                     Stage::kApply, is_known ? &*check : nullptr));
   std::optional<etcd::Plan> finish;
@@ -237,11 +240,13 @@ Status FromItself::PlanAgain(const Context& context, const datadir::Target& targ
   const bool same = plan.fingerprint == expected.fingerprint ||
                     (target.volume == nullptr && MeaningOf(plan) == MeaningOf(expected));
   if (!same) return IsStale("rehearsed");
-  RETURN_IF_ERROR(Rehearse(context, target, findings, std::move(plan)));
+  RETURN_IF_ERROR(RehearsePlan(target, findings, std::move(plan), result));
   return {};
 }
 
-Result<std::string> FromItself::Apply(const Context& context, const datadir::Target& target) {
+Result<std::string> FromItself::Apply(const Context& /*context*/, const Place& place,
+                                      Applied& result) {
+  const datadir::Target& target = place.target();
   const etcd::Plan& plan = rehearsed_->plan();
   edit::Builder* builder = plan.builder.get();
   std::optional<LockedBuild> locked;
@@ -249,32 +254,39 @@ Result<std::string> FromItself::Apply(const Context& context, const datadir::Tar
     builder = &locked.emplace(*builder, *target.places.directory, "db", new_database_lock_);
   }
   ASSIGN_OR_RETURN(
-      context.outcome.applied,
+      result.applied,
       edit::Apply(*target.data, *target.journal.files, target.journal.directory, plan.edits,
-                  std::string(etcd::Name(plan.strategy)), builder,
-                  live::CheckNoEtcdWaits(target, !context.request.change.leave_running)));
-  return ApplyText(*context.outcome.applied, target);
+                  std::string(etcd::Name(plan.strategy)), builder, place.CheckAfterLastEdit()));
+  return ApplyText(*result.applied, target);
 }
 
 }  // namespace
 
 std::unique_ptr<Change> FromSurvivor() { return std::make_unique<FromItself>(); }
 
-Result<std::string> InspectMember(const Context& context, const datadir::Target& target) {
-  RETURN_IF_ERROR(NoteJournals(context, target));
+Result<std::string> InspectMember(const Context& context, const datadir::Target& target,
+                                  Inspected& result) {
+  ASSIGN_OR_RETURN(result.journals, ListJournals(target));
   const bool all = !context.request.quick;
-  ASSIGN_OR_RETURN(context.outcome.findings, InspectData(context, target, all, Stage::kInspect));
-  const etcd::Findings& findings = *context.outcome.findings;
+  ASSIGN_OR_RETURN(etcd::Findings found, InspectData(context, target, all, Stage::kInspect));
+  result.findings = std::make_shared<const etcd::Findings>(std::move(found));
+  const etcd::Findings& findings = *result.findings;
   if (context.request.command == Command::kInspect) {
     auto summary = SummaryOf(target, findings);
     if (context.request.hash_at && summary.has_backend) {
       ASSIGN_OR_RETURN(summary.hash, HashAt(target, findings.backend_path, findings.amends,
                                             *context.request.hash_at));
     }
-    context.outcome.summary = std::move(summary);
+    result.summary = std::move(summary);
   }
   if (findings.read_error) return Fail(*findings.read_error);
   return InspectText(findings);
+}
+
+std::string ApplyText(const edit::ApplyOutcome& applied, const datadir::Target& target) {
+  return fmt::format("{} written, undo journal {} ({}) in {}", FormatSize(applied.data_bytes),
+                     applied.journal_name, FormatSize(applied.journal_bytes),
+                     target.journal.display_path);
 }
 
 void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options) {

@@ -8,6 +8,7 @@
 #include "rescue/etcd/bolt/format.h"
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/bolt/transaction.h"
+#include "rescue/live/local/directories.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/sample.h"
@@ -63,7 +64,7 @@ void StartNewerEtcd(FileSystem& data) {
 
 // Dies before operation `at`; false: it was over before.
 bool Die(const Unpacked& survivor, const edit::EditList& edits, std::uint64_t at) {
-  const datadir::Target target = datadir::OpenDirectory(survivor.data(), "").value();
+  const datadir::Target target = live::OpenDirectory(survivor.data(), "").value();
   FaultScript script;
   script.fail_at = at;
   script.after = FaultScript::After::kDead;

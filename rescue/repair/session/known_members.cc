@@ -40,11 +40,14 @@ std::set<std::string> MemberPeerUrls(const MemberList& members) {
 
 }  // namespace
 
-MemberList MembersKnownToNode(const report::Outcome& outcome) {
+MemberList MembersKnownToNode(const report::Inspected& inspected,
+                              const std::optional<node::NodeFacts>& node) {
   MemberList members;
-  if (outcome.findings && outcome.findings->backend) members = outcome.findings->backend->members;
-  if (outcome.node && outcome.node->layout.etcd) {
-    std::ranges::move(MembersOfManifest(*outcome.node->layout.etcd), std::back_inserter(members));
+  if (inspected.findings && inspected.findings->backend) {
+    members = inspected.findings->backend->members;
+  }
+  if (node && node->layout.etcd) {
+    std::ranges::move(MembersOfManifest(*node->layout.etcd), std::back_inserter(members));
   }
   return members;
 }
@@ -66,10 +69,11 @@ bool AreStrangers(const MemberList& a, const MemberList& b) {
   return false;
 }
 
-std::string StrangersWarning(const report::Outcome& outcome) {
-  if (!outcome.restored || !outcome.restored->backend) return {};
-  const MemberList& members = outcome.restored->backend->members;
-  if (!AreStrangers(MembersKnownToNode(outcome), members)) return {};
+std::string StrangersWarning(const report::Rehearsed& rehearsed,
+                             const std::optional<node::NodeFacts>& node) {
+  if (!rehearsed.restored || !rehearsed.restored->backend) return {};
+  const MemberList& members = rehearsed.restored->backend->members;
+  if (!AreStrangers(MembersKnownToNode(rehearsed, node), members)) return {};
   return fmt::format(
       "the backup may be from another cluster: this node knows none of its members ({})",
       causes::NamesOf(members));

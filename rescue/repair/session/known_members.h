@@ -11,7 +11,8 @@ using MemberList = std::vector<raftlog::Member>;
 
 // Returns the members that the node's data and its etcd configuration name, including its own.
 // Those from the configuration have no ID.
-MemberList MembersKnownToNode(const report::Outcome& outcome);
+MemberList MembersKnownToNode(const report::Inspected& inspected,
+                              const std::optional<node::NodeFacts>& node);
 
 // Returns an empty list if the backup cannot be read. A compressed one is read to its end.
 MemberList MembersOfBackup(const backup::Source& source);
@@ -22,6 +23,10 @@ bool AreStrangers(const MemberList& a, const MemberList& b);
 
 // Returns a warning if the members of the backup that a run has read are strangers to the node, and
 // otherwise an empty string.
-std::string StrangersWarning(const report::Outcome& outcome);
+std::string StrangersWarning(const report::Rehearsed& rehearsed,
+                             const std::optional<node::NodeFacts>& node);
+inline std::string StrangersWarning(const report::Outcome& outcome) {
+  return StrangersWarning(outcome, outcome.node);
+}
 
 }  // namespace rescue::session

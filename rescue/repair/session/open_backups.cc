@@ -3,10 +3,11 @@
 #include <filesystem>
 #include <system_error>
 
-#include "rescue/advice/node/machine.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/backup/archive.h"
-#include "rescue/live/store_reader/remote_files.h"
+#include "rescue/repair/session/live_node.h"
+#include "rescue/repair/store/remote_files.h"
 #include "rescue/unlock/disk/find.h"
 #include "rescue/unlock/disk/leftovers.h"
 #include "rescue/unlock/disk/mounting.h"
@@ -82,7 +83,7 @@ const node::NodeKind* OriginOf(std::string_view node) {
 }
 
 std::string PlanBackup(const std::string& from) {
-  const auto place = node::FindPlaceForData(*node::MachineFiles());
+  const auto place = node::FindPlaceForData(*MachineFiles());
   return fmt::format("etcd-rescue plan {} --from {}",
                      place ? ShellWord("/" + place->data_directory)
                            : std::string(node::KindOf("kubeadm").data_directory),
@@ -90,7 +91,7 @@ std::string PlanBackup(const std::string& from) {
 }
 
 std::string OfferBackup() {
-  const auto files = node::MachineFiles();
+  const auto files = MachineFiles();
   const auto place = node::FindPlaceForData(*files);
   if (place && !place->sqlite.empty()) {
     return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
@@ -109,18 +110,6 @@ std::string OfferBackup() {
       "specify a data directory (--data-dir) or etcd's disk (--disk); if you have only a backup, "
       "run: {}",
       PlanBackup(place && files->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
-}
-
-std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome) {
-  if (!target.node || target.node->layout.sqlite.empty() || !outcome.findings) return {};
-  // On a server that joined others, a former one may lie there.
-  const auto& backend = outcome.findings->backend;
-  if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
-  const node::NodeKind& kind = *target.places.kind;
-  return fmt::format(
-      "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
-      "renames that file after a complete migration). To try again: {}; move {} away; {}",
-      target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
 }
 
 namespace {
@@ -170,9 +159,11 @@ BackupPlace ParseBackupPlace(std::string_view from) {
   return PathHere{std::string(from)};
 }
 
-Status OpenBackups::OpenStore(const BackupOptions& options) {
+Status OpenBackups::OpenStore(const BackupOptions& options, const LiveNode* live) {
   ASSIGN_OR_RETURN(const store::Access access, store::ReadAccess(options.from, options.store));
-  ASSIGN_OR_RETURN(auto files, store::RemoteFiles::Open(access));
+  std::function<Result<store::ReaderPipes>()> start;
+  if (live != nullptr) start = [live] { return live->StartStoreReader(); };
+  ASSIGN_OR_RETURN(auto files, store::RemoteFiles::Open(access, start));
   path_ = files->only();
   is_file_ = !path_.empty();
   notes_ = files->notes();
@@ -180,14 +171,14 @@ Status OpenBackups::OpenStore(const BackupOptions& options) {
   return {};
 }
 
-Result<OpenBackups> OpenBackups::Open(const BackupOptions& options) {
+Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNode* live) {
   const std::string& from = options.from;
   if (IsWebAddress(from)) return WebAddress(from);
   const BackupPlace place = ParseBackupPlace(from);
   OpenBackups open;
   open.label_ = from;
   if (std::holds_alternative<InStore>(place)) {
-    RETURN_IF_ERROR(open.OpenStore(options));
+    RETURN_IF_ERROR(open.OpenStore(options, live));
     return open;
   }
   std::string root;

@@ -43,8 +43,8 @@ BackupPlace ParseBackupPlace(std::string_view from);
 class OpenBackups {
  public:
   // Errors: kUsage "not-found", "no-backup-disk"; those of disk::ExamineDisk, of mounting and of
-  // store::RemoteFiles.
-  static Result<OpenBackups> Open(const BackupOptions& options);
+  // store::RemoteFiles. `live` is as in Request.
+  static Result<OpenBackups> Open(const BackupOptions& options, const LiveNode* live);
   ~OpenBackups();
   OpenBackups(OpenBackups&& other) noexcept;
   OpenBackups& operator=(OpenBackups&& other) = delete;
@@ -65,7 +65,7 @@ class OpenBackups {
  private:
   OpenBackups() = default;
 
-  Status OpenStore(const BackupOptions& options);
+  Status OpenStore(const BackupOptions& options, const LiveNode* live);
 
   std::unique_ptr<FileView> files_;
   const RealFileSystem* local_ = nullptr;
@@ -84,9 +84,6 @@ const node::NodeKind* OriginOf(std::string_view node);
 std::string PlanBackup(const std::string& from);
 // What to do on a machine without data of an etcd, as a hint.
 std::string OfferBackup();
-// Where data of an etcd are beside those of its predecessor, which that was to take over: a warning, or
-// "".
-std::string UnfinishedMove(const datadir::Target& target, const report::Outcome& outcome);
 
 using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 

@@ -1,8 +1,5 @@
-// The one pipeline behind every interface of the product: find, unlock, inspect, plan, rehearse, apply,
-// verify, close. The program layer says what it wants, watches the stages and shows the outcome.
-//
-// On a state disk everything before apply happens on a view in memory (disk/volume.h), the apply
-// included: it is carried out, verified and taken back there before the disk itself is opened.
+// The one pipeline behind every interface: find, unlock, inspect, plan, rehearse, apply, verify,
+// close. An interface makes a request, watches the stages, and shows the outcome.
 #pragma once
 
 #include "rescue/repair/datadir/data_dir.h"
@@ -28,8 +25,8 @@ class Observer {
                        std::uint64_t /*total*/) {}
 };
 
-// Runs one command, on a disk for each of its etcds (main and events; Outcome::others). Nothing is
-// changed unless the command is kApply or kUndo.
+// Runs one command, on a disk for each of its etcd instances (Outcome::others). Nothing is changed
+// unless the command is kApply or kUndo. `outcome` is filled in as far as the run gets.
 Status Run(const Request& request, Observer& observer, Outcome& outcome);
 
 }  // namespace rescue::session

@@ -1,9 +1,9 @@
-// Where a rescue happens: a data directory of this machine, or one on a disk. What lies between the
-// disk and its files, and who else works on them, is the place's own business: the pipeline sees an
-// open data directory (datadir/data_dir.h). Private to this library.
+// Where a rescue happens: on a disk (disk_place.cc), or in a data directory of a running node
+// (live/local/directory_place.cc). A place handles the layers below the files, and whoever else uses
+// them. The stages see only an open data directory.
 #pragma once
 
-#include "rescue/repair/session/stages.h"
+#include "rescue/repair/session/context.h"
 
 namespace rescue::session {
 
@@ -14,36 +14,51 @@ class Place {
   Place(const Place&) = delete;
   Place& operator=(const Place&) = delete;
 
-  // Finds it and opens it so that looking changes nothing. Others are kept away from then on.
-  virtual Status OpenToLook() = 0;
-  // Whether what is written now is forgotten, so that a plan can be tried out.
-  virtual bool is_scratch() const { return false; }
-  // Calls `read`, beside an etcd that runs as often as it takes to see its data whole.
+  // ---- in the order of a run ----
+
+  virtual Status Find() { return {}; }
+  // Opens the data so that nothing can change it.
+  virtual Status OpenToRead() = 0;
+  // Calls `read`. Beside a running etcd, that is repeated until it has seen consistent data.
   virtual Status Read(const std::function<Status(const Context& context)>& read) {
     return read(context_);
   }
-  // Somebody is going to think, for any time: no etcd may have to wait for that.
-  virtual void LetGo() {}
-  // Asks whether to go on, and keeps every etcd away. True: it was opened anew, and what was
-  // planned has to be planned again.
-  virtual Result<bool> OpenToWrite() = 0;
-  // Opens the data directory that this context's request names, instead of the one that is open.
-  virtual Status SwitchTo(const Context& /*context*/) { return {}; }
-  // Notes what is known of it now.
-  virtual void Describe(const Context& context) const;
-  // Gives `done`, or what went wrong besides. Nothing of the place may be open any more.
-  virtual Status Close(Status done) = 0;
+  // Adds the writes that only other attached disks have to the plan's loss. Error: kRefused
+  // "better-copy" unless that loss is accepted.
+  virtual Status WeighOtherDisks(Planned& /*planned*/) { return {}; }
+  // Adds the same loss to a plan that was made again.
+  virtual void RestateLosses(etcd::Plan& /*plan*/) const {}
+  // Called before a prompt, which may take any time: no etcd must have to wait for it.
+  virtual void ReleaseLocks() {}
+  // Takes the locks for a write. `plan` is null for an undo. Returns true if the data was reopened,
+  // so that the plan has to be made again.
+  virtual Result<bool> OpenToWrite(const etcd::Plan* plan) = 0;
+  // Opens another data directory of the same disk instead of the one that is open.
+  virtual Status SwitchTo(const Request& /*request*/) { return {}; }
+  // Returns the check that edit::Apply runs after its last edit.
+  virtual std::function<Status()> CheckAfterLastEdit() const;
+  // Returns `done`, or the error of closing. No file of the place may be open any more.
+  virtual Status Close(Status done, const etcd::Plan* plan, report::Closed& result) = 0;
 
-  // Of what is open; how it is called is part of it.
+  // ---- its state ----
+
   const datadir::Target& target() const { return target_; }
+  virtual report::Opened facts() const = 0;
+  // `plan` is null before there is one.
+  virtual report::Site Describe(const etcd::Plan* plan) const;
+  // Whether writes go to an overlay in memory, so that a plan can be tried out.
+  virtual bool is_scratch() const { return false; }
+  virtual bool is_etcd_running() const { return false; }
+  // Whether an etcd was started on the data since it was locked.
+  virtual bool HasEtcdStarted() const { return false; }
 
  protected:
+  virtual node::LocalCluster FindLocalCluster() const = 0;
+
   const Context context_;
   datadir::Target target_;
 };
 
-// As the request says.
-std::unique_ptr<Place> DirectoryPlace(const Context& context);
 Result<std::unique_ptr<Place>> DiskPlace(const Context& context);
 
 }  // namespace rescue::session

@@ -6,14 +6,16 @@
 #include "rescue/etcd/backup/restore_source.h"
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/live/store_reader/access.h"
 #include "rescue/repair/datadir/data_dir.h"
 #include "rescue/repair/report/outcome.h"
+#include "rescue/repair/store/access.h"
 #include "rescue/unlock/disk/header.h"
 #include "rescue/unlock/disk/unlock_cache.h"
 #include "rescue/unlock/secret/supply.h"
 
 namespace rescue::session {
+
+class LiveNode;
 
 using report::Command;
 // Strategy restore from a backup instead of the survivor's own backend.
@@ -47,7 +49,7 @@ struct ChangeRequest {
   // whatever the options lead to. Of several etcds on a disk: "PLAN+PLAN".
   std::string confirmed_plan = {};
   // When an etcd without a leader runs on the data directory: refuse, instead of planning beside it
-  // and ending it for an apply (live/local_etcd.h), which only strategy force-new-cluster does.
+  // and ending it for an apply (live/local/local_etcd.h), which only strategy force-new-cluster does.
   bool leave_running = false;
   bool keep_report = true;  // beside the journal, after an apply
 
@@ -91,6 +93,7 @@ struct DiskRequest {
 
 struct Request {
   Command command = Command::kInspect;
+  const LiveNode* live = nullptr;  // needed for a data directory of this machine (live_node.h)
   // On this machine, or with a disk a path in its volume; empty: the one that its node uses.
   std::string data_directory;
   // etcd's --wal-dir, a path as above; empty: where member/wal or the node's manifest says.

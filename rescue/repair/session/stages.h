@@ -1,35 +1,47 @@
-// What the pipeline, its places and its changes share. Private to this library.
+// The stages of the pipeline. Each takes the result of the one before it, and returns its own; the
+// results are declared in report/outcome.h. Private to this library.
 #pragma once
 
-#include "rescue/common/base/base.h"
-#include "rescue/repair/datadir/node_etcd.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/instances.h"
 
 namespace rescue::session {
 
-struct Context {
-  const Request& request;
-  Observer& observer;
-  Outcome& outcome;
+// ---- open_stages.cc ----
 
-  // Does the work and reports it as this stage; what it gives is the stage's line.
-  Status Do(Stage stage, const std::function<Result<std::string>()>& work) const;
-};
+// Chooses the disk, and checks its LUKS header and the job's consent.
+Result<Place*> Find(Session& session);
+// Opens a disk with its key on an overlay in memory, or takes the locks of a data directory.
+Result<Instances> Unlock(Session& session, Place& found);
+// Closes the disk and checks it once more, or releases the locks. Returns `done` unless that fails.
+Status Close(Session& session, Status done = {});
 
-// From a backup, or from a backup and the survivor's log.
-bool RestoresBackup(const Request& request);
+// ---- read_stages.cc: nothing is written ----
 
-// What the operator stopped before anything was written, by a signal or as the interface offers it.
-Status CheckNotCancelled(const Context& context);
-// The last question of this kind: what follows cannot be left half-way.
-Status BeginWriting(const Context& context);
+// Reads the database and the WAL.
+Result<Inspected> Inspect(const Instance& instance);
+// Computes the edits, if the other members allow a rescue.
+Result<Planned> Plan(const Instance& instance, Inspected inspected);
+// Simulates etcd's start on the result. On a disk it also applies and undoes the plan on the overlay.
+Result<Rehearsed> Rehearse(const Instance& instance, Planned planned);
 
-Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
-                                   bool check_backend, Stage stage,
-                                   const bolt::CheckReport* checked = nullptr);
-// The journals that are there now.
-Status NoteJournals(const Context& context, const datadir::Target& target);
+// ---- write_stages.cc ----
 
-std::string ApplyText(const edit::ApplyOutcome& applied, const datadir::Target& target);
+// Whether the request is an apply, and any of the plans changes anything.
+bool IsToBeWritten(const Request& request, const std::vector<Rehearsed>& plans);
+// Asks the operator if the interface can, and then checks the other members again.
+Status Confirm(const Instances& unlocked, const std::vector<Rehearsed>& plans);
+// Writes the undo journal, and then the edits.
+Result<Applied> Apply(const Instance& instance, Rehearsed rehearsed);
+// Reads the data back, and simulates etcd's start on it.
+Result<Verified> Verify(const Instance& instance, Applied applied);
+// Saves the report beside the undo journal. If that fails, the rescue gets a warning.
+Status KeepReport(const Instance& instance, Verified verified);
+
+// ---- for other commands than apply ----
+
+// Verify for data that this run has not written.
+Status VerifyAsItIs(const Instance& instance);
+// The check of Verify, without a stage of its own.
+Result<etcd::BootVerdict> SimulateStart(const Instance& instance, bool check_backend);
 
 }  // namespace rescue::session

@@ -7,6 +7,7 @@
 #include "rescue/etcd/bolt/format.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/raftlog/member.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 
 namespace rescue::session::testing {
@@ -90,6 +91,7 @@ std::uint64_t Self(const Findings& findings) { return findings.log->metadata.nod
 Result<Outcome> RunOn(const Unpacked& survivor, Command command, etcd::Strategy strategy,
                       const std::string& log_directory) {
   Request request;
+  request.live = live::ThisNode();
   request.command = command;
   request.data_directory = survivor.data();
   request.log_directory = log_directory;

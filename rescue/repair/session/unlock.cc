@@ -167,7 +167,8 @@ Result<Unlocked> OfOtherNode(const DiskRequest& request, const FoundDisk& found,
 
 }  // namespace
 
-Result<Unlocked> Unlock(const DiskRequest& request, const FoundDisk& found, const Header& header) {
+Result<Unlocked> FindVolumeKey(const DiskRequest& request, const FoundDisk& found,
+                               const Header& header) {
   if (request.use_token) return WithToken(request, header);
   if (disk::HasStateToken(header)) return OfConstellation(request, header);
   return OfOtherNode(request, found, header);

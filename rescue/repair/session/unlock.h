@@ -11,7 +11,7 @@ namespace rescue::session {
 // `header` has passed its check. The secret is asked for only when it is needed, and never when no
 // secret could open the disk. Errors: kCannotUnlock, those of DiskRequest::secret, disk/key_holders.h,
 // UnlockKey and UnlockWithToken.
-Result<disk::Unlocked> Unlock(const DiskRequest& request, const disk::FoundDisk& found,
-                              const disk::Header& header);
+Result<disk::Unlocked> FindVolumeKey(const DiskRequest& request, const disk::FoundDisk& found,
+                                     const disk::Header& header);
 
 }  // namespace rescue::session

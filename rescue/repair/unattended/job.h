@@ -13,7 +13,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "rescue/common/host/rescue_image.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/repair/session/options.h"
 
 namespace rescue::unattended {

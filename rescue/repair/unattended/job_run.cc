@@ -5,7 +5,7 @@
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/disk/auxiliary_disk.h"
+#include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/repair/session/known_members.h"
 
 namespace rescue::unattended {

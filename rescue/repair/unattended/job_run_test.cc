@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/repair/report/outcome_testing.h"
 #include "rescue/repair/report/report.h"
 #include "tests/support/fixtures.h"
 
@@ -82,7 +83,7 @@ TEST_CASE("AFailedJobEndsWithItsErrorAndExitCode") {
 TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
   Outcome prepared;
   prepared.plan.emplace();
-  prepared.findings.emplace().backend.emplace();
+  report::testing::EditFindings(prepared).backend.emplace();
   std::string reason;
   SECTION("not without a reason") {}
   SECTION("NOSPACE") {
@@ -95,7 +96,8 @@ TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
     reason = "NOSPACE";
   }
   SECTION("CORRUPT") {
-    prepared.findings->backend->alarms.emplace_back().type = etcd::AlarmType::kCorrupt;
+    report::testing::EditFindings(prepared).backend->alarms.emplace_back().type =
+        etcd::AlarmType::kCorrupt;
     SECTION("stays") { reason = R"("clear-alarms": true)"; }
     SECTION("is cleared") { prepared.options.clear_alarms = true; }
   }

@@ -1,2 +1,2 @@
-rescue_library(disk DEPENDS lib_host lib_secret nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::cryptsetup
+rescue_library(disk DEPENDS lib_secret nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::cryptsetup
             PkgConfig::blkid PkgConfig::devmapper ZLIB::ZLIB)

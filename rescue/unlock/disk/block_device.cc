@@ -9,8 +9,8 @@
 #include <filesystem>
 #include <thread>
 
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/mount_table.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/unlock/disk/btrfs_mounts.h"
 #include "rescue/unlock/disk/leftovers.h"
 

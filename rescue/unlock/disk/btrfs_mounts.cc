@@ -1,7 +1,7 @@
 #include "rescue/unlock/disk/btrfs_mounts.h"
 
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/mount_table.h"
-#include "rescue/common/host/processes.h"
 
 namespace rescue::disk {
 namespace {

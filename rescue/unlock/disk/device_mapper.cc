@@ -9,7 +9,7 @@
 #include <mutex>
 #include <sstream>
 
-#include "rescue/common/host/processes.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/unlock/disk/crypt.h"
 
 namespace rescue::disk {

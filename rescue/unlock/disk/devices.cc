@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "rescue/common/base/file.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/common/host/processes.h"
 
 namespace rescue::disk {
 

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/unlock/disk/luks2.h"
 #include "rescue/unlock/disk/table_check.h"
 #include "rescue/unlock/disk/tree.h"

@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "rescue/common/base/file.h"
-#include "rescue/common/host/processes.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/unlock/disk/device_mapper.h"
 #include "rescue/unlock/disk/devices.h"
 #include "rescue/unlock/disk/mounting.h"

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "rescue/common/base/file.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/mount.h"
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/unlock/disk/refusals.h"
 
 namespace rescue::disk {

@@ -6,9 +6,9 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/unlock/disk/block_device.h"
 #include "rescue/unlock/disk/refusals.h"
 

@@ -1,7 +1,7 @@
 #include "rescue/unlock/disk/table_check.h"
 
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/common/host/processes.h"
 #include "rescue/unlock/disk/luks2.h"
 
 namespace rescue::disk {

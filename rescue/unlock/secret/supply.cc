@@ -38,7 +38,7 @@ Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sourc
 
 Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
-  ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm));
+  ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm, sources.connect_socket));
   ASSIGN_OR_RETURN(const FoundBlob blob, FindBlob(tpm, file, sources.credentials));
   UnsealOptions options;
   ASSIGN_OR_RETURN(options.key, ReadImageKey(sources.image_key));
@@ -70,7 +70,7 @@ std::unexpected<Error> NoSecret(const std::string& name, std::string_view why) {
 
 Status CheckSealedSecret(const std::string& blob_file, const SecretSources& sources) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
-  ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm));
+  ASSIGN_OR_RETURN(const Tpm tpm, Tpm::Open(sources.tpm, sources.connect_socket));
   ASSIGN_OR_RETURN(const FoundBlob blob, FindBlob(tpm, blob_file, sources.credentials));
   return CheckSealed(tpm, blob.bytes, sources.storage_key);
 }

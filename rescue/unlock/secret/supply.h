@@ -18,7 +18,8 @@ struct SecretSources {
   std::string credentials;             // directory of systemd's credentials; empty: none
   std::vector<std::string> terminals;  // to ask on, all at once
   std::string tpm = kTpmDevice;
-  std::string pin_file;  // empty: the PIN is asked for on the terminals
+  ConnectSocket connect_socket = nullptr;  // for a software TPM
+  std::string pin_file;                    // empty: the PIN is asked for on the terminals
   // Asked instead of file and terminals, by interfaces that have a terminal in use.
   std::function<Result<SecretBytes>(const LockoutState&)> pin;
   bool spend_last_try = false;

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <tss2/tss2_rc.h>
 
 #include <cstdlib>
@@ -93,7 +92,7 @@ struct Tpm::Wire {
   }
 };
 
-Result<Tpm> Tpm::Open(const std::string& path) {
+Result<Tpm> Tpm::Open(const std::string& path, ConnectSocket connect_socket) {
   // The library writes every failed command to standard error unless told not to; errors are ours
   // to show. What somebody set by hand stays.
   (void)::setenv("TSS2_LOG", "all+none", 0);
@@ -101,16 +100,7 @@ Result<Tpm> Tpm::Open(const std::string& path) {
   tpm.wire_ = std::make_shared<Wire>();
   UniqueFd& fd = tpm.wire_->fd;
   fd = UniqueFd(::open(path.c_str(), O_RDWR | O_CLOEXEC));
-  if (!fd && errno == ENXIO) {  // a socket
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof(address.sun_path)) return Absent(path, ENAMETOOLONG);
-    std::ranges::copy(path, address.sun_path);
-    fd = UniqueFd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
-      return Absent(path, errno);
-    }
-  }
+  if (!fd && errno == ENXIO && connect_socket != nullptr) fd = connect_socket(path);
   struct stat status{};
   if (!fd || ::fstat(fd.get(), &status) != 0) return Absent(path, errno);
   if (!S_ISCHR(status.st_mode) && !S_ISSOCK(status.st_mode)) return Absent(path, ENODEV);

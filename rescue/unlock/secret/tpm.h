@@ -6,6 +6,7 @@
 #include <tss2/tss2_esys.h>
 
 #include "rescue/common/base/base.h"
+#include "rescue/common/base/unique_fd.h"
 
 namespace rescue::secret {
 
@@ -28,11 +29,14 @@ struct LockoutState {
   std::uint32_t tries_left() const { return failed < allowed ? allowed - failed : 0; }
 };
 
+// Connects to a Unix socket, or sets errno. The agent has no such function.
+using ConnectSocket = UniqueFd (*)(const std::string& path);
+
 class Tpm {
  public:
-  // `path` is a character device, or the Unix socket of a software TPM. Errors: kCannotUnlock
-  // "tpm-absent", "tpm-busy" (another program holds it), "tpm-error".
-  static Result<Tpm> Open(const std::string& path);
+  // `path` is a character device, or with `connect_socket` the Unix socket of a software TPM.
+  // Errors: kCannotUnlock "tpm-absent", "tpm-busy" (another program holds it), "tpm-error".
+  static Result<Tpm> Open(const std::string& path, ConnectSocket connect_socket = nullptr);
 
   ESYS_CONTEXT* esys() const { return esys_.get(); }
 

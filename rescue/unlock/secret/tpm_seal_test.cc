@@ -295,7 +295,7 @@ TEST_CASE("WithoutATpmItSaysSo") {
   CHECK(Tpm::Open("/etc/passwd").error().code == "tpm-absent");
   SoftwareTpm gone;
   gone.PowerOff();
-  CHECK(Tpm::Open(gone.path()).error().code == "tpm-absent");
+  CHECK(Tpm::Open(gone.path(), host::ConnectUnixSocket).error().code == "tpm-absent");
 }
 
 TEST_CASE("ATpmThatGoesAwayIsAnErrorAndNoHang") {

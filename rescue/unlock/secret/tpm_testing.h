@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "rescue/common/base/base.h"
+#include "rescue/live/network/sockets.h"
 #include "rescue/unlock/secret/tpm_seal.h"
 #include "tests/support/software_tpm.h"
 
@@ -19,7 +20,7 @@ inline void Must(TSS2_RC code, const char* what) {
 }
 
 inline Tpm OpenTpm(const rescue::testing::SoftwareTpm& tpm) {
-  auto opened = Tpm::Open(tpm.path());
+  auto opened = Tpm::Open(tpm.path(), host::ConnectUnixSocket);
   if (!opened) throw std::runtime_error(opened.error().message);
   return *std::move(opened);
 }

@@ -1,0 +1,14 @@
+// Read-only views of a whole node, in which symbolic links are followed.
+#pragma once
+
+#include "rescue/common/base/real_file_system.h"
+
+namespace rescue {
+
+// The machine's root, with links followed as the kernel does: /var/lib/etcd may be one to another
+// disk. What was looked at once is remembered: take a new one to look again.
+std::unique_ptr<FileView> MachineFiles();
+// The same for a node's volume, which must outlive it: an absolute link begins at its root.
+std::unique_ptr<FileView> VolumeFiles(const RealFileSystem& volume);
+
+}  // namespace rescue

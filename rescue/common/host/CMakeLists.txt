@@ -1,1 +1,0 @@
-rescue_library(host DEPENDS lib_base)

@@ -1,0 +1,21 @@
+// Asks running members for their revisions where a choice between their data and this member's may
+// be due. Private to this library.
+#pragma once
+
+#include "rescue/advice/causes/observations.h"
+#include "rescue/live/cluster/live_members.h"
+
+namespace rescue::live {
+
+// Sets MemberState::revision of the members of another cluster, of those that this member's data
+// does not list, and of a working cluster if a copy was set aside. It sends nothing to the members
+// of a healthy cluster.
+void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
+                  causes::Observations& seen);
+
+// Sets it for one member of a working cluster, if that has a small database. Emptied members may have
+// founded it, and then a backup has more writes.
+void AskRevisionOfSmallCluster(const datadir::Target& target, const MemberSurvey& survey,
+                               causes::Observations& seen);
+
+}  // namespace rescue::live

@@ -1,0 +1,1 @@
+rescue_library(initialize DEPENDS lib_local)

@@ -1,0 +1,1 @@
+rescue_library(local DEPENDS lib_cluster lib_session lib_store_reader)

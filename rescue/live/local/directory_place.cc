@@ -1,0 +1,340 @@
+#include "rescue/live/local/directory_place.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <filesystem>
+#include <thread>
+
+#include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/raftlog/log.h"
+#include "rescue/live/local/api_server.h"
+#include "rescue/live/local/directories.h"
+#include "rescue/live/local/local_etcd.h"
+#include "rescue/live/local/restart_watch.h"
+#include "rescue/live/local/running_etcds.h"
+#include "rescue/repair/datadir/changing_files.h"
+#include "rescue/repair/report/answer.h"
+
+namespace rescue::live {
+namespace {
+
+using session::Command;
+using session::Context;
+using session::Request;
+using std::chrono::steady_clock;
+
+constexpr std::chrono::seconds kToFindGap{60};  // between two starts of an etcd that crashes
+// The holder of a lock may just have exited, or be in another PID namespace.
+constexpr std::chrono::seconds kToFindHolder{3};
+constexpr std::chrono::milliseconds kBetweenTries{10};
+
+// The operator has already told kubelet to stop etcd, and kubelet will not start another one.
+bool HasMovedManifest(const datadir::Target& target) {
+  return target.node && !target.node->layout.moved_manifest.empty();
+}
+
+// Every plan can be made while etcd runs. But a supervisor restarts a killed etcd at once, and that
+// one would not notice a replaced database or WAL, so only the default strategy can write then.
+bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
+  const Command command = request.command;
+  if (command == Command::kInspect || command == Command::kUndo || command == Command::kPlan) {
+    return true;
+  }
+  const bool is_in_place = !RestoresBackup(request) &&
+                           request.change.options.strategy == etcd::Strategy::kForceNewCluster;
+  return NeedsPlan(command) && (is_in_place || HasMovedManifest(target));
+}
+
+std::unexpected<Error> MustBeStopped(const datadir::Target& target, const LocalEtcd& local,
+                                     std::string_view reason) {
+  const std::string_view stop = target.places.kind->stop;
+  return Fail(
+      ErrorKind::kRefused, "etcd-runs",
+      fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
+      fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
+}
+
+// Holds back the end of each stage, because the attempt may have to be repeated.
+class DeferredEnds final : public session::Observer {
+ public:
+  explicit DeferredEnds(session::Observer& observer) : observer_(observer) {}
+  void Started(session::Stage stage) override { observer_.Started(stage); }
+  void Progress(session::Stage stage, std::uint64_t done, std::uint64_t total) override {
+    observer_.Progress(stage, done, total);
+  }
+
+ private:
+  session::Observer& observer_;
+};
+
+bool SeemsWhole(const session::Outcome& outcome) {
+  if (!outcome.findings) return false;
+  const auto& log = outcome.findings->log;
+  return (!log || log->end.kind == raftlog::LogEndKind::kClean) &&
+         std::ranges::none_of(etcd::Diagnose(*outcome.findings), [](const auto& diagnosis) {
+           return diagnosis.severity == etcd::Severity::kDamage;
+         });
+}
+
+// A data directory that is not there yet: taken away again unless kept.
+class MadeDirectory {
+ public:
+  MadeDirectory() = default;
+  ~MadeDirectory() { Remove(); }
+  MadeDirectory(const MadeDirectory&) = delete;
+  MadeDirectory& operator=(const MadeDirectory&) = delete;
+
+  Status Make(const std::string& path) {
+    if (::mkdir(path.c_str(), 0700) == 0) {
+      path_ = path;
+    } else if (errno != EEXIST) {
+      return FailErrno("create", path, errno);
+    }
+    return {};
+  }
+  void Keep() { path_.clear(); }
+  void Remove() {
+    if (!path_.empty()) (void)::rmdir(std::exchange(path_, {}).c_str());
+  }
+
+ private:
+  std::string path_;  // empty: it was there, or it stays
+};
+
+class Directory final : public session::Place {
+ public:
+  using Place::Place;
+
+  Status OpenToRead() override;
+  Status Read(const std::function<Status(const Context& context)>& read) override;
+  void ReleaseLocks() override {
+    is_open_ = false;
+    Unlock();
+    made_.Remove();
+  }
+  Result<bool> OpenToWrite(const etcd::Plan* plan) override;
+  Status Close(Status done, const etcd::Plan* plan, report::Closed& result) override;
+  std::function<Status()> CheckAfterLastEdit() const override {
+    return CheckNoEtcdWaits(target_, /*may_kill=*/!context_.request.change.leave_running);
+  }
+  report::Opened facts() const override { return facts_; }
+  report::Site Describe(const etcd::Plan* plan) const override;
+  bool is_etcd_running() const override { return !facts_.running.empty(); }
+  bool HasEtcdStarted() const override { return !LocalEtcd(target_).RefuseStarting(); }
+
+ private:
+  node::LocalCluster FindLocalCluster() const override {
+    return node::FindLocalCluster(target_.name);
+  }
+  // Takes the locks, or finds the running etcd that has them.
+  Status Lock();
+  Status TakeOver(const etcd::Plan* plan);
+  Status RefuseToKill(const etcd::Plan* plan) const;
+  Status RefuseTooLate() const;
+  Status StopWaitingEtcd(const etcd::Plan* plan);
+  void Unlock() {
+    lock_ = {};
+    is_locked_ = false;
+  }
+
+  report::Opened facts_;
+  bool is_open_ = false;
+  bool is_locked_ = false;  // an open directory that is not locked is read beside a running etcd
+  MadeDirectory made_;
+  std::optional<LocalEtcd> local_;  // set once the directory has been opened
+  datadir::DataLock lock_;
+};
+
+Status Directory::OpenToRead() {
+  const Request& request = context_.request;
+  if (RestoresBackup(request)) RETURN_IF_ERROR(made_.Make(request.data_directory));
+  ASSIGN_OR_RETURN(target_, live::OpenDirectory(request.data_directory, request.journal_directory,
+                                                request.log_directory));
+  if (!local_) local_.emplace(target_);
+  is_open_ = true;
+  return Lock();
+}
+
+Status Directory::Lock() {
+  const Request& request = context_.request;
+  const auto kind = WritesData(request.command) ? datadir::DataLock::Kind::kExclusive
+                                                : datadir::DataLock::Kind::kObserve;
+  const auto began = steady_clock::now();
+  while (true) {
+    facts_.running.clear();
+    Status done;
+    {
+      auto lock = datadir::DataLock::Take(target_.places, kind);
+      done = lock ? local_->RefuseStarting() : Fail(lock.error());
+      if (done) {
+        lock_ = *std::move(lock);
+        is_locked_ = true;
+        return {};
+      }
+    }
+    const LocalEtcd::State state = local_->Look();
+    if (state == LocalEtcd::State::kRunning) RETURN_IF_ERROR(RefuseTooLate());
+    const auto waited = steady_clock::now() - began;
+    if (done.error().code != "in-use" || request.change.leave_running || waited > kToFindGap) {
+      return done;
+    }
+    RETURN_IF_ERROR(CheckNotCancelled(context_));
+    if (local_->process().id() == 0) {
+      if (waited > kToFindHolder && !local_->has_crashed()) return done;
+      std::this_thread::sleep_for(kBetweenTries);
+    } else if (WorksBesideEtcd(request, target_)) {
+      ASSIGN_OR_RETURN(const bool runs, local_->WaitUntilSettled());
+      if (!runs) continue;
+      facts_.running = local_->process().name();
+      return {};
+    } else if (!local_->WaitForCrash()) {
+      return done;
+    }
+  }
+}
+
+Status Directory::Read(const std::function<Status(const Context& context)>& read) {
+  if (is_locked_) return read(context_);
+  Request request = context_.request;
+  DeferredEnds deferred(context_.observer);
+  session::Outcome outcome;
+  Status done;
+  const bool counts = datadir::ReadConsistently(target_, [&] {
+    outcome = context_.published();
+    done = read({request, deferred, outcome});
+    request.quick = true;  // takes longer than the pause between two writes
+    return done && SeemsWhole(outcome);
+  });
+  if (!counts) return datadir::WritesTooMuch(target_, local_->process().name());
+  for (std::size_t i = context_.published().stages.size(); i < outcome.stages.size(); ++i) {
+    context_.observer.Ended(outcome.stages[i]);
+  }
+  context_.Publish(outcome);
+  return done;
+}
+
+// An etcd that was started on a rescued member has shown what verify asks, and has written what undo
+// would take away: to stop it would help nobody.
+Status Directory::RefuseTooLate() const {
+  const Request& request = context_.request;
+  const Command command = request.before_undo ? Command::kUndo : request.command;
+  const bool looks_back = command == Command::kVerify || command == Command::kUndo;
+  if (!looks_back) return {};
+  ASSIGN_OR_RETURN(const auto journals, edit::ListJournals(*target_.data, *target_.journal.files,
+                                                           target_.journal.directory));
+  const bool was_rescued = !journals.empty() && !journals.back().can_undo &&
+                           journals.back().state == edit::JournalState::kApplied;
+  if (!was_rescued) return {};
+  return Fail(ErrorKind::kRefused, "changed-since",
+              fmt::format("too late to {}: etcd has already started on the recovered data",
+                          report::Name(command)),
+              "run `etcd-rescue next` to see the remaining steps; the recovery stays in effect");
+}
+
+Status Directory::RefuseToKill(const etcd::Plan* plan) const {
+  if (HasMovedManifest(target_)) return {};
+  if (plan != nullptr && !report::CanTakeOver(*plan)) {
+    return MustBeStopped(target_, *local_, "etcd would not notice the new WAL");
+  }
+  if (local_->is_alone()) {
+    return MustBeStopped(target_, *local_, "etcd already runs as a single-member cluster");
+  }
+  return {};
+}
+
+// Kills the running etcd, and takes the locks before its successor does.
+Status Directory::TakeOver(const etcd::Plan* plan) {
+  const auto deadline = steady_clock::now() + kToFindGap;
+  while (!is_locked_) {
+    if (Status may_kill = RefuseToKill(plan); !may_kill) {
+      if (!local_->WaitForCrash()) return may_kill;
+      RETURN_IF_ERROR(Lock());
+      continue;
+    }
+    RETURN_IF_ERROR(local_->Stop(LocalEtcd::Scope::kIsolated));
+    auto lock = datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive);
+    if (lock) {
+      lock_ = *std::move(lock);
+      is_locked_ = true;
+      facts_.ended_at = std::time(nullptr);
+    } else if (lock.error().code != "in-use" || steady_clock::now() > deadline) {
+      return Fail(std::move(lock).error());
+    } else {
+      RETURN_IF_ERROR(Lock());  // the next etcd was quicker
+    }
+  }
+  return {};
+}
+
+Result<bool> Directory::OpenToWrite(const etcd::Plan* plan) {
+  const bool was_open = is_open_;
+  if (!was_open) RETURN_IF_ERROR(OpenToRead());
+  // The last moment to see an etcd that was started meanwhile.
+  const bool is_unchanged = is_locked_ && local_->RefuseStarting();
+  if (is_locked_ && !is_unchanged) {
+    Unlock();
+    RETURN_IF_ERROR(Lock());
+  }
+  RETURN_IF_ERROR(BeginWriting(context_));
+  RETURN_IF_ERROR(TakeOver(plan));
+  return !was_open || !is_unchanged;
+}
+
+// The successor of an etcd that crashed or was killed is waiting for the lock, and may have seen
+// files that were replaced since.
+Status Directory::StopWaitingEtcd(const etcd::Plan* plan) {
+  const bool is_in_place = plan != nullptr && report::CanTakeOver(*plan);
+  const bool has_successor = local_ && (local_->has_crashed() || facts_.ended_at != 0);
+  if (!has_successor || !WritesData(context_.request.command) || is_in_place) return {};
+  Status stopped = local_->Stop(LocalEtcd::Scope::kWaiting);
+  if (stopped) return {};
+  return Fail(ErrorKind::kVerificationFailed, stopped.error().code, stopped.error().message,
+              "the change was written; restart etcd now, because it has seen the old files");
+}
+
+Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& result) {
+  const bool applied = done && context_.request.command == Command::kApply;
+  // Another run that came between works in it now.
+  if (applied || (!done && done.error().code == "in-use")) made_.Keep();
+  if (Status stopped = StopWaitingEtcd(plan); done && !stopped) return stopped;
+  if (!applied || facts_.ended_at == 0) return done;
+  if (target_.node && target_.node->layout.stays_stopped) {
+    result.leads = false;
+    return done;
+  }
+  const std::uint64_t term = NewestTerm(target_);
+  Unlock();
+  return context_.Do(session::Stage::kStart, [&]() -> Result<std::string> {
+    result.leads = WaitUntilItLeads(target_, term);
+    result.started_at = std::time(nullptr);
+    return std::string(*result.leads ? "etcd has restarted and is the leader"
+                                     : "etcd has not restarted yet");
+  });
+}
+
+report::Site Directory::Describe(const etcd::Plan* plan) const {
+  report::Site site = Place::Describe(plan);
+  const node::NodeKind& kind = *site.kind;
+  const bool stays_stopped = target_.node && target_.node->layout.stays_stopped;
+  const bool is_restarted = facts_.ended_at != 0 && kind.is_restarted;
+  site.starts_itself = !stays_stopped && (is_restarted || datadir::StartsPod(target_));
+  // The printed command that stops a static pod moves its manifest there.
+  const std::string moved = "/root/" + std::string(LastName(kind.manifest));
+  site.new_machine = !stays_stopped && !site.starts_itself && !kind.first_start.empty() &&
+                     ::access(moved.c_str(), F_OK) != 0;
+  if (context_.request.command == Command::kApply) {
+    // Until etcd is back, even an API server that has been running for long may exit.
+    site.api_server = BackOffStep(std::min(FindApiServer(target_), ApiServer::kStarting));
+  }
+  return site;
+}
+
+}  // namespace
+
+std::unique_ptr<session::Place> DirectoryPlace(const Context& context) {
+  return std::make_unique<Directory>(context);
+}
+
+}  // namespace rescue::live

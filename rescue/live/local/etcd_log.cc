@@ -1,0 +1,297 @@
+#include "rescue/live/local/etcd_log.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <ctime>
+#include <filesystem>
+#include <ranges>
+
+#include "rescue/advice/node/flags.h"
+#include "rescue/common/base/unique_fd.h"
+
+namespace rescue::live {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr std::uint64_t kMaxLogBytes = 512 * kKiB;
+constexpr milliseconds kJournalTime{2000};
+constexpr std::chrono::seconds kCrashLoopAge{10};
+
+// Where OpenRC and hand-written scripts put it.
+constexpr std::string_view kUsualLogs[] = {"/var/log/etcd.log", "/var/log/etcd/etcd.log"};
+
+struct LogText {
+  std::vector<std::string> texts;  // oldest first; empty if no log was found
+  std::string command;             // that shows it
+  TimeNs written = 0;
+  unsigned restarts = 0;
+};
+
+std::string ReadTail(const FileView& view, const std::string& path) {
+  const auto file = view.Open(path);
+  if (!file) return {};
+  const std::uint64_t size = std::min((*file)->size(), kMaxLogBytes);
+  const auto bytes = ReadExactly(**file, (*file)->size() - size, size);
+  return bytes ? std::string(AsText(*bytes)) : std::string();
+}
+
+// Reads the two newest of these files in the view: a pod has one for each start.
+LogText ReadNewest(const FileView& view, const std::vector<std::string>& paths, bool only_one) {
+  std::set<std::pair<TimeNs, std::string>> files;
+  for (const std::string& path : paths) {
+    const auto status = view.Stat(path);
+    if (status && status->type == FileType::kRegular && status->size > 0) {
+      files.emplace(status->modified, path);
+    }
+  }
+  if (files.empty()) return {};
+  const auto& [written, newest] = *files.rbegin();
+  LogText log{{}, "tail -n 50 " + ShellWord("/" + Printable(newest, 400)), written};
+  if (!only_one)
+    log.restarts = static_cast<unsigned>(std::strtoul(LastName(newest).c_str(), nullptr, 10));
+  if (files.size() > 1 && !only_one) {
+    log.texts.push_back(ReadTail(view, std::next(files.rbegin())->second));
+  }
+  log.texts.push_back(ReadTail(view, newest));
+  return log;
+}
+
+// Returns the files that etcd's flags, its unit or its container runtime send the log to.
+std::vector<std::string> ConfiguredLogs(const datadir::Target& target,
+                                        const observe::NodeView& node, pid_t process) {
+  std::vector<std::string> on_node;
+  if (node.unit()) on_node.push_back(node.unit()->log_file);
+  on_node.push_back(target.node->layout.log_file);
+  if (const node::Manifest* const etcd = target.manifest()) {
+    constexpr std::string_view kFlag = "--log-outputs";
+    std::string outputs;
+    for (std::size_t i = 0; i < etcd->flags.size(); ++i) {
+      if (etcd->flags[i] == kFlag && i + 1 < etcd->flags.size()) outputs = etcd->flags[i + 1];
+      if (etcd->flags[i].starts_with("--log-outputs="))
+        outputs = etcd->flags[i].substr(kFlag.size() + 1);
+    }
+    if (node.unit() && outputs.empty() && node.unit()->environment.contains("ETCD_LOG_OUTPUTS")) {
+      outputs = node.unit()->environment.at("ETCD_LOG_OUTPUTS");
+    }
+    for (const std::string& output : node::SplitList(outputs)) {
+      on_node.push_back(node::HostPath(*etcd, output).value_or(output));
+    }
+  }
+  std::error_code error;
+  if (process != 0) {
+    on_node.push_back(std::filesystem::read_symlink(fmt::format("/proc/{}/fd/2", process), error));
+  }
+  std::vector<std::string> paths;
+  for (const std::string& path : on_node) {
+    const auto found = path.starts_with('/') ? node.files()->Find(path) : std::nullopt;
+    if (found) paths.push_back(*found);
+  }
+  const std::string& manifest = target.node->layout.manifest;
+  if (LastName(manifest) == "config.v2.json") {
+    const std::string container = ParentPath(manifest);
+    paths.push_back(JoinPath(container, LastName(container) + "-json.log"));
+  }
+  return paths;
+}
+
+// kubelet keeps /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTART.log.
+std::vector<std::string> PodLogs(const datadir::Target& target, const node::NodeFiles& files) {
+  const node::Layout& layout = target.node->layout;
+  std::vector<std::string> paths;
+  if (layout.pod) {
+    for (const DirectoryEntry& entry : node::EntriesOf(files.view(), layout.pod->log_directory)) {
+      if (entry.name.ends_with(".log"))
+        paths.push_back(JoinPath(layout.pod->log_directory, entry.name));
+    }
+    return paths;
+  }
+  // The log of the node's static pod says nothing about an etcd that something else starts.
+  const node::NodeKind& kind = *target.places.kind;
+  if (kind.supervisor == node::Supervisor::kStatefulSet ||
+      (kind.supervisor != node::Supervisor::kKubelet && layout.etcd &&
+       layout.etcd->mounts.empty() && !kind.checks_own_address)) {
+    return paths;
+  }
+  const bool is_for_events = layout.data_directory.contains("events");
+  for (const std::string& pod : files.Names("/var/log/pods")) {
+    const bool is_etcd =
+        pod.starts_with("kube-system_etcd-") || pod.starts_with("openshift-etcd_etcd-");
+    if (!is_etcd || pod.contains("_etcd-events") != is_for_events) continue;
+    const std::string directory = fmt::format("/var/log/pods/{}/etcd", pod);
+    for (const std::string& name : files.Names(directory)) {
+      const auto path =
+          name.ends_with(".log") ? files.Find(JoinPath(directory, name)) : std::nullopt;
+      if (path) paths.push_back(*path);
+    }
+  }
+  return paths;
+}
+
+// Runs a program without a shell, and returns the end of what it has printed within kJournalTime.
+std::string OutputOf(std::vector<std::string> words) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
+  const UniqueFd output(ends[0]);
+  UniqueFd input(ends[1]);
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t actions{};
+  (void)::posix_spawn_file_actions_init(&actions);
+  (void)::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  (void)::posix_spawn_file_actions_adddup2(&actions, input.get(), STDOUT_FILENO);
+  (void)::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+  pid_t child = 0;
+  const int error =
+      ::posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), ::environ);
+  (void)::posix_spawn_file_actions_destroy(&actions);
+  if (error != 0) return {};
+  input = {};
+  std::string text;
+  std::array<char, 4096> piece;
+  const auto deadline = steady_clock::now() + kJournalTime;
+  for (;;) {
+    // The newest lines come last.
+    if (text.size() > 4 * kMaxLogBytes) text.erase(0, 2 * kMaxLogBytes);
+    const auto left = std::chrono::duration_cast<milliseconds>(deadline - steady_clock::now());
+    pollfd entry{output.get(), POLLIN, 0};
+    if (left.count() <= 0 || ::poll(&entry, 1, static_cast<int>(left.count())) != 1) break;
+    const ssize_t count = ::read(output.get(), piece.data(), piece.size());
+    if (count <= 0) break;
+    text.append(piece.data(), static_cast<std::size_t>(count));
+  }
+  (void)::kill(child, SIGKILL);
+  (void)::waitpid(child, nullptr, 0);
+  return text;
+}
+
+LogText ReadJournal(std::string_view unit) {
+  LogText log;
+  std::string text = OutputOf({"journalctl", fmt::format("--unit={}", unit), "--lines=2000",
+                               "--quiet", "--no-pager", "--output=short-unix"});
+  if (text.empty()) return log;
+  log.command = "journalctl -n 50 -u " + ShellWord(unit);
+  // Each record begins with its time in seconds; lines that continue one begin with spaces.
+  for (const auto line : std::views::split(text, '\n')) {
+    const std::string start(std::string_view(line).substr(0, 12));
+    const auto seconds = start.starts_with(' ') ? 0 : std::strtoll(start.c_str(), nullptr, 10);
+    log.written = std::max(log.written, (TimeNs{seconds} + 1) * kNsPerSecond);
+  }
+  log.texts.push_back(std::move(text));
+  return log;
+}
+
+LogText FindLog(const datadir::Target& target, const observe::NodeView& node, pid_t process) {
+  const node::NodeFiles& files = *node.files();
+  LogText log = ReadNewest(node.view(), ConfiguredLogs(target, node, process), /*only_one=*/true);
+  if (log.texts.empty()) log = ReadNewest(node.view(), PodLogs(target, files), /*only_one=*/false);
+  const node::NodeKind& kind = *target.places.kind;
+  const std::string_view unit = node.unit() ? kind.unit : kind.log.journal;
+  if (log.texts.empty() && !unit.empty() && !unit.starts_with('/') && !target.is_copy()) {
+    log = ReadJournal(unit);
+  }
+  if (!log.texts.empty() || target.node->layout.pod) return log;
+  std::vector<std::string> usual;
+  for (const std::string_view path : kind.log.file.empty()
+                                         ? std::span<const std::string_view>(kUsualLogs)
+                                         : std::span<const std::string_view>(&kind.log.file, 1)) {
+    if (const auto found = files.Find(path)) usual.push_back(*found);
+  }
+  return ReadNewest(node.view(), usual, /*only_one=*/true);
+}
+
+TimeNs ModifiedAt(const FileView& view, std::string_view path) {
+  const auto status = view.Stat(path);
+  return status ? status->modified : 0;
+}
+
+// Returns when etcd's flags or its program were last changed.
+TimeNs ConfiguredAt(const datadir::Target& target, const observe::NodeView& node) {
+  const std::string& manifest = target.node->layout.manifest;
+  TimeNs newest = manifest.empty() ? 0 : ModifiedAt(node.view(), manifest);
+  const std::string_view settings = target.places.kind->home.settings;
+  if (const auto path = settings.empty() ? std::nullopt : node.files()->Find(settings)) {
+    newest = std::max(newest, ModifiedAt(node.view(), *path));
+  }
+  if (node.unit()) {
+    for (const std::string& file : std::views::values(node.unit()->places)) {
+      if (const auto path = node.files()->Find(file))
+        newest = std::max(newest, ModifiedAt(node.view(), *path));
+    }
+  }
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr || target.is_copy() || !etcd->program.starts_with('/')) return newest;
+  // Installing a program, or a link to it, may keep an old modification time.
+  for (const int flags : {0, AT_SYMLINK_NOFOLLOW}) {
+    struct stat status{};
+    if (::fstatat(AT_FDCWD, etcd->program.c_str(), &status, flags) != 0) continue;
+    newest = std::max(newest, status.st_ctim.tv_sec * kNsPerSecond + status.st_ctim.tv_nsec);
+  }
+  return newest;
+}
+
+TimeNs DataWrittenAt(const FileView& data) {
+  TimeNs newest = ModifiedAt(data, etcd::kBackendPath);
+  for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kLogDirectory)) {
+    newest = std::max(newest, ModifiedAt(data, JoinPath(etcd::kLogDirectory, entry.name)));
+  }
+  return newest;
+}
+
+}  // namespace
+
+EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node,
+                    const LocalProcess& process) {
+  if (node.files() == nullptr) return {};
+  const LogText found = FindLog(target, node, process.id);
+  if (found.texts.empty()) return {};
+  const causes::Process& etcd = process.observed;
+  const node::LogFormat format = target.places.kind->log.format;
+  EtcdLog log;
+  if (etcd.is_running || ConfiguredAt(target, node) <= found.written) {
+    log = ParseEtcdLog(found.texts, {.format = format,
+                                     .is_running = etcd.is_running,
+                                     .is_starting = etcd.age && *etcd.age < kCrashLoopAge,
+                                     .restarts = found.restarts,
+                                     .now = std::time(nullptr)});
+  }
+  // etcd may still close its files after its last line.
+  const TimeNs lag = (format == node::LogFormat::kBuffered ? 20 : 1) * kNsPerSecond;
+  if (!etcd.is_running && target.data && DataWrittenAt(*target.data) > found.written + lag) {
+    log.log = {};
+  }
+  // A pod that the operator has stopped is in no crash loop.
+  if (target.node->layout.stays_stopped) log.log.keeps_restarting = false;
+  log.log.command = found.command;
+  log.written = found.written;
+  return log;
+}
+
+std::optional<std::chrono::minutes> FindOverdueStart(const datadir::Target& target,
+                                                     const observe::NodeView& node,
+                                                     const EtcdLog& log) {
+  constexpr std::chrono::minutes kLongestBackOff{5};
+  if (node.files() == nullptr || !target.data || target.is_copy()) return std::nullopt;
+  const node::Layout& layout = target.node->layout;
+  if (!datadir::StartsPod(target) && !layout.pod) return std::nullopt;
+  // Moving the manifest into its directory changes only the time of that directory.
+  const TimeNs placed =
+      ModifiedAt(node.view(), layout.pod ? layout.pod->directory : ParentPath(layout.manifest));
+  const std::chrono::nanoseconds last(
+      std::max({log.written, placed, ConfiguredAt(target, node), DataWrittenAt(*target.data)}));
+  const auto since_boot = std::chrono::steady_clock::now().time_since_epoch();
+  const auto idle = std::chrono::floor<std::chrono::minutes>(
+      std::min(std::chrono::system_clock::now().time_since_epoch() - last, since_boot));
+  return idle > kLongestBackOff ? std::optional(idle) : std::nullopt;
+}
+
+}  // namespace rescue::live

@@ -1,0 +1,150 @@
+#include "rescue/live/local/etcd_log.h"
+
+#include <unistd.h>
+
+#include <catch2/catch_test_macros.hpp>
+#include <filesystem>
+
+#include "tests/support/fixtures.h"
+
+namespace rescue::live {
+namespace {
+
+const std::string kStart =
+    R"({"level":"info","msg":"Running: ","args":["etcd"]})"
+    "\n"
+    R"({"level":"info","msg":"starting an etcd server","etcd-version":"3.6.4"})"
+    "\n";
+const std::string kFatal = R"({"level":"fatal","msg":"discovery failed","error":"bind: no"})";
+
+TEST_CASE("TheFatalLineIsFoundInEveryLogFormat") {
+  const std::string lines[] = {
+      kFatal, "2026-01-02T03:04:05.678Z stderr F " + kFatal,
+      "1767323045.678 cp-1 etcd[812]: " + kFatal,
+      R"({"log":"{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"bind: no\"}\n","stream":"stderr"})"};
+  for (const std::string& line : lines) {
+    CHECK(ParseEtcdLog({line}, {}).log.last_fatal == "discovery failed: bind: no");
+  }
+  CHECK(ParseEtcdLog({"2026-01-02 03:04:05.678 C | etcdmain: no"}, {})
+            .log.last_fatal.ends_with("etcdmain: no"));
+}
+
+TEST_CASE("OnlyTheNewestStartCountsUnlessItHasJustBegun") {
+  const std::string text = kStart + kFatal + "\n" + kStart;
+  CHECK(ParseEtcdLog({text}, {.is_starting = false}).log.last_fatal.empty());
+  CHECK(ParseEtcdLog({text}, {.is_starting = false}).version == 3006);
+  CHECK(ParseEtcdLog({text}, {.is_starting = true}).log.last_fatal == "discovery failed: bind: no");
+}
+
+TEST_CASE("ControlCharactersAndStackTracesAreLeftOut") {
+  const auto log =
+      ParseEtcdLog({"panic: a\x1b[2Jb\r\n\ngoroutine 1 [running]:\nmain.main()\n"}, {}).log;
+  CHECK(log.last_fatal == "panic: a [2Jb");
+  CHECK(log.lines.size() == 1);
+  CHECK(ParseEtcdLog({R"({"level":"panic","msg":"a\nnext b\u009b"})"}, {})
+            .log.last_fatal.starts_with("a next b"));
+}
+
+const std::string kUp = R"({"level":"info","msg":"8e9 became follower at term 2"})"
+                        "\n";
+
+TEST_CASE("LinesOfOtherComponentsAndOfEarlierStartsAreNoEvidence") {
+  const LogContext shared = {.format = node::LogFormat::kShared};
+  const std::string listens = R"({"level":"info","msg":"configuring peer listeners"})"
+                              "\n";
+  const std::string kubelet = R"(time="x" level=fatal msg="kubelet exited: read-only file system")";
+  const causes::Log k3s =
+      ParseEtcdLog({listens + kFatal + "\n" + listens + kUp + kubelet}, shared).log;
+  CHECK(k3s.last_fatal.empty());
+  CHECK(k3s.foreign_fatal == "kubelet exited: read-only file system");
+  CHECK(k3s.lines.size() == 2);
+
+  const std::string k0s =
+      R"(time="x" level=info msg="{\"level\":\"panic\",\"msg\":\"no\"}" component=)";
+  CHECK(ParseEtcdLog({k0s + "etcd"}, shared).log.last_fatal == "no");
+  CHECK(ParseEtcdLog({k0s + "kube-apiserver"}, shared).log.lines.empty());
+
+  const std::string panic = kUp + "panic: bad page\n\ngoroutine 1 [running]:\n";
+  CHECK(ParseEtcdLog({panic + "go.etcd.io/bbolt.x()"}, shared).log.last_fatal == "panic: bad page");
+  CHECK(ParseEtcdLog({panic + "k8s.io/kubelet.x()"}, shared).log.last_fatal.empty());
+}
+
+TEST_CASE("AnExitWithoutAFatalLineIsNoticed") {
+  const auto last = [](const std::string& text) {
+    return ParseEtcdLog({text}, {}).log.last_before_exit;
+  };
+  CHECK(last("etcd Version: 3.4.23\nbind: address already in use") ==
+        "bind: address already in use");
+  CHECK(last("etcd 10:00:00.00 ERROR ==> Cluster not responding!").ends_with("responding!"));
+  CHECK_FALSE(
+      last(kStart + kUp + "1767323045.6 a systemd[1]: etcd.service: Failed with result 'oom-kill'.")
+          .empty());
+  CHECK(last(kStart + kUp).empty());
+  CHECK(ParseEtcdLog({kStart}, {.is_running = true}).log.last_before_exit.empty());
+  const causes::Log usage =
+      ParseEtcdLog({kStart + kUp + "flag provided but not defined: -x\nUsage:\n"}, {}).log;
+  CHECK(usage.lines == std::vector<std::string>{"flag provided but not defined: -x"});
+}
+
+TEST_CASE("OnlyRecentShortRunsAreACrashLoop") {
+  constexpr std::int64_t kThen = 1'767'323'045;  // 2026-01-02T03:04:05Z
+  const std::string run = "2026-01-02T04:04:05.1+01:00 stderr F Running: \n" + kUp;
+  const auto loops = [](const std::string& text, unsigned restarts, std::int64_t now) {
+    return ParseEtcdLog({text}, {.restarts = restarts, .now = now}).log.keeps_restarting;
+  };
+  CHECK(loops(run + run + run, 0, kThen + 60));
+  CHECK(loops(run, 7, kThen + 60));
+  CHECK_FALSE(loops(run + run, 0, kThen + 60));
+  CHECK_FALSE(loops(run + run + run, 0, kThen + 3000));
+  CHECK_FALSE(loops(run + run + run + "received signal; shutting down", 0, kThen + 60));
+}
+
+TEST_CASE("ABufferedLogMayEndBeforeTheFatalLine") {
+  const std::string text =
+      kStart + kFatal + "\n" + kStart + kUp + R"({"ts":1767323045.6,"msg":"cu)";
+  LogContext context = {.format = node::LogFormat::kBuffered, .now = 1'767'323'050};
+  CHECK(ParseEtcdLog({text}, context).log.last_fatal == "discovery failed: bind: no");
+  context.now += 600;
+  CHECK(ParseEtcdLog({text}, context).log.last_fatal.empty());
+}
+
+TEST_CASE("OnlyARecentSlowSyncCounts") {
+  const auto seconds = [](std::string_view took, std::int64_t now) {
+    const std::string line =
+        fmt::format(R"({{"ts":1767323045.6,"msg":"slow fdatasync","took":"{}"}})", took);
+    return ParseEtcdLog({line}, {.is_running = true, .now = now}).log.longest_sync.count();
+  };
+  CHECK(seconds("20.01s", 1'767'323'050) == 20);
+  CHECK(seconds("2m3.5s", 1'767'323'050) == 120);
+  CHECK(seconds("999.5ms", 1'767'323'050) == 0);
+  CHECK(seconds("20.01s", 1'767'324'000) == 0);
+}
+
+TEST_CASE("APodsLogIsReadFromADiskUnlessTheManifestIsNewer") {
+  namespace fs = std::filesystem;
+  const testing::TemporaryDirectory root;
+  const auto write = [&](const std::string& name, const std::string& text, int age) {
+    const fs::path path = root.path() / name;
+    fs::create_directories(path.parent_path());
+    testing::WriteFileBytes(path, AsBytes(text));
+    fs::last_write_time(path, fs::file_time_type::clock::now() - std::chrono::minutes(age));
+  };
+  const std::string manifest = "etc/kubernetes/manifests/etcd.yaml";
+  write(manifest, "", 9);
+  write("var/log/pods/kube-system_etcd-cp-1_0a/etcd/3.log", kStart, 8);
+  write("var/log/pods/kube-system_etcd-cp-1_0a/etcd/4.log", kStart + kFatal, 7);
+  write("var/log/pods/kube-system_other_0b/etcd/0.log", "panic: another pod", 1);
+  const auto volume = RealFileSystem::OpenRoot(root.path().string()).value();
+  datadir::Target target;
+  target.volume = volume.get();
+  target.node.emplace().layout.manifest = manifest;
+  target.places.kind = &node::KindOf("kubeadm");
+  const auto read = [&] { return ReadEtcdLog(target, observe::NodeView(target), {}).log; };
+  CHECK(read().last_fatal == "discovery failed: bind: no");
+  CHECK(read().command.ends_with("/etcd/4.log"));
+  write(manifest, "", 0);
+  CHECK(read().last_fatal.empty());
+}
+
+}  // namespace
+}  // namespace rescue::live

@@ -1,0 +1,248 @@
+#include "rescue/live/local/log_lines.h"
+
+#include <ranges>
+
+#include "rescue/common/base/text_encoding.h"
+#include "rescue/live/local/log_record.h"
+
+namespace rescue::live {
+namespace {
+
+constexpr std::size_t kMaxLineLength = 4000;
+constexpr std::size_t kMaxShownLength = 300;
+constexpr std::int64_t kRecentSeconds = 60;
+// kubelet waits up to five minutes between two starts.
+constexpr std::int64_t kCrashLoopSeconds = 1200;
+constexpr std::int64_t kShortRunSeconds = 300;
+constexpr std::int64_t kBufferSeconds = 30;
+
+// The first line of etcd 3.5 and later, of etcd 3.4, and of K3s.
+constexpr std::string_view kStartMarks[] = {"Running: ", "etcd Version: ", "msg=\"Starting k3s "};
+// An embedded etcd logs none of those, but each etcd logs this once.
+constexpr std::string_view kListenMark = "configuring peer listeners";
+// Raft is running, so etcd has opened its data and its ports.
+constexpr std::string_view kUpMarks[] = {"became follower", "became candidate", "became leader",
+                                         "ready to serve client requests"};
+constexpr std::string_view kSignalMarks[] = {"received signal; shutting down",
+                                             "signal, shutting down"};
+constexpr std::string_view kVersionMarks[] = {R"("etcd-version":")", R"("etcd-version": ")",
+                                              "etcd Version: "};
+constexpr std::string_view kFatalMarks[] = {R"("level":"fatal")",
+                                            R"("level":"panic")",
+                                            "\tfatal\t",
+                                            "\tpanic\t",
+                                            " C | ",
+                                            "level=fatal",
+                                            "failed to verify flags",
+                                            "error verifying flags"};
+constexpr std::string_view kPanicPrefixes[] = {"panic: ", "fatal error: "};
+// etcd prints these before anything else, and then its usage.
+constexpr std::string_view kFlagErrors[] = {"flag provided but not defined", "invalid value \"",
+                                            "flag needs an argument"};
+// What systemd logs when a service has ended by itself, or was killed.
+constexpr std::string_view kUnitFailures[] = {"Main process exited", "Failed with result"};
+
+bool HasOneOf(std::string_view line, std::span<const std::string_view> marks) {
+  return std::ranges::any_of(marks, [&](std::string_view mark) { return line.contains(mark); });
+}
+
+bool StartsWithOneOf(std::string_view line, std::span<const std::string_view> prefixes) {
+  return std::ranges::any_of(prefixes, [&](auto prefix) { return line.starts_with(prefix); });
+}
+
+std::string WithoutControls(std::string_view text, std::size_t limit) {
+  std::string plain(Trimmed(text.substr(0, limit)));
+  std::ranges::replace_if(plain, [](unsigned char c) { return c < ' ' || c > '~'; }, ' ');
+  return plain;
+}
+
+std::string Summarize(std::string_view line) {
+  return WithoutControls(MessageOfRecord(line), kMaxShownLength);
+}
+
+unsigned VersionIn(const std::string& line) {
+  for (const std::string_view mark : kVersionMarks) {
+    const std::size_t at = line.find(mark);
+    if (at != std::string::npos) return etcd::MinorOf(line.substr(at + mark.size(), 16));
+  }
+  return 0;
+}
+
+// Of `"took":"1m2.5s"`, or in etcd 3.4 of "sync duration of 2.5s".
+std::chrono::seconds SlowSyncIn(const std::string& line) {
+  const std::string_view mark =
+      line.contains("slow fdatasync") ? R"("took":")" : "sync duration of ";
+  const std::size_t at = line.find(mark);
+  if (at == std::string::npos) return {};
+  char* unit = nullptr;
+  const long number = std::clamp(std::strtol(&line[at + mark.size()], &unit, 10), 0L, 1'000'000L);
+  const std::string_view rest(unit + std::strspn(unit, ".0123456789"));
+  if (rest.starts_with('s')) return std::chrono::seconds(number);
+  return rest.starts_with('m') && !rest.starts_with("ms") ? std::chrono::minutes(number)
+                                                          : std::chrono::minutes(0);
+}
+
+// One run of etcd, from its start to its end.
+struct LoggedRun {
+  EtcdLog result;
+  std::string last_line;
+  std::int64_t first_time = 0;
+  std::int64_t last_time = 0;
+  bool has_start_mark = false;
+  bool has_listened = false;
+  bool came_up = false;
+  bool was_signalled = false;  // with SIGTERM or SIGINT
+  bool has_unit_failed = false;
+  bool has_stack_trace = false;
+
+  bool has_fatal_line() const {
+    return !result.log.last_fatal.empty() || !result.log.foreign_fatal.empty();
+  }
+  // For a run that is over. A start script that fails logs none of etcd's marks.
+  bool has_failed() const {
+    if (has_fatal_line() || has_unit_failed || has_stack_trace)
+      return !was_signalled || has_fatal_line();
+    return !came_up && !was_signalled && (has_start_mark || LowerCase(last_line).contains("error"));
+  }
+};
+
+class RunSplitter {
+ public:
+  explicit RunSplitter(const LogContext& context) : context_(context) {}
+
+  void TakeText(std::string_view text) {
+    BeginRun();
+    std::string partial;
+    for (const auto line : std::views::split(text, '\n')) {
+      LogRecord record = ReadLogRecord(std::string_view(line), context_.format);
+      partial += record.text;
+      if (record.is_partial) continue;
+      record.text = std::exchange(partial, {});
+      if (!Trimmed(record.text).empty()) Take(record);
+    }
+  }
+
+  std::vector<LoggedRun> Finish() && { return std::move(runs_); }
+
+ private:
+  // What follows a fatal line, and is no evidence.
+  enum class Trailer { kNone, kFirstStackTrace, kMore };
+
+  void BeginRun() {
+    // Only the lines of the last two runs are ever needed.
+    if (runs_.size() > 1) runs_[runs_.size() - 2].result = {};
+    runs_.emplace_back();
+    trailer_ = Trailer::kNone;
+  }
+
+  void BeginRunIfMarked(const LogRecord& record) {
+    const std::string& line = record.text;
+    const bool is_etcd = record.source == LogRecord::Source::kEtcd;
+    const bool listens = is_etcd && line.contains(kListenMark);
+    const bool is_mark = (is_etcd || line.contains("k3s")) && HasOneOf(line, kStartMarks);
+    const LoggedRun& run = runs_.back();
+    // What comes before etcd's first line in the same file, such as a script's output, belongs to it.
+    const bool is_taken = run.has_start_mark || run.has_listened || run.came_up || run.has_failed();
+    const bool is_flag_error = is_etcd && StartsWithOneOf(line, kFlagErrors);
+    if (((is_mark || is_flag_error) && is_taken) ||
+        (listens && (run.has_listened || run.came_up))) {
+      BeginRun();
+    }
+    runs_.back().has_start_mark = runs_.back().has_start_mark || is_mark;
+    runs_.back().has_listened = runs_.back().has_listened || listens;
+  }
+
+  // Returns whether the line is part of a stack trace or of etcd's usage text.
+  bool IsTrailer(const std::string& line) {
+    LoggedRun& run = runs_.back();
+    // A record begins with a brace, a year, or logrus' field.
+    if (line.starts_with('{') || line.starts_with("20") || line.starts_with("time=")) {
+      trailer_ = Trailer::kNone;
+    } else if (line.starts_with("goroutine ")) {
+      trailer_ = trailer_ == Trailer::kNone ? Trailer::kFirstStackTrace : Trailer::kMore;
+      run.has_stack_trace = true;
+    }
+    // In a shared process, the first goroutine shows whose panic it is.
+    causes::Log& log = run.result.log;
+    if (trailer_ == Trailer::kFirstStackTrace && log.last_fatal.empty() &&
+        !log.foreign_fatal.empty() && line.starts_with("go.etcd.io/") &&
+        !line.starts_with("go.etcd.io/etcd/client")) {
+      log.last_fatal = log.lines.emplace_back(std::exchange(log.foreign_fatal, {}));
+    }
+    return trailer_ != Trailer::kNone;
+  }
+
+  void Take(const LogRecord& record) {
+    const std::string& line = record.text;
+    if (record.source == LogRecord::Source::kSystemd) {
+      if (HasOneOf(line, kUnitFailures)) runs_.back().has_unit_failed = true;
+      return;
+    }
+    BeginRunIfMarked(record);
+    LoggedRun& run = runs_.back();
+    if (run.first_time == 0) run.first_time = record.time;
+    run.last_time = std::max(run.last_time, record.time);
+    if (IsTrailer(line)) return;
+    causes::Log& log = run.result.log;
+    // Go prints a logged panic a second time, without its error.
+    const bool is_panic = StartsWithOneOf(line, kPanicPrefixes) && log.last_fatal.empty();
+    const bool is_flag_error = StartsWithOneOf(line, kFlagErrors);
+    const bool is_fatal = is_panic || is_flag_error || HasOneOf(line, kFatalMarks);
+    if (record.source == LogRecord::Source::kOtherComponent) {
+      // k0s supervises its components, so the failure of one does not end etcd.
+      if (is_fatal && !line.contains(" component=")) log.foreign_fatal = Summarize(line);
+      return;
+    }
+    if (is_fatal) log.last_fatal = Summarize(line);
+    if (is_flag_error) trailer_ = Trailer::kMore;
+    if (run.result.version == 0) run.result.version = VersionIn(line);
+    run.came_up = run.came_up || HasOneOf(line, kUpMarks);
+    run.was_signalled = run.was_signalled || HasOneOf(line, kSignalMarks);
+    // etcd 3.4 writes this to standard error, so it may reach the journal after its last line.
+    if (!line.starts_with("[WARNING]")) run.last_line = line;
+    log.lines.push_back(WithoutControls(line, kMaxLineLength));
+    if (record.time == 0 || record.time < context_.now - kRecentSeconds) return;
+    run.result.recent.push_back(log.lines.back());
+    log.longest_sync = std::max(log.longest_sync, SlowSyncIn(log.lines.back()));
+  }
+
+  const LogContext& context_;
+  std::vector<LoggedRun> runs_;
+  Trailer trailer_ = Trailer::kNone;
+};
+
+// Only kubelet restarts a pod's container, also after a failed liveness probe, and it keeps only the
+// newest log. Elsewhere, a signal shows that somebody has stopped etcd.
+bool KeepsRestarting(const std::vector<LoggedRun>& runs, const LogContext& context) {
+  const bool is_restarted_pod = context.restarts > 1;
+  const auto is_short = [&](const LoggedRun& run) {
+    return run.first_time > context.now - kCrashLoopSeconds &&
+           run.last_time - run.first_time < kShortRunSeconds &&
+           (is_restarted_pod || !run.was_signalled);
+  };
+  const std::size_t needed = is_restarted_pod ? 1 : 3;
+  return runs.size() >= needed && std::ranges::all_of(std::span(runs).last(needed), is_short);
+}
+
+}  // namespace
+
+EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& context) {
+  RunSplitter splitter(context);
+  for (const std::string& text : texts) splitter.TakeText(text);
+  std::vector<LoggedRun> runs = std::move(splitter).Finish();
+  if (runs.empty()) return {};
+  LoggedRun* run = &runs.back();
+  const bool may_lag = context.format == node::LogFormat::kBuffered && !run->was_signalled &&
+                       run->last_time > context.now - kBufferSeconds;
+  const bool is_unfinished = !run->has_fatal_line() && (context.is_starting || may_lag);
+  const bool takes_previous = is_unfinished && runs.size() > 1 && run[-1].has_failed();
+  if (takes_previous) --run;
+  causes::Log& log = run->result.log;
+  if ((takes_previous || !context.is_running) && run->has_failed() && !run->has_fatal_line()) {
+    log.last_before_exit = run->last_line.empty() ? "a stack trace" : Summarize(run->last_line);
+  }
+  log.keeps_restarting = KeepsRestarting(runs, context);
+  return std::move(run->result);
+}
+
+}  // namespace rescue::live

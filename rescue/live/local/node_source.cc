@@ -1,0 +1,148 @@
+#include "rescue/live/local/node_source.h"
+
+#include <thread>
+
+#include "rescue/common/base/holders.h"
+#include "rescue/common/base/text_encoding.h"
+#include "rescue/live/cluster/members.h"
+#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/cluster/running_copies.h"
+#include "rescue/live/local/etcd_network.h"
+#include "rescue/live/local/logged_urls.h"
+#include "rescue/live/local/rejoin_site.h"
+#include "rescue/live/local/tls_files.h"
+#include "rescue/repair/observe/member_data.h"
+#include "rescue/repair/observe/observe.h"
+
+namespace rescue::live {
+namespace {
+
+using causes::Reach;
+using observe::Observation;
+
+constexpr int kMaxProbesWhenStarved = 3;
+
+// Whether far more threads are waiting to run than there are processors. The number is the fourth
+// field of /proc/loadavg, or the average of the last minute in the first.
+bool IsCpuStarved() {
+  const auto fields = WordsOf(host::FirstLine("/proc/loadavg"));
+  if (fields.size() < 4) return false;
+  const double runnable =
+      std::max(std::strtod(fields[0].c_str(), nullptr), std::strtod(fields[3].c_str(), nullptr));
+  return runnable > 2.0 * std::thread::hardware_concurrency();
+}
+
+bool HasTimeout(const MemberSurvey& survey) {
+  return std::ranges::any_of(survey.others, [](const Peer& peer) {
+    return peer.contact == Contact::kUnknown || peer.contact == Contact::kNoAnswer;
+  });
+}
+
+}  // namespace
+
+void NodeSource::FindProcess(Observation& observation) {
+  has_old_survey_ = is_surveyed_;
+  log_ = {};
+  process_ = live::FindProcess(observation.target);
+  observation.seen.process = process_.observed;
+}
+
+void NodeSource::ReadLog(Observation& observation) {
+  log_ = ReadEtcdLog(observation.target, observation.node, process_);
+  observation.seen.log = log_.log;
+  if (process_.observed.is_running) return;
+  observation.seen.process.overdue = FindOverdueStart(observation.target, observation.node, log_);
+}
+
+void NodeSource::RunInNetwork(Observation& observation, const std::function<void()>& work) {
+  const datadir::Target& target = observation.target;
+  // This comes first, because the probe's own connections would count.
+  observation.seen.process.is_connected =
+      IsConnectedToMember(target, process_, observation.findings);
+  host::RunIn(FindEtcdNetwork(target, Outlives::kNothing), work);
+}
+
+// On a starved machine this program's own delays look like timeouts of healthy members. In a
+// cluster that works, a longer wait is better than a false alarm.
+void NodeSource::ProbeMembers(Observation& observation) {
+  if (observation.target.volume != nullptr) return LiveSource::ProbeMembers(observation);
+  const causes::Observations& seen = observation.seen;
+  for (int round = 0; round < kMaxProbesWhenStarved; ++round) {
+    ProbeOnce(observation);
+    const bool serves = seen.self.reach == Reach::kHasLeader || seen.process.commits;
+    if (!serves || !HasTimeout(survey_) || !IsCpuStarved()) return;
+  }
+}
+
+void NodeSource::ProbeOnce(Observation& observation) {
+  const observe::Options& options = observation.options;
+  causes::Observations& seen = observation.seen;
+  const bool has_data = observation.has_data();
+  const bool is_running = process_.observed.is_running;
+  const bool is_outside = process_.id != 0 && !host::SharesNetworkWith(process_.id);
+  if (!has_old_survey_ || is_running || seen.data.can_undo) {
+    survey_ = SurveyMembers(observation.target, has_data ? observation.findings : nullptr,
+                            {.name = options.name,
+                             .why_not = options.probe ? "" : "probing is disabled",
+                             .includes_local = is_running && !options.is_for_apply && !is_outside,
+                             .logged_urls = FindLoggedCallers(log_),
+                             .logged_cluster = FindLoggedCluster(log_),
+                             .former_members = seen.data.removed_by_rescue});
+    is_surveyed_ = true;
+  }
+  if (has_data) {
+    seen.data.cluster_id = survey_.cluster_id;
+    seen.data.is_removed = survey_.is_removed;
+  }
+  TakeSurvey(survey_, is_outside, seen);
+  if (!survey_.local && is_running) {
+    seen.self.reason = options.probe
+                           ? "etcd's peer port cannot be probed from where etcd-rescue runs"
+                           : "it was not probed";
+  }
+  if (is_running && !options.is_for_apply && has_data && seen.self.reach != Reach::kHasLeader) {
+    seen.process.commits = observe::HasCommittedSince(observation.target, *observation.findings);
+  }
+}
+
+void NodeSource::CompleteConfiguration(Observation& observation) {
+  causes::Configuration& configuration = observation.seen.configuration;
+  if (observation.target.manifest() != nullptr && !process_.observed.is_running) {
+    configuration.foreign_address = FindForeignAddress(observation.target);
+  }
+  if (configuration.version == 0) configuration.version = log_.version;
+  for (const std::string& url : FindExpectedOwnUrl(log_)) {
+    if (!std::ranges::contains(observation.seen.self.member.peer_urls, url) && IsLocalUrl(url)) {
+      configuration.new_peer_urls = {url};
+    }
+  }
+}
+
+observe::LiveCertificateProblems NodeSource::CheckCertificates(const Observation& observation) {
+  return CheckTlsFiles(observation.target, observation.node.view(), survey_);
+}
+
+void NodeSource::CompareMembers(Observation& observation) {
+  CheckService(observation.target, survey_, observation.seen);
+  if (!observation.has_data() || !observation.options.check_database) return;
+  CompareHashes(observation.target, *observation.findings, survey_, observation.seen);
+}
+
+void NodeSource::PrepareChoice(Observation& observation) {
+  const datadir::Target& target = observation.target;
+  causes::Observations& seen = observation.seen;
+  if (observation.options.is_for_apply) return AskRevisionOfSmallCluster(target, survey_, seen);
+  AskRevisions(target, survey_, seen);
+  if (seen.data.state == causes::DataState::kEmpty) {
+    AskRevisionOfSmallCluster(target, survey_, seen);
+  }
+  if (std::ranges::contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach)) {
+    seen.site = ObserveRejoinSite(target, survey_.self.peer_urls);
+  }
+}
+
+bool NodeSource::AskClusterStates(Observation& observation) {
+  return live::AskClusterStates(observation.target, survey_, observation.seen);
+}
+
+}  // namespace rescue::live

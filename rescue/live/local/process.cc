@@ -1,0 +1,78 @@
+#include "rescue/live/local/process.h"
+
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <ctime>
+
+#include "rescue/common/base/holders.h"
+#include "rescue/common/base/text_encoding.h"
+
+namespace rescue::host {
+
+Process::Process(pid_t id) : id_(id) {
+  if (id == 0) return;
+  handle_ = UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, id, 0)));
+  if (!handle_) open_error_ = errno;
+  program_ = ProgramOf(id);
+  name_ = ProcessName(id);
+}
+
+bool Process::WaitForExit(std::chrono::milliseconds time) const {
+  if (id_ == 0 || open_error_ == ESRCH) return true;
+  // Without a handle, as before Linux 5.3, this only sleeps.
+  pollfd entry{handle_.get(), POLLIN, 0};
+  if (::poll(&entry, 1, static_cast<int>(time.count())) > 0) return true;
+  return !handle_ && !AgeOf(id_);
+}
+
+Status Process::Kill() const {
+  int error = open_error_;
+  if (handle_ && ::syscall(SYS_pidfd_send_signal, handle_.get(), SIGKILL, nullptr, 0) != 0) {
+    error = errno;
+  }
+  if (error == 0 || error == ESRCH) return {};
+  return FailErrno("kill", name_, error);
+}
+
+// The start time is field 22 of proc_pid_stat(5), in clock ticks since boot.
+std::vector<pid_t> ProcessesNamed(std::string_view name) {
+  std::vector<pid_t> found;
+  for (const auto& entry : EntriesOf("/proc")) {
+    const std::string number = entry.path().filename();
+    if (number.find_first_not_of("0123456789") != std::string::npos) continue;
+    const auto process = static_cast<pid_t>(std::stol(number));
+    if (ProgramOf(process) == name) found.push_back(process);
+  }
+  return found;
+}
+
+std::optional<std::chrono::milliseconds> AgeOf(pid_t process) {
+  constexpr std::size_t kStartAfterName = 19;
+  const std::string line = FirstLine(fmt::format("/proc/{}/stat", process));
+  const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
+  timespec now{};
+  if (fields.size() <= kStartAfterName || ::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return {};
+  const auto ticks = std::strtoll(fields[kStartAfterName].c_str(), nullptr, 10);
+  return std::chrono::milliseconds(now.tv_sec * 1000 + now.tv_nsec / 1'000'000 -
+                                   ticks * 1000 / ::sysconf(_SC_CLK_TCK));
+}
+
+std::vector<OpenFile> OpenFilesOf(pid_t process) {
+  std::vector<OpenFile> files;
+  // The listing of a process that exits meanwhile fails part-way.
+  std::error_code error;
+  for (auto entry = EntriesOf(fmt::format("/proc/{}/fd", process));
+       entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+    struct stat status{};
+    if (::stat(entry->path().c_str(), &status) != 0 || !S_ISREG(status.st_mode)) continue;
+    files.push_back(
+        {std::filesystem::read_symlink(entry->path(), error), status.st_dev, status.st_ino});
+  }
+  return files;
+}
+
+}  // namespace rescue::host

@@ -1,0 +1,14 @@
+// Watches the WAL for the etcd that a supervisor starts after a rescue.
+#pragma once
+
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::live {
+
+// Returns the newest term in the WAL, or the largest number if the WAL cannot be read.
+std::uint64_t NewestTerm(const datadir::Target& target);
+// Waits until an etcd runs on this data and is the leader, which shows in a WAL entry of a term
+// after `term`. Returns false after a minute, or if a signal arrives.
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term);
+
+}  // namespace rescue::live

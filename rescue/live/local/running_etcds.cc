@@ -1,0 +1,202 @@
+#include "rescue/live/local/running_etcds.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "rescue/common/base/linked_files.h"
+#include "rescue/common/base/mount_table.h"
+#include "rescue/common/base/text_encoding.h"
+#include "rescue/common/base/unique_fd.h"
+
+namespace rescue::node {
+namespace {
+
+namespace fs = std::filesystem;
+
+// "" where there is none: also of a process that ends meanwhile.
+std::string ReadText(const std::string& path) {
+  const auto content = ReadSmallFile(path, kMiB);
+  return content && *content ? std::string(AsText(**content)) : std::string();
+}
+
+// Words that end with a zero byte, as /proc has them.
+std::vector<std::string> ReadWords(const std::string& path) {
+  std::vector<std::string> words;
+  std::ifstream file(path);
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(std::move(word));
+  return words;
+}
+
+// What a container runtime leaves beside each of its containers, whoever has asked for it (kubelet,
+// Docker, podman, ctr, Talos).
+bool IsInContainer(std::string process) {
+  for (int above = 0; above < 16 && process != "0" && process != "1"; ++above) {
+    std::ifstream file(fmt::format("/proc/{}/status", process));
+    process = "0";
+    for (std::string line; std::getline(file, line);) {
+      if (line.starts_with("Name:\tcontainerd-shim") || line.starts_with("Name:\tconmon"))
+        return true;
+      if (line.starts_with("PPid:\t")) process = line.substr(6);
+    }
+  }
+  return false;
+}
+
+// Whether a process is this node's: it sees the same files, or a container runtime has started it.
+bool IsOfThisNode(const fs::path& process) {
+  std::error_code error;
+  const auto files = fs::read_symlink("/proc/self/ns/mnt", error);
+  if (!error && fs::read_symlink(process / "ns/mnt", error) == files) return true;
+  const std::string groups = ReadText(process / "cgroup");
+  if (groups == ReadText("/proc/self/cgroup")) return false;
+  constexpr std::string_view kRuntimes[] = {"kubepods", "docker", "crio", "cri-containerd",
+                                            "libpod"};
+  return IsInContainer(process.filename()) ||
+         std::ranges::any_of(kRuntimes, [&](std::string_view runtime) {
+           return groups.find(runtime) != std::string::npos;
+         });
+}
+
+// Where this process has a directory of another one, which may live in a container; "" where it
+// cannot be seen.
+std::string PathHere(pid_t process, std::string path) {
+  if (path.empty()) return {};
+  const std::string seen = SeenBy(process, path);
+  if (!path.starts_with('/')) {
+    std::error_code error;
+    path = fs::read_symlink(fmt::format("/proc/{}/cwd", process), error) / path;
+  }
+  path = fs::path(path).lexically_normal();
+  if (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  const auto is_it = [&](const std::string& here) {
+    std::error_code error;
+    return fs::equivalent(seen, here, error);
+  };
+  if (is_it(path)) return fs::canonical(path);
+  // The last one that covers a path is on top.
+  const MountEntry* top = nullptr;
+  const auto theirs = MountsIn(fmt::format("/proc/{}/mountinfo", process));
+  for (const MountEntry& mount : theirs) {
+    const bool covers = After(path, mount.target).has_value();
+    if (covers && (top == nullptr || mount.target.size() >= top->target.size())) top = &mount;
+  }
+  if (top == nullptr) return {};
+  const std::string on_device =
+      NormalPath(fmt::format("{}/{}", top->root, *After(path, top->target)));
+  // A pod's volume is mounted twice, and only its place below the pod tells whose it is.
+  auto mounts = MountsIn("/proc/self/mountinfo");
+  std::ranges::stable_partition(
+      mounts, [](const MountEntry& mount) { return mount.target.contains("/kubelet/pods/"); });
+  for (const MountEntry& mount : mounts) {
+    const auto rest = mount.device == top->device ? After(on_device, mount.root) : std::nullopt;
+    if (!rest) continue;
+    std::string here = NormalPath(fmt::format("{}/{}", mount.target, *rest));
+    if (is_it(here)) return here;
+  }
+  return {};
+}
+
+// Like PathHere, but a file that was deleted is located through the nearest directory that exists.
+std::string FilePathHere(pid_t process, const fs::path& path) {
+  std::error_code error;
+  const bool is_missing = !fs::exists(SeenBy(process, path), error) && !error;
+  if (!is_missing || !path.has_filename()) return PathHere(process, path);
+  const std::string parent =
+      FilePathHere(process, path.has_parent_path() ? path.parent_path() : ".");
+  return parent.empty() ? "" : (fs::path(parent) / path.filename()).string();
+}
+
+}  // namespace
+
+std::string SeenBy(pid_t process, const std::string& path) {
+  return fmt::format("/proc/{}/{}{}", process, path.starts_with('/') ? "root" : "cwd/", path);
+}
+
+Manifest ArgumentsOf(pid_t process) {
+  Variables environment;
+  for (const std::string& variable : ReadWords(fmt::format("/proc/{}/environ", process))) {
+    const std::size_t equals = variable.find('=');
+    if (equals != std::string::npos)
+      environment[variable.substr(0, equals)] = variable.substr(equals + 1);
+  }
+  const std::string place = fmt::format("process {}", process);
+  Manifest arguments =
+      ManifestOf(ReadWords(fmt::format("/proc/{}/cmdline", process)), environment, place);
+  if (arguments.config_file.empty()) return arguments;
+  const std::string text = ReadText(SeenBy(process, arguments.config_file));
+  return ParseManifest(text, arguments.config_file, ManifestForm::kYaml).value_or(arguments);
+}
+
+// etcd looks for these subcommands in its first argument (server/etcdmain/main.go).
+bool IsProxy(pid_t process) {
+  const auto command = ReadWords(fmt::format("/proc/{}/cmdline", process));
+  return command.size() > 1 && (command[1] == "grpc-proxy" || command[1] == "gateway");
+}
+
+// A pod's cgroup has its UID, with underscores for dashes if systemd manages the cgroups.
+pid_t SandboxOf(const EtcdPod& pod) {
+  std::string for_systemd = "pod" + pod.uid;
+  std::ranges::replace(for_systemd, '-', '_');
+  std::optional<std::pair<std::uint64_t, pid_t>> oldest;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator("/proc", error)) {
+    const std::string name = entry.path().filename();
+    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    const std::string groups = ReadText(entry.path() / "cgroup");
+    if (!groups.contains("pod" + pod.uid) && !groups.contains(for_systemd)) continue;
+    // After the name in parentheses, the start time is field 20 (proc_pid_stat(5)).
+    const std::string status = ReadText(entry.path() / "stat");
+    const auto fields = WordsOf(status.substr(status.rfind(')') + 1));
+    // CRI-O's monitor is in the pod's cgroup, but in the node's network.
+    if (fields.size() < 20 || status.contains("(conmon)")) continue;
+    const std::pair found(std::uint64_t{std::strtoull(fields[19].c_str(), nullptr, 10)},
+                          static_cast<pid_t>(std::stol(name)));
+    oldest = std::min(oldest.value_or(found), found);
+  }
+  return oldest ? oldest->second : 0;
+}
+
+std::vector<Running> RunningEtcds() {
+  std::vector<Running> running;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator("/proc", error)) {
+    const std::string name = entry.path().filename();
+    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    std::ifstream file(entry.path() / "comm");
+    std::string program;
+    if (!std::getline(file, program) || program != "etcd" || !IsOfThisNode(entry.path())) continue;
+    const auto process = static_cast<pid_t>(std::stol(name));
+    if (IsProxy(process)) continue;
+    Running etcd;
+    etcd.process = process;
+    etcd.manifest = ArgumentsOf(process);
+    const std::string& named = etcd.manifest.data_dir;
+    etcd.data_directory = PathHere(process, named.empty() ? UsualDirectory(etcd.manifest) : named);
+    etcd.log_directory = PathHere(process, etcd.manifest.wal_dir);
+    if (etcd.data_directory.size() < 2) continue;
+    etcd.data_directory.erase(0, 1);
+    if (!etcd.log_directory.empty()) etcd.log_directory.erase(0, 1);
+    for (const auto& [flag, path] : etcd.manifest.tls) {
+      const std::string here = FilePathHere(process, path);
+      if (!here.empty()) etcd.tls[flag] = here.substr(1);
+    }
+    running.push_back(std::move(etcd));
+  }
+  return running;
+}
+
+LocalCluster FindLocalCluster(const std::string& directory) {
+  const auto files = MachineFiles();
+  const std::vector<Running> running = RunningEtcds();
+  auto directories = FindDataDirectories(*files, running).value_or(std::vector<std::string>());
+  // The node may know the directory by another path.
+  std::error_code error;
+  const auto known = std::ranges::find_if(
+      directories, [&](const std::string& path) { return fs::equivalent(path, directory, error); });
+  const std::string own =
+      known != directories.end() ? *known : NormalPath(fs::absolute(directory, error).string());
+  directories.insert(directories.begin(), own);
+  return std::move(FindLocalClusters(*files, directories, running).front());
+}
+
+}  // namespace rescue::node

@@ -1,0 +1,30 @@
+// Finds the etcd processes of this machine, with their flags and their directories.
+#pragma once
+
+#include <sys/types.h>
+
+#include "rescue/advice/node/layout.h"
+#include "rescue/advice/node/local_members.h"
+
+namespace rescue::node {
+
+// What a process was started with, and with --config-file what that says.
+Manifest ArgumentsOf(pid_t process);
+
+// Returns whether the process runs `etcd grpc-proxy` or `etcd gateway`. Such a sidecar is no member,
+// although it often has the member's environment.
+bool IsProxy(pid_t process);
+
+// Those whose files can be seen from here.
+std::vector<Running> RunningEtcds();
+
+// Returns the oldest process of a pod, which is its sandbox and outlives its containers, or 0.
+pid_t SandboxOf(const EtcdPod& pod);
+
+// A path as a process sees it, for this one to open.
+std::string SeenBy(pid_t process, const std::string& path);
+
+// Returns the cluster of a data directory of this machine, with that directory's member first.
+LocalCluster FindLocalCluster(const std::string& directory);
+
+}  // namespace rescue::node

@@ -1,0 +1,10 @@
+// This machine as a running node, for session::Request::live.
+#pragma once
+
+#include "rescue/repair/session/live_node.h"
+
+namespace rescue::live {
+
+const session::LiveNode* ThisNode();
+
+}  // namespace rescue::live

@@ -1,0 +1,208 @@
+#include "rescue/live/undelete/encryption.h"
+
+#include <openssl/evp.h>
+#include <openssl/params.h>
+#include <yaml-cpp/yaml.h>
+
+#include <bit>
+
+namespace rescue::kubernetes {
+namespace {
+
+constexpr std::string_view kEncrypted = "k8s:enc:";
+constexpr std::string_view kKeyNameLetters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.+:";
+constexpr std::size_t kTag = 16;
+
+template <auto kFree>
+struct Freed {
+  void operator()(auto* handle) const { kFree(handle); }
+};
+
+const unsigned char* Raw(ByteView bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.data());
+}
+
+// With a tag it is GCM, else CBC. Nothing for the wrong key.
+std::optional<Bytes> DecryptAes(ByteView key, ByteView start, ByteView text, ByteView tag,
+                                std::string_view authenticated) {
+  const std::string name = fmt::format("AES-{}-{}", key.size() * 8, tag.empty() ? "CBC" : "GCM");
+  const std::unique_ptr<EVP_CIPHER, Freed<EVP_CIPHER_free>> cipher(
+      ::EVP_CIPHER_fetch(nullptr, name.c_str(), nullptr));
+  const std::unique_ptr<EVP_CIPHER_CTX, Freed<EVP_CIPHER_CTX_free>> context(::EVP_CIPHER_CTX_new());
+  int size = 0;
+  int rest = 0;
+  Bytes plain(text.size() + kTag);
+  auto* const out = reinterpret_cast<unsigned char*>(plain.data());
+  if (!cipher || !context ||
+      ::EVP_DecryptInit_ex2(context.get(), cipher.get(), Raw(key), Raw(start), nullptr) != 1) {
+    return std::nullopt;
+  }
+  if (!tag.empty()) {
+    Bytes expected = ToBytes(tag);
+    if (::EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, static_cast<int>(kTag),
+                              expected.data()) != 1 ||
+        ::EVP_DecryptUpdate(context.get(), nullptr, &size, Raw(AsBytes(authenticated)),
+                            static_cast<int>(authenticated.size())) != 1) {
+      return std::nullopt;
+    }
+  }
+  if (::EVP_DecryptUpdate(context.get(), out, &size, Raw(text), static_cast<int>(text.size())) !=
+          1 ||
+      ::EVP_DecryptFinal_ex(context.get(), out + size, &rest) != 1) {
+    return std::nullopt;
+  }
+  plain.resize(static_cast<std::size_t>(size) + static_cast<std::size_t>(rest));
+  return plain;
+}
+
+// Salsa20 (D. J. Bernstein, 2005), which OpenSSL lacks: 16 words, of which 4 are constant, 8 the key
+// and 4 what is different for each block.
+using Words = std::array<std::uint32_t, 16>;
+
+Words Mix(Words x) {
+  constexpr std::array<std::array<std::size_t, 4>, 8> kQuarters{{{0, 4, 8, 12},
+                                                                 {5, 9, 13, 1},
+                                                                 {10, 14, 2, 6},
+                                                                 {15, 3, 7, 11},
+                                                                 {0, 1, 2, 3},
+                                                                 {5, 6, 7, 4},
+                                                                 {10, 11, 8, 9},
+                                                                 {15, 12, 13, 14}}};
+  for (int round = 0; round < 10; ++round) {
+    for (const auto& [a, b, c, d] : kQuarters) {
+      x[b] ^= std::rotl(x[a] + x[d], 7);
+      x[c] ^= std::rotl(x[b] + x[a], 9);
+      x[d] ^= std::rotl(x[c] + x[b], 13);
+      x[a] ^= std::rotl(x[d] + x[c], 18);
+    }
+  }
+  return x;
+}
+
+template <std::size_t kCount>
+std::array<std::uint32_t, kCount> WordsOf(ByteView bytes) {
+  std::array<std::uint32_t, kCount> words{};
+  ByteReader reader(bytes);
+  for (std::uint32_t& word : words) word = *reader.Read<ul32>();
+  return words;
+}
+
+Words Block(const std::array<std::uint32_t, 8>& k, const std::array<std::uint32_t, 4>& n) {
+  return {0x61707865, k[0], k[1],       k[2], k[3], 0x3320646e, n[0], n[1],
+          n[2],       n[3], 0x79622d32, k[4], k[5], k[6],       k[7], 0x6b206574};
+}
+
+// The text with the key's stream over it; the first 32 bytes of that are Poly1305's key.
+Bytes Salsa20(const std::array<std::uint32_t, 8>& key, ByteView nonce, ByteView text) {
+  const auto start = WordsOf<2>(nonce);
+  Bytes out = ToBytes(text);
+  for (std::size_t at = 0; at < out.size(); at += sizeof(Words)) {
+    const std::uint64_t count = at / sizeof(Words);
+    const Words block = Block(key, {start[0], start[1], static_cast<std::uint32_t>(count),
+                                    static_cast<std::uint32_t>(count >> 32)});
+    const Words mixed = Mix(block);
+    for (std::size_t i = 0; i < sizeof(Words) && at + i < out.size(); ++i) {
+      const std::uint32_t word = mixed[i / 4] + block[i / 4];
+      out[at + i] ^= static_cast<std::byte>(word >> (8 * (i % 4)));
+    }
+  }
+  return out;
+}
+
+Bytes Poly1305(ByteView key, ByteView text) {
+  const std::unique_ptr<EVP_MAC, Freed<EVP_MAC_free>> kind(
+      ::EVP_MAC_fetch(nullptr, "POLY1305", nullptr));
+  const std::unique_ptr<EVP_MAC_CTX, Freed<EVP_MAC_CTX_free>> mac(::EVP_MAC_CTX_new(kind.get()));
+  Bytes tag(kTag);
+  std::size_t size = 0;
+  const bool made = mac && ::EVP_MAC_init(mac.get(), Raw(key), key.size(), nullptr) == 1 &&
+                    ::EVP_MAC_update(mac.get(), Raw(text), text.size()) == 1 &&
+                    ::EVP_MAC_final(mac.get(), reinterpret_cast<unsigned char*>(tag.data()), &size,
+                                    tag.size()) == 1;
+  return made ? tag : Bytes();
+}
+
+std::optional<Bytes> OpenBox(ByteView key, ByteView nonce, ByteView tag, ByteView text) {
+  const Words x = Mix(Block(WordsOf<8>(key), WordsOf<4>(nonce)));
+  const std::array<std::uint32_t, 8> own{x[0], x[5], x[10], x[15], x[6], x[7], x[8], x[9]};
+  Bytes padded(32);
+  Append(padded, text);
+  const Bytes plain = Salsa20(own, nonce.subspan(16), padded);
+  if (!Equal(Poly1305(ByteView(plain).first(32), text), tag)) return std::nullopt;
+  return Bytes(plain.begin() + 32, plain.end());
+}
+
+std::optional<Bytes> OpenWith(std::string_view provider, ByteView key, std::string_view etcd_key,
+                              ByteView sealed) {
+  const auto part = [&](std::size_t at, std::size_t size) { return sealed.subspan(at, size); };
+  if (provider == "aescbc" && sealed.size() >= 16) {
+    auto plain = DecryptAes(key, part(0, 16), sealed.subspan(16), {}, {});
+    // Nothing else tells a wrong key.
+    const std::string_view text = plain ? AsText(*plain) : std::string_view();
+    const bool is_cbor = text.starts_with("\xd9\xd9\xf7");
+    return text.starts_with("k8s") || text.starts_with('{') || is_cbor ? plain : std::nullopt;
+  }
+  if (provider == "aesgcm" && sealed.size() >= 12 + kTag) {
+    const std::size_t end = sealed.size() - kTag;
+    return DecryptAes(key, part(0, 12), part(12, end - 12), part(end, kTag), etcd_key);
+  }
+  if (provider == "secretbox" && key.size() == 32 && sealed.size() >= 24 + kTag) {
+    return OpenBox(key, part(0, 24), part(24, kTag), sealed.subspan(24 + kTag));
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Status StorageKeys::Add(ByteView configuration) {
+  try {
+    for (const YAML::Node& resource : YAML::Load(std::string(AsText(configuration)))["resources"]) {
+      for (const YAML::Node& entry : resource["providers"]) {
+        for (const auto& provider : entry) {
+          if (!provider.second.IsMap()) continue;
+          for (const YAML::Node& key : provider.second["keys"]) {
+            const auto secret = ParseBase64(key["secret"].as<std::string>());
+            if (!secret) throw YAML::Exception(key.Mark(), "");
+            keys_.push_back({provider.first.as<std::string>(), key["name"].as<std::string>(),
+                             SecretBytes::CopyOf(*secret)});
+          }
+        }
+      }
+    }
+    return {};
+  } catch (const YAML::Exception& error) {
+    return Fail(ErrorKind::kUsage, "bad-encryption-configuration",
+                fmt::format("line {}: not a valid EncryptionConfiguration", error.mark.line + 1));
+  }
+}
+
+Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) const {
+  std::string_view rest = AsText(stored);
+  if (!rest.starts_with(kEncrypted)) return ToBytes(stored);
+  rest.remove_prefix(kEncrypted.size());
+  const std::string_view provider = rest.substr(0, rest.find(':'));
+  for (int word = 0; word < 2; ++word) {  // the provider and its version
+    rest.remove_prefix(rest.contains(':') ? rest.find(':') + 1 : rest.size());
+  }
+  // A key's name may contain colons (K3s and RKE2 put a time into it), so only a known name shows
+  // where the ciphertext begins.
+  for (const Key& key : keys_) {
+    if (key.provider != provider || !rest.starts_with(key.name + ":")) continue;
+    const ByteView sealed = AsBytes(rest.substr(key.name.size() + 1));
+    auto plain = OpenWith(provider, key.secret.Reveal(), etcd_key, sealed);
+    if (plain) return *std::move(plain);
+  }
+  const std::string_view text = rest.substr(0, rest.find_first_not_of(kKeyNameLetters));
+  const std::string name = Printable(text.substr(0, text.rfind(':')), 60);
+  if (provider == "kms") {
+    return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
+                fmt::format("only the API server's KMS plugin {} can decrypt the object", name));
+  }
+  return Fail(
+      ErrorKind::kCannotUnlock, "object-encrypted",
+      fmt::format("the object is encrypted with the key {} ({})", name, Printable(provider, 20)),
+      "specify the API server's EncryptionConfiguration with --encryption-config FILE");
+}
+
+}  // namespace rescue::kubernetes

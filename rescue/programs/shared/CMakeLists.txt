@@ -1,0 +1,1 @@
+rescue_library(shared DEPENDS lib_rpc lib_tui)

@@ -1,0 +1,104 @@
+#include "rescue/programs/shared/run_job.h"
+
+#include <unistd.h>
+
+#include "rescue/common/base/json.h"
+#include "rescue/common/base/rescue_image.h"
+#include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/shared/secret_option.h"
+#include "rescue/repair/report/report.h"
+
+namespace rescue::cli {
+namespace {
+
+// By its descriptor: ssh gives a socket, which cannot be opened as /dev/stdin.
+Result<std::optional<Bytes>> ReadInput() {
+  Bytes text(kLargestJob + 1);
+  const ssize_t size = ReadFrom(STDIN_FILENO, text);
+  if (size < 0 || static_cast<std::uint64_t>(size) > kLargestJob) {
+    return FailErrno("read", "standard input", size < 0 ? errno : EFBIG);
+  }
+  text.resize(static_cast<std::size_t>(size));
+  return std::optional(std::move(text));
+}
+
+unattended::JobEnd CarryOutJob(unattended::Job job, const JobOptions& options,
+                               session::Observer& observer) {
+  const ServiceOptions& service = options.service;
+  session::DiskRequest& disk = *job.request.disk;
+  disk.wait = options.wait_for_disk;
+  disk.sources = service.sources;
+  if (!service.consoles.empty()) disk.sources.terminals = service.consoles;
+  const unattended::JobHooks hooks = MakeJobHooks(service, disk.sources);
+  disk.sources.any_text = !job.seal;
+  if (options.secret) disk.secret_from = *options.secret;
+  disk.secret = [&service, read = SecretFrom(disk.secret_from, disk.sources)] {
+    auto given = read();
+    if (!given && given.error().code == "no-secret" && service.appliance) {
+      given.error().hint =
+          "pass the secret to the machine as the systemd credential etcd-rescue.master-secret";
+    }
+    return given;
+  };
+  if (disk.use_token) disk.secret = {};
+  return unattended::RunJob(job, hooks, observer);
+}
+
+nlohmann::json JobEndJson(const unattended::JobEnd& end) {
+  nlohmann::json document = report::ToJson(session::Command::kApply, end.outcome, end.status);
+  document.update({{"command", "run"},
+                   {"text", end.text},
+                   {"warnings", end.warnings},
+                   {"refuses_writes", end.refuses_writes}});
+  if (!end.blob_lines.empty()) document["blob"] = end.blob_lines;
+  return document;
+}
+
+}  // namespace
+
+Result<Bytes> ReadJobFile(const std::vector<std::string>& files) {
+  // A file that exists but cannot be read is an error, and no reason to take the next one.
+  const auto there = std::ranges::find_if(files, [](const std::string& path) {
+    return path == "-" || ::access(path.c_str(), F_OK) == 0 || errno != ENOENT;
+  });
+  const std::string& path = there == files.end() ? files.front() : *there;
+  auto text = path == "-" ? ReadInput() : ReadSmallFile(path, kLargestJob);
+  if (text && *text) return **std::move(text);
+  return Fail(ErrorKind::kUsage, "bad-job",
+              fmt::format("cannot read the job: {}",
+                          text ? Printable(path) + ": no such file" : text.error().message),
+              "specify a readable job file of at most 1 MiB");
+}
+
+int RunJobFile(const JobOptions& options) {
+  const Result<Bytes> text = ReadJobFile(options.files);
+  const Result<unattended::Job> job =
+      text ? unattended::ParseJob(AsText(*text)) : Fail(text.error());
+  GuardSecrets();
+  Console console(options.json ? -1 : STDOUT_FILENO);
+  for (const std::string& device : options.service.consoles) console.Add(device);
+  console.Line("etcd-rescue " RESCUE_VERSION ": running an unattended job");
+  if (const auto mark = host::ImageMark(); !mark.empty()) console.Line(mark);
+
+  unattended::JobEnd end;
+  auto at_end = host::AtEnd::kWait;
+  if (job) {
+    StageLines lines(console, /*brief=*/false, options.json_progress);
+    end = CarryOutJob(*job, options, lines);
+    at_end = unattended::ActionAfter(*job, end.status.has_value(), host::AtEnd::kPowerOff);
+  } else {
+    end.text = job.error().message;
+    end.status = Fail(job.error());
+    if (text) at_end = unattended::AtFailureOf(AsText(*text));
+  }
+
+  ShowEnd(console, end, !job || job->report.console);
+  if (options.json) Console(STDOUT_FILENO).Line(JsonText(JobEndJson(end)));
+  if (options.service.appliance) {
+    console.Drain();
+    (void)host::CarryOut(at_end);
+  }
+  return end.exit_code();
+}
+
+}  // namespace rescue::cli

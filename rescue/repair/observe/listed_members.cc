@@ -1,0 +1,109 @@
+#include "rescue/repair/observe/listed_members.h"
+
+#include "rescue/etcd/inspect/startup_simulator.h"
+
+namespace rescue::observe {
+namespace {
+
+using raftlog::Member;
+
+// Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
+etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
+                             const std::string& name) {
+  const node::Manifest* const etcd = target.manifest();
+  auto identity = etcd::Identify(findings, name.empty() && etcd != nullptr ? etcd->name : name);
+  if (!identity) {
+    etcd::Identity cluster;
+    if (findings.backend) cluster.others = findings.backend->members;
+    return cluster;
+  }
+  const std::vector<Member> revived = FindRevivedMembers(findings);
+  std::erase_if(identity->others, [&](const Member& member) {
+    return std::ranges::contains(revived, member.id, &Member::id);
+  });
+  return *std::move(identity);
+}
+
+// Without a WAL and without --initial-* flags, as under K3s, etcd bootstraps a member at its default
+// URL. That is no member of the cluster, whose database still lists the real one.
+void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name ||
+      stored.self.peer_urls != std::vector<std::string>{"http://localhost:2380"} ||
+      std::ranges::any_of(own->peer_urls, etcd::IsLoopback)) {
+    return;
+  }
+  stored.self = *own;
+  std::erase(stored.others, stored.self);
+}
+
+// If the data is that of another member of this node's cluster, that member is one of the others.
+bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
+  const Member* const own = FindAt(stored.others, configured.self);
+  if (own == nullptr || own->name != configured.self.name || stored.self.peer_urls.empty()) {
+    return false;
+  }
+  Member owner = stored.self;
+  // Once etcd has started on the data, it has published this node's name for the owner.
+  if (owner.name == own->name) {
+    const Member* const listed = FindAt(configured.others, owner);
+    owner.name = listed != nullptr ? listed->name : owner.peer_urls.front();
+  }
+  stored.others[static_cast<std::size_t>(own - stored.others.data())] = std::move(owner);
+  return true;
+}
+
+}  // namespace
+
+const Member* FindAt(const std::vector<Member>& members, const Member& member) {
+  const auto found = std::ranges::find_if(members, [&](const Member& other) {
+    return std::ranges::find_first_of(other.peer_urls, member.peer_urls) != other.peer_urls.end();
+  });
+  return found == members.end() ? nullptr : &*found;
+}
+
+etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
+  etcd::Identity cluster;
+  cluster.self.name = etcd.name;
+  cluster.self.peer_urls = etcd.initial_advertise_peer_urls;
+  for (const std::string& entry : etcd.initial_cluster) {
+    const std::size_t equals = entry.find('=');
+    if (equals == std::string::npos || cluster.others.size() == kMaxConfiguredMembers) continue;
+    const std::string name = entry.substr(0, equals);
+    std::string url = entry.substr(equals + 1);
+    Member* member = &cluster.self;
+    if (name != etcd.name && !std::ranges::contains(cluster.self.peer_urls, url)) {
+      const auto known = std::ranges::find(cluster.others, name, &Member::name);
+      member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
+    }
+    member->name = name;
+    if (!std::ranges::contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
+  }
+  return cluster;
+}
+
+std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
+  std::vector<Member> revived;
+  const auto state = etcd::Replay(findings, etcd::RuleFor(findings), findings.LastIndex());
+  if (!state || state->voters.empty() || etcd::LogIsForeign(findings)) return revived;
+  for (const auto& [id, member] : state->backend_store.members) {
+    if (!state->voters.contains(id) && !state->learners.contains(id)) revived.push_back(member);
+  }
+  return revived;
+}
+
+ListedMembers ListMembers(const datadir::Target& target, const etcd::Findings* findings,
+                          const std::string& name) {
+  ListedMembers listed;
+  if (findings != nullptr) listed.stored = StoredMembers(target, *findings, name);
+  if (target.manifest() != nullptr) listed.configured = ConfiguredMembers(*target.manifest());
+  ReplaceDefaultMember(listed.configured, listed.stored);
+  listed.self = listed.stored.self;
+  if (listed.self.name.empty()) listed.self.name = listed.configured.self.name;
+  if (listed.self.name.empty()) listed.self.name = name;
+  if (listed.self.peer_urls.empty()) listed.self.peer_urls = listed.configured.self.peer_urls;
+  listed.is_others_data = TakeOwnerAsOther(listed.configured, listed.stored);
+  return listed;
+}
+
+}  // namespace rescue::observe

@@ -1,1 +1,0 @@
-rescue_library(session_disk DEPENDS lib_report)

@@ -1,0 +1,45 @@
+#include "rescue/repair/session/missing_members.h"
+
+#include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/markdown.h"
+
+namespace rescue::session {
+namespace {
+
+using raftlog::Member;
+
+// Returns the members that a rescue has removed. Malformed entries are skipped.
+std::vector<Member> Removed(const report::KeptReport& report) {
+  static const nlohmann::json::json_pointer kRemoved("/plan/removed_members");
+  static const nlohmann::json::json_pointer kRestored("/restored");
+  std::vector<Member> members;
+  if (!report.document.contains(kRemoved)) return members;
+  for (const auto& entry : report.document.at(kRemoved)) {
+    if (!entry.is_object()) continue;
+    Member& member = members.emplace_back();
+    const nlohmann::json name = entry.value("name", nlohmann::json());
+    if (name.is_string()) member.name = name.get<std::string>();
+    for (const auto& url : entry.value("peer_urls", nlohmann::json::array())) {
+      if (url.is_string()) member.peer_urls.push_back(url.get<std::string>());
+    }
+  }
+  // The members of a backup may be unknown, so assume a cluster of three.
+  if (members.empty() && report.document.contains(kRestored)) members.resize(2);
+  return members;
+}
+
+}  // namespace
+
+std::optional<std::vector<Member>> MissingBefore(const datadir::JournalPlace& journal,
+                                                 std::string_view before) {
+  const auto report = report::ReadKeptReport(*journal.files, journal.directory, before);
+  if (report && !*report) return std::vector<Member>();
+  if (!report || (*report)->document.is_null()) return std::nullopt;
+  std::vector<Member> removed = Removed(**report);
+  if (std::ranges::none_of(removed, &std::string::empty, &Member::name)) return removed;
+  return procedures::ToBringBack(
+      std::move(removed),
+      MissingBefore(journal, (*report)->journal).value_or(std::vector<Member>()));
+}
+
+}  // namespace rescue::session

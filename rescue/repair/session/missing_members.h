@@ -1,0 +1,14 @@
+// Reads from the reports of earlier rescues which members they have removed.
+#pragma once
+
+#include "rescue/etcd/raftlog/member.h"
+#include "rescue/repair/datadir/data_dir.h"
+
+namespace rescue::session {
+
+// Returns the members that were to come back after the rescues in this journal directory, up to the
+// journal `before`. Returns nullopt if the last of those rescues has no report.
+std::optional<std::vector<raftlog::Member>> MissingBefore(const datadir::JournalPlace& journal,
+                                                          std::string_view before = {});
+
+}  // namespace rescue::session

@@ -1,0 +1,56 @@
+#include "rescue/repair/session/warnings.h"
+
+#include "rescue/repair/observe/certificate_checks.h"
+
+namespace rescue::session {
+namespace {
+
+// Returns a warning if K3s has not finished its migration from SQLite to this etcd, or "".
+std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findings* findings) {
+  if (!target.node || target.node->layout.sqlite.empty() || findings == nullptr) return {};
+  // A server that has joined others may still have the SQLite file of its earlier life.
+  const auto& backend = findings->backend;
+  if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
+  const node::NodeKind& kind = *target.places.kind;
+  return fmt::format(
+      "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
+      "renames that file after a complete migration). To try again: {}; move {} away; {}",
+      target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
+}
+
+}  // namespace
+
+void AddNodeWarnings(const datadir::Target& target, Planned& planned) {
+  etcd::Plan& plan = *planned.plan;
+  if (auto migration = UnfinishedMigration(target, planned.findings.get()); !migration.empty()) {
+    plan.warnings.insert(plan.warnings.begin(), std::move(migration));
+  }
+  planned.lasting_warnings.clear();
+  for (const std::string& warning :
+       observe::CertificateAddressWarnings(target, plan.survivor.peer_urls)) {
+    plan.warnings.push_back(warning);
+    planned.lasting_warnings.push_back(warning);
+  }
+  std::ranges::copy(plan.lasting_warnings, std::back_inserter(planned.lasting_warnings));
+  if (!target.node) return;
+  // A file that could not be read might have configured something else.
+  std::ranges::copy(target.node->layout.unread, std::back_inserter(plan.warnings));
+  std::ranges::copy(observe::CertificateWarnings(target), std::back_inserter(plan.warnings));
+}
+
+void AddMemberWarnings(const Request& request, causes::ApplyPermit permit, Rehearsed& rehearsed) {
+  etcd::Plan& plan = *rehearsed.plan;
+  const bool matters = !plan.nothing_to_do() || permit.is_member_running;
+  const causes::ApplyPermit& members = rehearsed.members =
+      matters ? std::move(permit) : causes::ApplyPermit();
+  for (const std::string& line : members.left_behind) {
+    plan.warnings.push_back(line);
+    rehearsed.lasting_warnings.push_back(line);
+  }
+  if (members.warning.empty()) return;
+  plan.warnings.insert(plan.warnings.begin(), members.warning);
+  const bool is_asked = request.confirm || !request.change.confirmed_plan.empty();
+  if (members.is_member_running || !is_asked) rehearsed.lasting_warnings.push_back(members.warning);
+}
+
+}  // namespace rescue::session

@@ -1,0 +1,1 @@
+rescue_library(store DEPENDS lib_base)
