@@ -35,9 +35,9 @@ Page ScreenPage(const Model& model) {
   return page;
 }
 
-// Much of the text comes from libraries, which write for a wide terminal with a shell.
+// Much of the text comes from libraries, which write for a wide terminal.
 void AdaptText(const ShortNames& names, View& view) {
-  const auto adapt = [&](std::string& text) { text = names.In(WithoutOptions(text)); };
+  const auto adapt = [&](std::string& text) { text = names.In(std::move(text)); };
   const auto adapt_lines = [&](std::vector<Line>& lines) {
     for (Line& line : lines) {
       if (line.style != Style::kCommand) adapt(line.text);

@@ -71,7 +71,7 @@ void SayDetails(const Model& model, Page& page) {
   const auto say = [&](const session::Outcome& outcome) {
     const bool is_safe_to_boot =
         outcome.disk && outcome.disk->boot.answer == report::BootSafety::Answer::kYes;
-    page.Say(FromReport(report::ToText(outcome), is_safe_to_boot));
+    page.Say(FromReport(report::Details(outcome), is_safe_to_boot));
   };
   if (model.screen == Screen::kDone) return say(model.result);
   if (model.screen == Screen::kConfirm) return say(model.proposal->outcome);

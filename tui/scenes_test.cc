@@ -384,7 +384,7 @@ void PlayOtherRepairs(Recorder& recorder) {
   Confirm(full);
   full.FailNext({ErrorKind::kRolledBack, "apply-rolled-back",
                  "apply: No space left on device; all changes were rolled back",
-                 "free some space; or specify another directory with --journal"});
+                 Offer("free some space[; or specify another directory with <--journal>]")});
   full.Work();
   recorder.Keep("failed", full);
 

@@ -18,7 +18,7 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<std::string> losses;
   if (!plan.loss.none())
-    losses = plan.lost.empty() ? std::vector{etcd::Describe(plan.loss)} : plan.lost;
+    losses = plan.lost.empty() ? std::vector{etcd::Describe(plan.loss)} : WithoutOptions(plan.lost);
   for (const auto& [code, worst_case] : etcd::kAcceptable) {
     if (outcome.options.accepted.contains(std::string(code))) {
       losses.push_back(fmt::format("in the worst case, {}", worst_case));
@@ -54,7 +54,7 @@ void SayWhatIsKept(const Model& model, Page& page) {
                                             outcome.backup->at == 0 ? "" : ", of " + made)));
   }
   if (!plan.loss.none()) return;
-  if (plan.at_risk.empty()) return SayAll("At risk", plan.lost, Style::kWarn, page);
+  if (plan.at_risk.empty()) return SayAll("At risk", WithoutOptions(plan.lost), Style::kWarn, page);
   page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
   page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
   // The plan knows only its own disk.
@@ -91,7 +91,7 @@ void SayChanges(const session::Outcome& outcome, Page& page) {
 
 void SayWarnings(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
-  std::vector<std::string> warnings = outcome.plan->warnings;
+  std::vector<std::string> warnings = WithoutOptions(outcome.plan->warnings);
   // The screen before has asked about the members that were not seen.
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
   // These are among the first lines.

@@ -6,6 +6,7 @@
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/repair/report/stored_steps.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -30,7 +31,7 @@ void SayNextSteps(const Model& model, Page& page) {
   std::vector<Steps> steps;
   if (Steps keep = KeepOtherDisks(model); !keep.empty()) steps.push_back(std::move(keep));
   // Without the old encryption keys, for example, an API server would start and read no Secret.
-  std::vector<std::string> warnings = result.lasting_warnings;
+  std::vector<std::string> warnings = WithoutOptions(result.lasting_warnings);
   if (result.built) std::ranges::copy(result.built->notes, std::back_inserter(warnings));
   if (result.closed && !result.closed->used_by.empty()) {
     warnings.push_back("do not detach the disk while it is used by " + result.closed->used_by);

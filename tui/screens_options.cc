@@ -75,7 +75,7 @@ Field FieldOf(const Model& model, const session::Option& option) {
   } else if (typed != model.form.typed.end()) {
     field.value = typed->second;
     const Status taken = session::SetOption(slot, typed->second);
-    if (!taken) field.error = taken.error().message + "; " + taken.error().hint;
+    if (!taken) field.error = taken.error().message + "; " + taken.error().hint.WithoutOptions();
   } else if (field.value.empty()) {
     field.value = KnownText(model, option);
   }

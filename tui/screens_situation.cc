@@ -270,8 +270,8 @@ void ShowNothingToDo(const Model& model, Page& page) {
   for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, {}, {})) {
     page.Say(Labelled("Lost", lost, Style::kBad));
   }
-  for (const std::string& lost :
-       outcome.plan->loss.none() ? std::vector<std::string>() : outcome.plan->lost) {
+  for (const std::string& lost : outcome.plan->loss.none() ? std::vector<std::string>()
+                                                           : WithoutOptions(outcome.plan->lost)) {
     page.Say(Labelled("Lost", lost, Style::kBad));
   }
   if (report::IsFull(outcome))
@@ -402,7 +402,7 @@ Page OthersMayRunPage(const Model& model) {
       {{{.sentence = "if enough members can be started for a quorum, start them with their disks; "
                      "that needs no rescue and loses nothing"}},
        {{.sentence = "if they are running, find out on one of them why this member is missing",
-         .command = "etcd-rescue diagnose"}},
+         .command = RescueCommand("diagnose")}},
        {{.sentence = fmt::format("otherwise switch off {}; if you can, attach their disks to this "
                                  "machine too, so that the newest data is kept",
                                  causes::NamesOf(model.assessment.unseen))}}}));

@@ -1,7 +1,5 @@
 #include "tui/text.h"
 
-#include "rescue/repair/report/lines.h"
-
 namespace rescue::tui {
 namespace {
 
@@ -126,22 +124,18 @@ std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t
   return rows;
 }
 
-std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot) {
-  constexpr std::size_t kWidth = report::kLabelWidth + 1;
+std::vector<Line> FromReport(const std::vector<report::AnswerLine>& lines, bool is_safe_to_boot) {
   std::vector<Line> result;
   Style style = Style::kPlain;
-  for (const auto& line : lines) {
-    if (line.size() < kWidth) {
+  for (const report::AnswerLine& line : lines) {
+    if (line.label.empty() && line.text.empty()) {
       style = Style::kPlain;
-      result.push_back({"", line});
+      result.push_back({"", ""});
       continue;
     }
-    std::string label = line.substr(0, report::kLabelWidth);
-    label.erase(label.find_last_not_of(' ') + 1);
-    std::string text = line.substr(kWidth);
     // What continues a warning is part of it.
-    if (!label.empty()) style = StyleOf(label, is_safe_to_boot);
-    result.push_back(Labelled(std::move(label), std::move(text), style));
+    if (!line.label.empty()) style = StyleOf(line.label, is_safe_to_boot);
+    result.push_back(Labelled(line.label, line.text.WithoutOptions(), style));
   }
   return result;
 }

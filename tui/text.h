@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/repair/report/lines.h"
 
 namespace rescue::tui {
 
@@ -57,8 +58,9 @@ std::vector<std::u32string> Wrap(std::u32string_view text, std::size_t width);
 // with a backslash.
 std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width);
 
-// The lines of a report: label, padding, text. Their style follows the label.
-std::vector<Line> FromReport(const std::vector<std::string>& lines, bool is_safe_to_boot = false);
+// The lines of a report. Their style follows the label.
+std::vector<Line> FromReport(const std::vector<report::AnswerLine>& lines,
+                             bool is_safe_to_boot = false);
 
 // A screen as a grid of cells: what drawing makes, what a terminal shows and what tests compare.
 

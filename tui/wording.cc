@@ -3,7 +3,6 @@
 #include <cctype>
 
 #include "rescue/common/base/step_list.h"
-#include "rescue/repair/session/options.h"
 
 namespace rescue::tui {
 namespace {
@@ -41,54 +40,6 @@ std::string ExcerptAndEnd(const std::string& name, std::size_t begin) {
          name.substr(name.size() - kEnd);
 }
 
-// ---- options ----
-
-bool IsOurOption(std::string_view name) {
-  return std::ranges::contains(session::AllOptions(), name, &session::Option::name) ||
-         std::ranges::contains(std::initializer_list<std::string_view>{"yes", "to", "with-pin",
-                                                                       "any-system", "replace"},
-                               name);
-}
-
-// Returns the position of the first option of ours, or kNone.
-std::size_t FindOption(std::string_view text) {
-  for (auto at = text.find("--"); at != kNone; at = text.find("--", at + 2)) {
-    const std::string_view rest = text.substr(at + 2);
-    const auto name = rest.substr(0, rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz-"));
-    if (!name.empty() && IsOurOption(name)) return at;
-  }
-  return kNone;
-}
-
-std::string WithoutOptionsInParentheses(std::string text) {
-  for (auto open = text.find(" ("); open != kNone; open = text.find(" (", open)) {
-    const std::size_t close = text.find(')', open);
-    if (close == kNone) break;
-    if (FindOption(std::string_view(text).substr(open, close - open)) == kNone) {
-      open = close;
-    } else {
-      text.erase(open, close + 1 - open);
-    }
-  }
-  return text;
-}
-
-// Returns the clauses that name no option. Each but the first begins with its separator.
-std::string ClausesWithoutOptions(std::string_view text, bool keeps_first) {
-  std::string kept;
-  for (bool is_first = true; !text.empty(); is_first = false) {
-    const std::size_t end = std::min({text.find("; ", 1), text.find(". ", 1), text.size()});
-    std::string clause(text.substr(0, end));
-    text.remove_prefix(end);
-    if (is_first && keeps_first) {
-      for (auto at = FindOption(clause); at != kNone; at = FindOption(clause)) clause.erase(at, 2);
-    }
-    if (FindOption(clause) != kNone) continue;
-    kept += is_first || !kept.empty() ? clause : clause.substr(2);
-  }
-  return kept;
-}
-
 // ---- steps ----
 
 std::string PlaceText(const StepPlace& place) {
@@ -110,16 +61,22 @@ void AddSteps(const Steps& steps, std::string number, std::vector<Line>& lines) 
   const int column = number.empty() ? 0 : 3;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const Step& step = steps[i];
+    if (step.is_verbatim) {
+      lines.push_back({std::exchange(number, ""), step.sentence, Style::kPlain, column});
+      continue;
+    }
     const bool is_command = !step.command.empty();
+    const std::string sentence = step.sentence.WithoutOptions();
     const bool is_same_place = is_command && i > 0 && steps[i - 1].place == step.place;
     std::string text = is_same_place ? "" : PlaceText(step.place);
-    text += (text.empty() || step.sentence.empty() ? "" : ", ") + step.sentence;
+    text += (text.empty() || sentence.empty() ? "" : ", ") + sentence;
     if (!text.empty()) {
       text += is_command || IsHeading(steps, i) ? ":" : text.ends_with('.') ? "" : ".";
       lines.push_back({std::exchange(number, ""), Capitalized(text), Style::kPlain, column});
     }
     if (is_command) {
-      lines.push_back({std::exchange(number, ""), step.command, Style::kCommand, column + 4});
+      lines.push_back(
+          {std::exchange(number, ""), step.command.text(), Style::kCommand, column + 4});
     }
   }
 }
@@ -161,20 +118,20 @@ std::string ShortNames::In(std::string text) const {
   return text;
 }
 
-std::string WithoutOptions(std::string_view text) {
-  if (FindOption(text) == kNone) return std::string(text);
-  return ClausesWithoutOptions(WithoutOptionsInParentheses(std::string(text)),
-                               /*keeps_first=*/true);
+std::vector<std::string> WithoutOptions(const std::vector<Prose>& texts) {
+  std::vector<std::string> plain;
+  plain.reserve(texts.size());
+  for (const Prose& text : texts) plain.push_back(text.WithoutOptions());
+  return plain;
 }
 
 std::vector<Line> ErrorLines(const Error& error) {
-  std::vector<Line> lines = {Text("Error: " + WithoutOptions(error.message), Style::kBad)};
+  std::vector<Line> lines = {Text("Error: " + error.message, Style::kBad)};
   if (!error.steps.empty()) {
     std::ranges::move(StepLines({error.steps}), std::back_inserter(lines));
     return lines;
   }
-  const std::string hint =
-      ClausesWithoutOptions(WithoutOptionsInParentheses(error.hint), /*keeps_first=*/false);
+  const std::string hint = error.hint.WithoutOptions();
   if (!hint.empty()) lines.push_back(Text(Capitalized(hint) + "."));
   return lines;
 }

@@ -22,9 +22,8 @@ class ShortNames {
   std::vector<std::pair<std::string, std::string>> forms_;  // the longest name first
 };
 
-// Drops the clauses that offer an option of our command line. The first clause says what is wrong,
-// so it stays, with its options as plain words.
-std::string WithoutOptions(std::string_view text);
+// The image has no command line, so the wizard never offers an option.
+std::vector<std::string> WithoutOptions(const std::vector<Prose>& texts);
 
 // The message, and what to do about it.
 std::vector<Line> ErrorLines(const Error& error);

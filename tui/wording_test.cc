@@ -2,6 +2,10 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/report.h"
+#include "rescue/repair/report/stored_steps.h"
+
 namespace rescue::tui {
 namespace {
 
@@ -27,14 +31,36 @@ TEST_CASE("ShortNamesStayDistinct") {
 }
 
 TEST_CASE("OurOptionsAreLeftOutAndEtcdsStay") {
-  CHECK(WithoutOptions("watchers relist; to avoid that, add --bump-revision 0. Then wait") ==
-        "watchers relist. Then wait");
-  CHECK(WithoutOptions("it needs a PIN (--with-pin) here") == "it needs a PIN here");
-  CHECK(WithoutOptions("--compact needs free space") == "compact needs free space");
-  CHECK(WithoutOptions("start etcd; do not use --force-new-cluster").ends_with("new-cluster"));
-  const Error error(ErrorKind::kUsage, "no-name", "no name",
-                    "pass --name; or attach the root disk");
-  CHECK(ErrorLines(error).back().text == "Or attach the root disk.");
+  const Error error(ErrorKind::kUsage, "no-name", "etcd's --wal-dir is not on this disk",
+                    Offer("[pass <--wal-dir>]; or remove etcd's --wal-dir"));
+  const std::vector<Line> lines = ErrorLines(error);
+  CHECK(lines.front().text == "Error: etcd's --wal-dir is not on this disk");
+  CHECK(lines.back().text == "Or remove etcd's --wal-dir.");
+}
+
+TEST_CASE("TheStepsOfAKeptReportLookAsTheyDidAfterTheRescue") {
+  report::Outcome outcome;
+  outcome.plan.emplace().survivor = {1, "cp-0", {"https://10.0.0.1:2380"}, {}};
+  outcome.plan->removed = {{2, "cp-1", {"https://10.0.0.2:2380"}, {}}};
+  outcome.applied.emplace();
+  const auto shown = [](const std::vector<Steps>& items) {
+    std::vector<std::pair<std::string, bool>> texts;
+    for (const Line& line : StepLines(items)) {
+      texts.emplace_back(line.text, line.style == Style::kCommand);
+    }
+    return texts;
+  };
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    CAPTURE(kind.name);
+    outcome.kind = &kind;
+    report::KeptReport kept{report::ToJson(report::Command::kApply, outcome, {})};
+    CHECK(shown(report::StepsOf(kept, /*runs=*/false)) == shown(report::NextSteps(outcome)));
+
+    // An earlier release has stored only the text, in which a command must stay as it is.
+    kept.document.erase("steps");
+    kept.document["next_steps"] = {"kubectl delete node cp-1"};
+    CHECK(shown(report::StepsOf(kept, /*runs=*/false)).at(0).first == "kubectl delete node cp-1");
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <charconv>
 
+#include "rescue/common/base/text_encoding.h"
 #include "tests/decisions/fields.h"
 #include "tests/decisions/recording.h"
 
@@ -65,6 +66,30 @@ class Decoder {
   static Status Read(const Tree& tree, std::string& text) {
     if (!tree.is_string()) return Expected("a text");
     text = tree.get<std::string>();
+    return {};
+  }
+
+  static Status Read(const Tree& tree, Prose& prose) {
+    std::string text;
+    RETURN_IF_ERROR(Read(tree, text));
+    prose = std::move(text);
+    return {};
+  }
+
+  // A command is recorded as it is typed. One of etcd-rescue gets its verb and options back.
+  static Status Read(const Tree& tree, StepCommand& command) {
+    command = {};
+    RETURN_IF_ERROR(Read(tree, command.shell));
+    const std::vector<std::string> words = WordsOf(command.shell);
+    if (words.size() < 2 || words.front() != "etcd-rescue") return {};
+    command = RescueCommand(words[1]);
+    for (const std::string& word : std::span(words).subspan(2)) {
+      if (command.target.empty() && command.options.empty() && !word.starts_with('-')) {
+        command.target = word;
+      } else {
+        command.options.push_back({word});
+      }
+    }
     return {};
   }
 

@@ -65,6 +65,8 @@ class Encoder {
   }
 
   static Tree Encode(const std::string& text) { return text; }
+  static Tree Encode(const Prose& prose) { return prose.text(); }
+  static Tree Encode(const StepCommand& command) { return command.text(); }
   static Tree Encode(Fact fact) { return fact.name(); }
   static Tree Encode(ErrorKind kind) { return std::to_underlying(kind); }
 

@@ -26,8 +26,8 @@ struct Fields;
   }
 
 RESCUE_FIELDS(StepPlace, kind, name);
-RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line);
-RESCUE_FIELDS(RetryOption, name, value);
+RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line, is_verbatim);
+RESCUE_FIELDS(CommandOption, name, value, is_typed);
 RESCUE_FIELDS(Error, kind, code, message, hint, retry, steps);
 RESCUE_FIELDS(raftlog::Member, id, name, peer_urls, client_urls, is_learner);
 
@@ -72,8 +72,8 @@ RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_lea
               forces_new_cluster, immovable, unwritable, cannot_start);
 RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_before_exit,
               keeps_restarting, longest_sync);
-RESCUE_FIELDS(causes::Commands, target, directory, start, stop, shut_down, restart, access,
-              launcher, has_etcdctl, etcdctl, etcdctl_of_others, etcdctl_of_leader,
+RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, shut_down, restart,
+              access, launcher, has_etcdctl, etcdctl, etcdctl_of_others, etcdctl_of_leader,
               is_etcdctl_portable, get_etcdctl, renew, rejoin, free_disk, free_quota);
 RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, process,
               configuration, certificates, site, log, commands, checked, unchecked);

@@ -17,21 +17,17 @@ TEXT = (rf"(?:(?:\.|->)(?:{TEXT_FIELDS}|{KIND_COLUMNS})"
         r"|\b(?:TextOf|InOneLine)\((?:[^()]|\([^()]*\))*\))")
 SEARCH = r"\s*\.(?:contains|starts_with|ends_with|r?find|find_(?:first|last)_(?:not_)?of)\("
 COMPARISON = r'\s*[!=]=\s*(?:"[^"]|fmt::format)'
-FAULT = re.compile(rf"{TEXT}(?:{SEARCH}|{COMPARISON})")
+FAULT = re.compile(rf"{TEXT}(?:\.text\(\))?(?:{SEARCH}|{COMPARISON})")
 
 EXEMPT = {
     # etcd distinguishes its errors only by their text.
     ("rescue/live/cluster/etcd_client.cc", ".message.contains("),
-    # WithFields decides nothing: it renders each option name in a hint as the job's field.
-    ("rescue/repair/unattended/job_run.cc", "hint.find("),
-    ("rescue/repair/unattended/job_run.cc", "hint.find_first_not_of("),
-    # A step has no list of arguments, so a data directory is inserted after the verb of its action.
-    ("rescue/advice/procedures/local_steps.cc", ".command.starts_with("),
 }
 
 # The pattern is checked first, because a pattern that matches nothing would pass every file.
 FAULTY = ['error.hint.contains("--accept")', 'kind->stop\n    .starts_with("mv ")', 'way.flags != "--strategy restore"',
-          'warning.find("alarm")', 'plan.warnings.back().ends_with(x)', 'TextOf(StopStep(kind)).contains("kubectl")']
+          'warning.find("alarm")', 'plan.warnings.back().ends_with(x)', 'TextOf(StopStep(kind)).contains("kubectl")',
+          'step.command.text().starts_with("etcd-rescue apply")']
 SOUND = ['error.code == "in-use"', "step.command.empty()", 'url.starts_with("https")', "step.action == Action::kStart"]
 
 

@@ -88,7 +88,7 @@ etcd::Comparison CompareNodes(const Nodes& nodes) {
 // distribution, a sentence may be a condition.
 Steps On(const NodeReport& node, Steps steps) {
   for (Step& step : steps) {
-    if (!step.command.empty() && step.action != Action::kReplaceMember) step.sentence.clear();
+    if (!step.command.empty() && step.action != Action::kReplaceMember) step.sentence = {};
     if (step.place.name.empty()) step.place = StepPlace::On(NameOfNode(node));
   }
   return steps;
@@ -130,7 +130,7 @@ class Planner {
     } else {
       intact.empty() ? Recover() : Start(ready);
       Add("check the result on any node",
-          {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
+          {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}});
     }
     return std::move(plan_);
   }
@@ -256,7 +256,7 @@ class Planner {
                             plan_.comparison.HasMoreWrites(NumberOf(node), NumberOf(best_));
       for (Step& step : rejoin) {
         if (!has_more || step.action != Action::kRejoin) continue;
-        step.command += " --accept-loss";
+        step.command.options.push_back({"--accept-loss"});
         plan_.accepts_loss = true;
       }
       Append(steps, On(*node, std::move(rejoin)));
@@ -351,13 +351,12 @@ class Planner {
     std::string file = ReportFileOf(NameOfNode(base), taken);
     file.replace(file.rfind('.'), std::string::npos, ".db");
     const std::string best = NameOfNode(*best_);
-    return {
-        {.command = fmt::format("etcd-rescue snapshot save {} --out {}", base.member.target, file),
-         .place = StepPlace::On(NameOfNode(base))},
-        {.sentence = fmt::format("copy {} to {}", file, best)},
-        {.command = fmt::format("etcd-rescue apply {} --from {}", best_->member.target, file),
-         .place = StepPlace::On(best),
-         .action = Action::kApply}};
+    return {{.command = RescueCommand("snapshot save", base.member.target, {{"--out", file}}),
+             .place = StepPlace::On(NameOfNode(base))},
+            {.sentence = fmt::format("copy {} to {}", file, best)},
+            {.command = RescueCommand("apply", best_->member.target, {{"--from", file}}),
+             .place = StepPlace::On(best),
+             .action = Action::kApply}};
   }
 
   void Recover() {
@@ -380,11 +379,13 @@ class Planner {
     plan_.question = AskWhetherOff(Absent());
     base != nullptr ? Stop(nodes_, "all members") : Stop(others, "the other members");
 
-    std::string consents = base != nullptr ? "" : best.consents;
-    if (consents.empty() && plan_.lost.size() > own_losses) consents = "--accept-loss";
+    std::vector<CommandOption> consents;
+    if (base == nullptr) consents = best.consents;
+    if (consents.empty() && plan_.lost.size() > own_losses) consents = {{"--accept-loss"}};
     plan_.accepts_loss = !consents.empty();
     Steps apply = base != nullptr ? ApplyOnBase(*base) : On(*best_, best.apply);
-    if (plan_.accepts_loss && !apply.empty()) apply.back().command += " " + consents;
+    if (!apply.empty())
+      std::ranges::copy(consents, std::back_inserter(apply.back().command.options));
     Add("make it a single-member cluster, and follow the steps that apply prints",
         std::move(apply));
     // On a node that does not know the survivor, diagnose would lead to a second cluster. The steps

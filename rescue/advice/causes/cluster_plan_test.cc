@@ -79,7 +79,7 @@ TEST_CASE("AnIntactOlderDatabaseIsTheBaseForTheNewerWal") {
   auto reports = ReportsOf({State::kStale, State::kGone, State::kCorrupt});
   reports[1].data.repair_loss = 5;
   reports[1].member.loss = "5 writes";
-  reports[1].member.consents = "--accept-loss";
+  reports[1].member.consents = {{"--accept-loss"}};
   const auto plan = PlanCluster(reports);
   CHECK(StepsOfPlan(*plan) ==
         "m0: stop; m2: stop; m0: etcd-rescue snapshot save /data --out m0.db; "

@@ -15,6 +15,12 @@ Members WithDisks(Members members) {
   return members;
 }
 
+StepCommand IntoReport(StepCommand diagnose, std::string file) {
+  diagnose.options.push_back({"--json"});
+  diagnose.output = std::move(file);
+  return diagnose;
+}
+
 // Replaces the cure by the way past a refusal.
 Cause WithRefusal(Cause cause, const Error& refusal) {
   cause.note = Say(refusal.message);
@@ -31,7 +37,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   cause.question = std::move(question);
   cause.if_yes = ApplySteps(s);
   if (s.not_asked.empty()) {
-    cause.steps = {{.command = "etcd-rescue diagnose",
+    cause.steps = {{.command = RescueCommand("diagnose"),
                     .place = StepPlace::Other("on another member, if there is one"),
                     .action = Action::kDiagnose}};
     if (s.is_copy || !s.commands.access.empty()) return cause;
@@ -45,7 +51,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
     if (!s.configuration.name.empty()) return cause;
     Step ask = OwnCommand(s, Action::kDiagnose);
     ask.sentence = "to ask a running member from here, add its client URL";
-    ask.command += " --endpoints=URL";
+    ask.command.options.push_back({"--endpoints=", "URL"});
     cause.note.push_back(std::move(ask));
     return cause;
   }
@@ -57,8 +63,9 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
     return cause;
   }
   // From a pod of its own, this is the command that can reach the others.
+  rejoin.back().command.options.push_back({"--dry-run"});
   cause.steps = {{.sentence = "find out whether the others have a leader",
-                  .command = rejoin.back().command + " --dry-run",
+                  .command = rejoin.back().command,
                   .action = Action::kLook}};
   return cause;
 }
@@ -96,14 +103,19 @@ Cause WithApply(const Situation& s, Cause cause) {
 
 }  // namespace
 
-Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options) {
+std::string TargetArguments(const Commands& commands) {
+  if (commands.target_options.empty()) return commands.target;
+  return fmt::format("{} {}", commands.target, FormatOptions(commands.target_options));
+}
+
+Step OwnCommand(const Situation& s, Action action, std::span<const CommandOption> options) {
   const bool restores = action == Action::kRestore;
-  std::string command = fmt::format("etcd-rescue {}", Name(restores ? Action::kApply : action));
-  const std::string access = action == Action::kDiagnose ? s.commands.access : "";
-  for (const std::string& words : {s.commands.target, access, FormatOptions(options),
-                                   std::string(restores ? "--from BACKUP" : "")}) {
-    if (!words.empty()) command += " " + words;
-  }
+  StepCommand command = RescueCommand(Name(restores ? Action::kApply : action), s.commands.target,
+                                      s.commands.target_options);
+  const auto more = std::back_inserter(command.options);
+  if (action == Action::kDiagnose) std::ranges::copy(s.commands.access, more);
+  std::ranges::copy(options, more);
+  if (restores) command.options.push_back({"--from", "BACKUP"});
   return {.command = std::move(command), .action = action};
 }
 
@@ -145,7 +157,7 @@ std::string InConfiguration(const Situation& s) {
 }
 
 Steps DiagnoseOn(const raftlog::Member& member) {
-  return {{.command = "etcd-rescue diagnose",
+  return {{.command = RescueCommand("diagnose"),
            .place = StepPlace::On(NameOf(member)),
            .action = Action::kDiagnose}};
 }
@@ -156,7 +168,7 @@ Steps IfAlreadyCorrected(const Situation& s) {
 }
 
 Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files) {
-  return {.command = "etcd-rescue diagnose --json > " + ReportFileOf(NameOf(member), files),
+  return {.command = IntoReport(RescueCommand("diagnose"), ReportFileOf(NameOf(member), files)),
           .place = StepPlace::On(NameOf(member)),
           .action = Action::kLook};
 }
@@ -187,7 +199,7 @@ Steps ApplySteps(const Situation& s) {
                                    s.voters == 1 || has_dead_connection);
   Steps steps = must_stop ? s.commands.stop : Steps();
   if (base != nullptr) {
-    const RetryOption from[] = {{"--from", base->path + "/snap/db"}};
+    const CommandOption from[] = {{"--from", base->path + "/snap/db"}};
     steps.push_back(OwnCommand(s, Action::kApply, from));
     return steps;
   }
@@ -206,7 +218,7 @@ Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
   const std::string url = cluster == nullptr ? "" : ClientUrlOf(*cluster);
   for (Step& step : rejoin) {
     if (step.action == Action::kRejoin && !url.empty()) {
-      step.command += " --endpoints=" + ShellWord(url);
+      step.command.options.push_back({"--endpoints=", url});
     }
   }
   return rejoin;
@@ -237,14 +249,14 @@ Cause WithComparison(const Situation& s, Cause cause) {
     cause.steps.push_back(SaveReportOn(member, files));
   }
   cause.steps.push_back(
-      {.command = fmt::format("{} --json > {}", OwnCommand(s, Action::kDiagnose).command,
-                              ReportFileOf(s.name, files)),
+      {.command = IntoReport(OwnCommand(s, Action::kDiagnose).command, ReportFileOf(s.name, files)),
        .place = StepPlace::Here(),
        .action = Action::kLook});
-  cause.steps.push_back({.sentence = "copy the files to this machine, then compare them",
-                         .command = fmt::format("etcd-rescue compare {}", fmt::join(files, " ")),
-                         .place = StepPlace::Here(),
-                         .action = Action::kCompare});
+  cause.steps.push_back(
+      {.sentence = "copy the files to this machine, then compare them",
+       .command = RescueCommand("compare", fmt::format("{}", fmt::join(files, " "))),
+       .place = StepPlace::Here(),
+       .action = Action::kCompare});
   return cause;
 }
 
@@ -291,7 +303,9 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   if (!s.self.member.peer_urls.empty() || !cause.Does(Action::kRejoin)) return cause;
   cause.cure = Cure::kManual;
   cause.steps.back().sentence = "nothing here tells which member this is, so add etcd's own values";
-  cause.steps.back().command += s.self.member.name.empty() ? " --name=NAME" : " --peer-url=URL";
+  cause.steps.back().command.options.push_back(s.self.member.name.empty()
+                                                   ? CommandOption{"--name=", "NAME"}
+                                                   : CommandOption{"--peer-url=", "URL"});
   return cause;
 }
 

@@ -23,11 +23,14 @@ void OfferReplacement(const Situation& s, std::string condition, Cause& cause);
 
 // Building blocks of the other cures.
 
-inline Steps Say(std::string sentence, Action action = Action::kOther) {
+inline Steps Say(Prose sentence, Action action = Action::kOther) {
   return {{.sentence = std::move(sentence), .action = action}};
 }
+// Commands::target with its options, as it is typed.
+std::string TargetArguments(const Commands& commands);
+
 // "etcd-rescue plan /var/lib/etcd". The action must be a command of this program.
-Step OwnCommand(const Situation& s, Action action, std::span<const RetryOption> options = {});
+Step OwnCommand(const Situation& s, Action action, std::span<const CommandOption> options = {});
 // What etcd's own client can do.
 enum class Admin { kRemoveMember, kCheckMember, kCheckCluster, kShowHash, kDisarm };
 // Returns the verb for etcdctl, or for the client that the node has in its place.

@@ -115,7 +115,9 @@ Detected MemberRolledBack(const Situation& s) {
   // Only a leader causes that message, so there are members that this data does not list.
   cause.steps = {Heading("a cluster elsewhere expects this member; name one of its members")};
   for (Step step : s.commands.rejoin) {
-    if (step.action == Action::kRejoin) step.command += " --endpoints=URL --dry-run";
+    if (step.action != Action::kRejoin) continue;
+    step.command.options.push_back({"--endpoints=", "URL"});
+    step.command.options.push_back({"--dry-run"});
     cause.steps.push_back(std::move(step));
   }
   return cause;
@@ -167,7 +169,7 @@ Detected RevivedMembers(const Situation& s) {
   cause.note = Say(
       "`etcdctl member remove` crashes etcd for these members, and etcd 3.7 would count them as "
       "voters");
-  const RetryOption restore[] = {{"--strategy", "restore"}};
+  const CommandOption restore[] = {{"--strategy", "restore"}};
   cause.steps = {Heading("stop all members, restore one of them with a new member list, and run "
                          "rejoin on the others"),
                  OwnCommand(s, Action::kPlan, restore)};

@@ -52,17 +52,19 @@ std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes) {
 // Returns how the first command of this program in the steps is typed on a node without a shell.
 std::string Launch(const Commands& commands, const Steps& steps) {
   const auto own = std::ranges::find_if(steps, [](const Step& step) {
-    return step.action >= Action::kDiagnose && !step.command.empty();
+    return step.action >= Action::kDiagnose && !step.command.verb.empty();
   });
   if (commands.launcher.empty() || own == steps.end()) return {};
-  constexpr std::string_view kProgram = "etcd-rescue";
-  std::string arguments = own->command.substr(std::min(kProgram.size(), own->command.size()));
+  const std::vector<std::string> arguments = own->command.arguments();
+  // The launcher takes the arguments as one word, with commas between them.
+  const bool fits = std::ranges::none_of(arguments, [](const std::string& argument) {
+    return argument.find_first_of("', ") != std::string::npos;
+  });
   const bool is_local = own->place == StepPlace() || own->place == StepPlace::Here();
-  if (!is_local || own->action == Action::kCompare || arguments.contains('\'')) {
+  if (!is_local || own->action == Action::kCompare || !fits) {
     return commands.launcher + ",ARGUMENTS (with the address of the node in question)";
   }
-  std::ranges::replace(arguments, ' ', ',');
-  return commands.launcher + arguments;
+  return fmt::format("{},{}", commands.launcher, fmt::join(arguments, ","));
 }
 
 MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
@@ -86,7 +88,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   if (s.better_copy && !s.better_copy->copy->put_back.empty()) {
     report.set_aside_writes = s.better_copy->writes;
   }
-  report.target = s.commands.target;
+  report.target = TargetArguments(s.commands);
   report.responds = s.responds();
   report.serves = s.serves;
   report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
@@ -99,7 +101,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
     report.stop = s.commands.shut_down;
   }
   report.apply = ApplySteps(s);
-  report.consents = FormatOptions(data.repair.consents);
+  report.consents = data.repair.consents;
   report.rejoin = s.commands.rejoin;
   return report;
 }

@@ -32,8 +32,8 @@ struct Cause {
   // Otherwise they find the answer, and `if_yes` is the cure in case it is yes.
   std::string question = {};
   Steps if_yes = {};
-  Steps steps = {};                             // the `next` line
-  std::vector<RetryOption> apply_options = {};  // with Cure::kApply
+  Steps steps = {};                               // the `next` line
+  std::vector<CommandOption> apply_options = {};  // with Cure::kApply
 
   bool Does(Action action) const { return std::ranges::contains(steps, action, &Step::action); }
 };

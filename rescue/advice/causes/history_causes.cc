@@ -25,7 +25,7 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   if (has_more_there) AddBalance(s, other, cause);
   if (s.serves && !has_more_there && !ClientUrlOf(s.self.member).empty()) {
     cause.note = RejoinSteps({{.sentence = "if diagnose finds no other member there",
-                               .command = "etcd-rescue rejoin",
+                               .command = RescueCommand("rejoin"),
                                .place = StepPlace::On(NameOf(other.member)),
                                .action = Action::kRejoin}},
                              &s.self.member);

@@ -23,8 +23,8 @@ Status CheckPeerCertificates(const Situation& s, const ApplyIntent& intent) {
       Overridable(
           Fail(ErrorKind::kRefused, kCertificatesEnded,
                fmt::format("plan: {}, so running members cannot reach each other", expired->text),
-               fmt::format("{}. If the other members really are lost, add --accept {}",
-                           InOneLine(s.commands.renew), kCertificatesEnded))),
+               Offer("{}[. If the other members really are lost, add <--accept> {}]",
+                     InOneLine(s.commands.renew), kCertificatesEnded))),
       RenewCertificates(s));
 }
 
@@ -36,7 +36,7 @@ Status CheckNotConnected(const Situation& s) {
           "etcd on this node is connected to another member, so the cluster may have quorum",
           fmt::format("run `etcd-rescue diagnose {}` to see the state of the cluster. If quorum is "
                       "lost for good, {}, then run this command again",
-                      s.commands.target, InOneLine(s.commands.stop))),
+                      TargetArguments(s.commands), InOneLine(s.commands.stop))),
       {{.sentence = "wait a minute, and run this command again; if etcd is still connected, check "
                     "the network between the members",
         .action = Action::kWait}});
@@ -149,10 +149,10 @@ Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
   // Without data, an override could only start an empty second cluster.
   if (!s.has_data() && !intent.restores_backup) return refusal;
   refusal.error().hint +=
-      fmt::format(". To {}, add --accept {}",
-                  intent.restores_backup ? "found a second cluster anyway"
-                                         : "discard the writes that only those members have",
-                  kMembersAnswer);
+      Offer("[. To {}, add <--accept> {}]",
+            intent.restores_backup ? "found a second cluster anyway"
+                                   : "discard the writes that only those members have",
+            kMembersAnswer);
   return Overridable(std::move(refusal));
 }
 
@@ -212,14 +212,13 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
     if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&
         !is_refused_later && (intent.writes || !is_alone)) {
       Step diagnose = OwnCommand(s, Action::kDiagnose);
-      if (copy.is_other_member && !s.is_copy) diagnose.command = "etcd-rescue diagnose";
-      return WithRetry(
-          WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
-                         fmt::format("run `{}` to recover the better copy. To keep this data "
-                                     "anyway, add --accept-loss",
-                                     diagnose.command)),
-                    {diagnose}),
-          {{"--accept-loss"}});
+      if (copy.is_other_member && !s.is_copy) diagnose.command = RescueCommand("diagnose");
+      return WithRetry(WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
+                                      Offer("run `{}` to recover the better copy[. To keep this "
+                                            "data anyway, add <--accept-loss>]",
+                                            diagnose.command)),
+                                 {diagnose}),
+                       {{"--accept-loss"}});
     }
     lines.push_back(std::move(line));
   }

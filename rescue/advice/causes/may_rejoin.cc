@@ -13,7 +13,8 @@ std::unexpected<Error> RefuseRejoin(std::string_view code, std::string_view reas
                                     std::string_view hint, Steps steps = {}) {
   Error error(ErrorKind::kRefused, code, fmt::format("rejoin: {}", reason), hint);
   if (hint.empty() && !steps.empty()) {
-    error.hint = steps.front().command.empty() ? steps.front().sentence : steps.front().command;
+    error.hint = steps.front().command.empty() ? steps.front().sentence.text()
+                                               : steps.front().command.text();
   }
   error.steps = std::move(steps);
   return Fail(std::move(error));
@@ -27,7 +28,7 @@ Steps ThenRejoin(const RejoinFacts& facts, Steps steps) {
 }
 
 Step DiagnosisOf(const raftlog::Member& member) {
-  return {.command = "etcd-rescue diagnose",
+  return {.command = RescueCommand("diagnose"),
           .place = StepPlace::On(NameOf(member)),
           .action = Action::kDiagnose};
 }
@@ -335,7 +336,7 @@ Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
                        std::string sentence) {
   if (!facts.is_etcdctl_portable && !facts.etcdctl_on.empty()) {
     return {.sentence = sentence + " as diagnose shows",
-            .command = "etcd-rescue diagnose",
+            .command = RescueCommand("diagnose"),
             .place = StepPlace::On(facts.etcdctl_on),
             .action = Action::kDiagnose};
   }

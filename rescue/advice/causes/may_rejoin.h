@@ -36,7 +36,7 @@ struct RejoinObstacle {
   bool operator==(const RejoinObstacle&) const = default;
 };
 
-// What this machine would have to provide for a new member (live/rejoin_site.h).
+// What this machine would have to provide for a new member (local/rejoin_site.h).
 struct RejoinSite {
   std::optional<std::uint64_t> quota = {};
   // Returns the instruction that makes the quota large enough for a database of the given size.

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/common/base/text_encoding.h"
+
 namespace rescue::causes {
 namespace {
 
@@ -39,6 +41,7 @@ void ForEachOptionalField(Report& report, const auto& act) {
 
 json Encode(const auto& value) { return value; }
 json Encode(const Steps& steps) { return rescue::ToJson(steps); }
+json Encode(const std::vector<CommandOption>& options) { return FormatOptions(options).text(); }
 json Encode(const raftlog::Member& member) {
   return {{"id", Hex16(member.id)},
           {"name", member.name},
@@ -58,6 +61,16 @@ void Decode(const json& value, std::uint64_t& number) { value.get_to(number); }
 void Decode(const json& value, std::string& text) {
   text = Printable(value.get<std::string>(), kMaxReportText);
 }
+// The report has them as one text, in which no value needs quotes.
+void Decode(const json& value, std::vector<CommandOption>& options) {
+  for (std::string& word : WordsOf(Printable(value.get<std::string>(), kMaxReportText))) {
+    if (word.starts_with("--") || options.empty()) {
+      options.push_back({std::move(word)});
+    } else {
+      options.back().value = std::move(word);
+    }
+  }
+}
 void Decode(const json& value, raftlog::Member& member);
 void Decode(const json& value, Step& step);
 template <typename T>
@@ -74,8 +87,10 @@ void Decode(const json& value, raftlog::Member& member) {
 }
 
 void Decode(const json& value, Step& step) {
-  Decode(value.at("sentence"), step.sentence);
-  Decode(value.at("command"), step.command);
+  std::string sentence;
+  Decode(value.at("sentence"), sentence);
+  step.sentence = std::move(sentence);
+  Decode(value.at("command"), step.command.shell);
   std::string place;
   Decode(value.at("place"), place);
   if (place != "here") step.place = StepPlace::Other(std::move(place));

@@ -30,8 +30,8 @@ struct MemberReport {
   std::string target;  // the arguments that name its data for etcd-rescue
   Steps start;
   Steps stop;
-  Steps apply;           // restores a backup if the data is not repairable
-  std::string consents;  // the --accept options that the repair needs
+  Steps apply;                          // restores a backup if the data is not repairable
+  std::vector<CommandOption> consents;  // the --accept options that the repair needs
   Steps rejoin;
 
   bool operator==(const MemberReport&) const = default;

@@ -39,7 +39,7 @@ Detected DataUnreadable(const Situation& s) {
         .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),
         .evidence = s.access.unreadable,
         .steps = {s.access.needs_root
-                      ? Step{.command = "sudo " + OwnCommand(s, Action::kDiagnose).command,
+                      ? Step{.command = "sudo " + OwnCommand(s, Action::kDiagnose).command.text(),
                              .action = Action::kDiagnose}
                       : Step{"check for disk errors, and copy a failing disk with ddrescue",
                              "dmesg | tail -n 50"}}};
@@ -72,7 +72,7 @@ Detected NoEtcd(const Situation& s) {
   }
   return Cause{.summary = "This node is not meant to run etcd.",
                .evidence = s.access.without_etcd,
-               .steps = {{.command = "etcd-rescue diagnose",
+               .steps = {{.command = RescueCommand("diagnose"),
                           .place = StepPlace::Other("on a node that runs etcd, if there is one"),
                           .action = Action::kDiagnose}}};
 }
@@ -98,7 +98,7 @@ Detected Sqlite(const Situation& s) {
       .steps = {{.sentence = "count the keys in both",
                  .command = fmt::format("{} 'SELECT COUNT(DISTINCT name) FROM kine'; "
                                         "etcd-rescue keys {} | wc -l",
-                                        query, s.commands.target),
+                                        query, TargetArguments(s.commands)),
                  .action = Action::kLook}}};
   cause.if_yes.push_back({.command = fmt::format("mv {0} {0}.unfinished", s.commands.directory)});
   Append(cause.if_yes, s.commands.start);
@@ -121,8 +121,8 @@ Detected NoVolume(const Situation& s) {
       .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
       .evidence =
           fmt::format("the node is configured to mount {} for etcd's data", s.access.unmounted),
-      .steps = {s.is_copy ? Step{.command =
-                                     "etcd-rescue diagnose --disk " + ShellWord(s.access.unmounted),
+      .steps = {s.is_copy ? Step{.command = RescueCommand("diagnose", "",
+                                                          {{"--disk", s.access.unmounted}}),
                                  .action = Action::kDiagnose}
                           : Step{"stop etcd, mount the volume, and start etcd again", "mount -a"}}};
 }
@@ -131,9 +131,9 @@ Detected OtherDirectory(const Situation& s) {
   if (s.access.other_directory.empty()) return {};
   return Cause{.summary = "etcd on this node does not use this data directory.",
                .evidence = "it uses " + Printable(s.access.other_directory, 200),
-               .steps = {s.is_copy ? Step{"specify that directory with --data-dir"}
-                                   : Step{.command = "etcd-rescue diagnose " +
-                                                     ShellWord(s.access.other_directory),
+               .steps = {s.is_copy ? Step{Offer("[specify that directory with <--data-dir>]")}
+                                   : Step{.command = RescueCommand(
+                                              "diagnose", ShellWord(s.access.other_directory)),
                                           .action = Action::kDiagnose}}};
 }
 

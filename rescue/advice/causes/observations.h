@@ -86,11 +86,11 @@ struct UpgradeObstacles {
 
 // What `apply` would do with this data, by the strategy that loses least.
 struct Repair {
-  Fact is_possible = {};                   // unknown if it was not planned
-  std::vector<RetryOption> options = {};   // of apply
-  std::vector<RetryOption> consents = {};  // the --accept options that it needs besides
-  std::string loss = {};                   // "up to 12 writes to 7 keys"; empty if there is none
-  bool needs_stopped_etcd = false;         // the strategy cannot take over from a running etcd
+  Fact is_possible = {};                     // unknown if it was not planned
+  std::vector<CommandOption> options = {};   // of apply
+  std::vector<CommandOption> consents = {};  // the --accept options that it needs besides
+  std::string loss = {};                     // "up to 12 writes to 7 keys"; empty if there is none
+  bool needs_stopped_etcd = false;           // the strategy cannot take over from a running etcd
 };
 
 struct Data {
@@ -200,22 +200,24 @@ struct Log {
 
 // Commands as they are typed on this node. Every value in them is quoted for a shell.
 struct Commands {
-  std::string target;     // the arguments that name this data for etcd-rescue
+  // What names this data for etcd-rescue, as in StepCommand.
+  std::string target;
+  std::vector<CommandOption> target_options;
   std::string directory;  // the data directory
   Steps start;
   Steps stop;       // empty if nothing would start etcd again
   Steps shut_down;  // the machine, where etcd cannot be stopped alone
   Steps restart;
-  std::string access;               // the options with which this run has reached the cluster
-  std::string launcher;             // as NodeKind::launcher, if this program was started that way
-  bool has_etcdctl = true;          // otherwise the next two are talosctl, which has other verbs
-  std::string etcdctl;              // up to the verb
-  std::string etcdctl_of_others;    // the same for a member that has a leader
-  std::string etcdctl_of_leader;    // the same for another member that is a leader; may be empty
-  bool is_etcdctl_portable = true;  // that command works on the other member's node
-  Steps get_etcdctl;                // if the node has none installed
-  Steps renew;                      // the certificates
-  Steps rejoin;                     // replaces this member in a cluster that has a leader
+  std::vector<CommandOption> access;  // with which this run has reached the cluster
+  std::string launcher;               // as NodeKind::launcher, if this program was started that way
+  bool has_etcdctl = true;            // otherwise the next two are talosctl, which has other verbs
+  std::string etcdctl;                // up to the verb
+  std::string etcdctl_of_others;      // the same for a member that has a leader
+  std::string etcdctl_of_leader;      // the same for another member that is a leader; may be empty
+  bool is_etcdctl_portable = true;    // that command works on the other member's node
+  Steps get_etcdctl;                  // if the node has none installed
+  Steps renew;                        // the certificates
+  Steps rejoin;                       // replaces this member in a cluster that has a leader
   Steps free_disk;
   Steps free_quota;  // for a cluster that has a leader
 };

@@ -199,10 +199,11 @@ class Operator {
 
   void Apply(std::size_t number, const Step& step) {
     const bool restores = step.action == Action::kRestore;
-    Require(MayApply(Observe(number), {.restores_backup = restores,
-                                       .accepts_loss = step.command.contains("--accept-loss")})
-                .has_value(),
-            "the printed apply refuses");
+    Require(
+        MayApply(Observe(number), {.restores_backup = restores,
+                                   .accepts_loss = step.command.text().contains("--accept-loss")})
+            .has_value(),
+        "the printed apply refuses");
     Machine& machine = world_.machines[number];
     Disk& disk = machine.disk;
     if (restores) disk = {3, {0, 3, 1}};
@@ -218,10 +219,10 @@ class Operator {
   // The cluster at --endpoints, or else the one that the data and the configuration lead to.
   std::optional<std::size_t> FindSource(std::size_t number, const Step& step) const {
     std::optional<std::size_t> source;
-    const bool is_named = step.command.contains("--endpoints");
+    const bool is_named = step.command.text().contains("--endpoints");
     for (std::size_t i = 0; i < world_.size; ++i) {
       if (i == number || !world_.Serves(i, number)) continue;
-      if (is_named && !step.command.contains(MemberAt(i).client_urls.front())) continue;
+      if (is_named && !step.command.text().contains(MemberAt(i).client_urls.front())) continue;
       if (!source || Has(world_.DiskOf(i).members, number)) source = i;
     }
     return source;

@@ -75,7 +75,7 @@ const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
       variant.ReplaceInCommand(column, words[0]);
     }
     for (Steps* const steps : {&variant.kind.first_start, &variant.kind.renew}) {
-      for (Step& step : *steps) step.command = FillIn(step.command, words);
+      for (Step& step : *steps) step.command.shell = FillIn(step.command.shell, words);
     }
   });
 }
@@ -108,7 +108,7 @@ const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
          {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
       variant.Set(column, adapt(std::string(kind.*column)));
     }
-    for (Step& step : variant.kind.others) step.command = adapt(step.command);
+    for (Step& step : variant.kind.others) step.command.shell = adapt(step.command.shell);
   });
 }
 

@@ -21,8 +21,8 @@ std::string Shown(std::string_view path) {
 Error NoDataDirectory(std::string_view where, std::string_view why = {}) {
   return {ErrorKind::kDataDamaged, "no-data-directory",
           fmt::format("cannot find the data directory: no member/ in {}{}", where, why),
-          "if the data directory is elsewhere on the disk, specify it with --data-dir; if its "
-          "content is lost, restore a backup with --from"};
+          Offer("[if the data directory is elsewhere on the disk, specify it with <--data-dir>]; "
+                "if its content is lost, restore a backup[ with <--from>]")};
 }
 
 // What kubeadm saves before an upgrade, and K3s and RKE2 before they restore a snapshot; then where
@@ -184,8 +184,8 @@ class Search {
       elsewhere = Error(ErrorKind::kDataDamaged, "no-data-directory",
                         fmt::format("cannot find the data directory: the node mounts {} at {}",
                                     Printable(mount->what), mount->at),
-                        above_ ? fmt::format("mount it first: mount {}", mount->at)
-                               : "specify that disk with --disk");
+                        above_ ? Offer("mount it first: mount {}", mount->at)
+                               : Offer("[specify that disk with <--disk>]"));
     }
     const bool is_known = std::ranges::all_of(
         places, [&](const std::string& path) { return std::ranges::contains(looked, path); });
@@ -507,7 +507,7 @@ Result<std::optional<Layout>> FindEmptiedLayout(const FileView& volume,
   return Fail(
       ErrorKind::kRefused, "ambiguous-data-directory",
       fmt::format("more than one empty data directory was found: {}", fmt::join(paths, ", ")),
-      "select the right one with --data-dir");
+      Offer("[select the right one with <--data-dir>]"));
 }
 
 Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
@@ -529,8 +529,8 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
         looked.size() - kShown));
     if (const auto copies = FindCopies(volume); !copies.empty()) {
       error.hint =
-          fmt::format("other etcd data was found, which may be older; to use it, add --data-dir {}",
-                      fmt::join(copies, ", or "));
+          Offer("other etcd data was found, which may be older[; to use it, add <--data-dir> {}]",
+                fmt::to_string(fmt::join(copies, ", or ")));
     }
     return Fail(std::move(error));
   }
@@ -541,7 +541,7 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
     std::ranges::transform(paths, paths.begin(), Shown);
     return Fail(ErrorKind::kRefused, "ambiguous-data-directory",
                 fmt::format("more than one data directory was found: {}", fmt::join(paths, ", ")),
-                "select the right one with --data-dir");
+                Offer("[select the right one with <--data-dir>]"));
   }
   found.front().others.assign(paths.begin() + 1, paths.end());
   return std::move(found.front());

@@ -323,7 +323,7 @@ TEST_CASE("Data that no etcd is known to use are named where nothing else is") {
     volume.Add("var/lib/etcd/x");
     volume.AddMember(std::string(copy));
     CHECK(FindCopies(*volume.View()) == Texts{std::string(copy)});
-    CHECK(volume.FindError().hint.contains(copy));
+    CHECK(volume.FindError().hint.text().contains(copy));
   }
 }
 

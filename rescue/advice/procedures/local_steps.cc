@@ -8,22 +8,6 @@ namespace {
 
 using node::LocalMember;
 
-// Returns the command with the member's data directory, which is added to a command of this program
-// that names none. Returns nullopt for any other command.
-std::optional<std::string> WithDirectory(const Step& step, const LocalMember& member) {
-  // The step that saves a report for `compare` only looks.
-  const Action verb = step.action == Action::kLook      ? Action::kDiagnose
-                      : step.action == Action::kRestore ? Action::kApply
-                                                        : step.action;
-  const std::string head = fmt::format("etcd-rescue {}", Name(verb));
-  const std::string directory = " " + ShellWord(member.directory);
-  if ((step.command + " ").contains(directory + " ")) return step.command;
-  if (!step.command.starts_with(head)) return std::nullopt;
-  const std::string arguments = step.command.substr(head.size());
-  if (!arguments.empty() && !arguments.starts_with(" -")) return std::nullopt;
-  return head + directory + arguments;
-}
-
 Step CreateContainer(const LocalMember& member, bool starts) {
   return {.command = fmt::format("{} {} {}", member.compose_up, starts ? "-d" : "--no-start",
                                  member.service),
@@ -40,15 +24,19 @@ Steps ForLocalMember(Step step, const LocalMember& member) {
     if (!step.command.empty()) step.place = {};
     return {std::move(step)};
   }
-  const auto command = WithDirectory(step, member);
-  if (!command) return {std::move(step)};
+  // Only a command of this program can be pointed at the member, unless it names other data.
+  const std::string directory = ShellWord(member.directory);
+  StepCommand& command = step.command;
+  if (command.verb.empty() || (!command.target.empty() && command.target != directory)) {
+    return {std::move(step)};
+  }
   step.place = {};
-  step.command = *command;
+  command.target = directory;
   // Only rejoin needs the container of a volume that has data.
   const bool rejoins = step.action == Action::kRejoin;
   if (!member.lacks_container() || (member.has_data && !rejoins)) return {std::move(step)};
   if (member.directory.empty()) {
-    step = {.command = "etcd-rescue next", .action = Action::kLook};
+    step = {.command = RescueCommand("next"), .action = Action::kLook};
   }
   // etcd must not start on old data, nor on an empty volume while its cluster may have no leader.
   return {CreateContainer(member, rejoins && !member.has_data && !member.directory.empty()),
@@ -63,7 +51,7 @@ Steps RecreateListedMembers(const causes::MemberReport& report, const node::Loca
     const LocalMember* const member = FindLocalMember(cluster, name);
     if (other.id == 0 || member == nullptr || !member->lacks_container()) continue;
     steps.push_back(Heading(fmt::format("create the container of {} again", name)));
-    const Step diagnose = {.command = "etcd-rescue diagnose", .action = Action::kDiagnose};
+    const Step diagnose = {.command = RescueCommand("diagnose"), .action = Action::kDiagnose};
     Append(steps, member->has_data ? Steps{CreateContainer(*member, /*starts=*/true)}
                                    : ForLocalMember(diagnose, *member));
   }

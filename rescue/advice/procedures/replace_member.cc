@@ -8,11 +8,8 @@ namespace rescue::procedures {
 bool Rejoins(const node::NodeKind& kind) { return kind.manager.name.empty(); }
 
 Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
-                        std::string_view words, const raftlog::Member& healthy) {
-  if (Rejoins(kind)) {
-    return {{.command = fmt::format("etcd-rescue rejoin{}{}", words.empty() ? "" : " ", words),
-             .action = Action::kRejoin}};
-  }
+                        StepCommand rejoin, const raftlog::Member& healthy) {
+  if (Rejoins(kind)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
   Steps procedure = kind.manager.replace;
   if (kind.manager.continues_with_others) Append(procedure, kind.others);
   const std::string name = member.name.empty() ? "" : NewNameOf(member);
@@ -42,18 +39,19 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
        others.empty() ? std::vector(1, raftlog::Member()) : others) {
     const bool is_known = !member.peer_urls.empty();
     Step step = {
-        .command = "etcd-rescue rejoin",
+        .command = RescueCommand("rejoin"),
         .place = is_known ? StepPlace::On(NameOf(member)) : StepPlace::Other("on each of them"),
         .action = Action::kRejoin};
     if (is_known) step.members = {NameOf(member)};
+    std::vector<CommandOption>& options = step.command.options;
     if (!has_configuration) {
-      step.command += " " + (kind.data_directory.empty() ? "DIR" : ShellWord(kind.data_directory));
-      step.command += " --peer-url=" + (is_known ? ShellWord(UrlsOf(member)) : "URL");
+      step.command.target = kind.data_directory.empty() ? "DIR" : ShellWord(kind.data_directory);
+      options.push_back({"--peer-url=", is_known ? UrlsOf(member) : "URL"});
     }
     if (!endpoint.empty() || !has_configuration) {
-      step.command += " --endpoints=" + (endpoint.empty() ? "URL" : ShellWord(endpoint));
+      options.push_back({"--endpoints=", endpoint.empty() ? "URL" : endpoint});
     }
-    if (!kind.etcdctl.user.empty()) step.command += " --user " + ShellWord(kind.etcdctl.user);
+    if (!kind.etcdctl.user.empty()) options.push_back({"--user", std::string(kind.etcdctl.user)});
     steps.push_back(std::move(step));
   }
   return steps;

@@ -11,11 +11,11 @@ namespace rescue::procedures {
 bool Rejoins(const node::NodeKind& kind);
 
 // Returns the steps that replace the member on this machine while the others have a leader:
-// "etcd-rescue rejoin WORDS" (Action::kRejoin) if that works, otherwise the distribution's procedure
-// (Action::kReplaceMember). `words` is the data directory with its options, quoted for the shell.
+// `rejoin` (Action::kRejoin) if that works, otherwise the distribution's procedure
+// (Action::kReplaceMember).
 // `healthy` is a member that has a leader, if one is known.
 Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
-                        std::string_view words, const raftlog::Member& healthy = {});
+                        StepCommand rejoin, const raftlog::Member& healthy = {});
 
 // Returns a step for each of `others`, with the `rejoin` command that joins it to the survivor.
 // It is empty where the kind's own steps (NodeKind::others) are the way after a rescue.

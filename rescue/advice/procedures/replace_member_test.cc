@@ -16,10 +16,11 @@ raftlog::Member MemberOnHost(unsigned host) {
 TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
   std::set<std::string_view> rejoining;
   for (const node::NodeKind& kind : node::NodeKinds()) {
-    const std::string step = TextOf(ReplaceMemberStep(kind, {0, "m1", {}, {}}, "/data"));
+    const std::string step =
+        TextOf(ReplaceMemberStep(kind, {0, "m1", {}, {}}, RescueCommand("rejoin", "/data")));
     INFO(step);
     CHECK(Rejoins(kind) == (step == "etcd-rescue rejoin /data"));
-    CHECK(ReplaceMemberStep(kind, {0, "m1", {}, {}}, "").front().action ==
+    CHECK(ReplaceMemberStep(kind, {0, "m1", {}, {}}, RescueCommand("rejoin")).front().action ==
           (Rejoins(kind) ? Action::kRejoin : Action::kReplaceMember));
     if (Rejoins(kind)) {
       rejoining.insert(kind.name);
@@ -36,12 +37,13 @@ TEST_CASE("RejoinWorksOnlyWhereNothingElseManagesTheMembership") {
 }
 
 TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {
-  const std::string step =
-      TextOf(ReplaceMemberStep(node::KindOf("k3s"), {0, "node-2-0a1b2c3d", {}, {}}, ""));
+  const std::string step = TextOf(ReplaceMemberStep(
+      node::KindOf("k3s"), {0, "node-2-0a1b2c3d", {}, {}}, RescueCommand("rejoin")));
   CHECK(
       step.contains("\non a healthy member: k3s kubectl delete node node-2 --ignore-not-found\n"));
   CHECK(step.contains("\nhere:  systemctl stop k3s;"));
-  CHECK(TextOf(ReplaceMemberStep(node::KindOf("gardener"), {0, "$(x)", {}, {}}, ""))
+  CHECK(TextOf(ReplaceMemberStep(node::KindOf("gardener"), {0, "$(x)", {}, {}},
+                                 RescueCommand("rejoin")))
             .ends_with("delete pod '$(x)'"));
 }
 

@@ -42,7 +42,7 @@ Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_
       .is_one_line = kind.start_note.empty() && !kind.start.empty()};
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
     step.sentence = WithOrdinal(step.sentence, member_name);
-    step.command = WithOrdinal(step.command, member_name);
+    step.command.shell = WithOrdinal(step.command.shell, member_name);
   }
   return step;
 }
@@ -170,7 +170,7 @@ Steps StopStep(const node::NodeKind& kind) {
     step.sentence += fmt::format(": {}", kind.stop);
   } else if (!kind.stop.empty()) {
     if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
-    step.command = kind.stop;
+    step.command.shell = kind.stop;
     step.is_one_line = true;
   }
   return {std::move(step)};

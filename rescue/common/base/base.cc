@@ -129,9 +129,8 @@ std::string_view CodeOf(int errno_value) {
 }  // namespace
 
 Error::Error() = default;
-Error::Error(ErrorKind error_kind, std::string_view code_word, std::string text,
-             std::string_view next)
-    : kind(error_kind), code(code_word), message(std::move(text)), hint(next) {}
+Error::Error(ErrorKind error_kind, std::string_view code_word, std::string text, Prose next)
+    : kind(error_kind), code(code_word), message(std::move(text)), hint(std::move(next)) {}
 Error::Error(const Error&) = default;
 Error::Error(Error&&) noexcept = default;
 Error& Error::operator=(const Error&) = default;

@@ -160,20 +160,11 @@ enum class ErrorKind : int {
   kVerificationFailed = 10,  // after apply
 };
 
-// A command-line option with its value, if it has one: {"--strategy", "restore"}.
-struct RetryOption {
-  std::string name;
-  std::string value = {};
-
-  bool operator==(const RetryOption&) const = default;
-};
-
 // Every line that can fail moves and destroys errors: done in base.cc instead of in each of these
 // places, that halves the program and the time that it takes to compile.
 struct Error {
   Error();
-  Error(ErrorKind error_kind, std::string_view code_word, std::string text,
-        std::string_view next = {});
+  Error(ErrorKind error_kind, std::string_view code_word, std::string text, Prose next = {});
   Error(const Error&);
   Error(Error&&) noexcept;
   Error& operator=(const Error&);
@@ -183,10 +174,10 @@ struct Error {
   ErrorKind kind = ErrorKind::kOther;
   std::string code;     // stable, kebab-case: "log-hole", "header-null-cipher"
   std::string message;  // one line: operation, object, reason
-  std::string hint;     // one line for the operator: what to do next; may be empty
+  Prose hint;           // one line for the operator: what to do next; may be empty
   // What the hint offers, as values: options with which the same command gets past this error, and
   // steps that remove its cause.
-  std::vector<RetryOption> retry;
+  std::vector<CommandOption> retry;
   Steps steps;
 
   bool operator==(const Error&) const = default;
@@ -202,6 +193,11 @@ using Status = Result<void>;
 [[gnu::cold]] std::unexpected<Error> Fail(ErrorKind kind, std::string_view code,
                                           std::string message, std::string_view hint = {});
 [[gnu::cold]] std::unexpected<Error> Fail(Error error);
+// For a hint with options. It is a template so that a string literal chooses the function above.
+template <std::same_as<Prose> Hint>
+std::unexpected<Error> Fail(ErrorKind kind, std::string_view code, std::string message, Hint hint) {
+  return Fail(Error(kind, code, std::move(message), std::move(hint)));
+}
 
 // Fails with errno's text: "open member/snap/db: Permission denied".
 [[gnu::cold]] std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,

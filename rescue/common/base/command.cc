@@ -61,12 +61,12 @@ std::string FillIn(std::string_view commands, std::span<const StandIn> words) {
   return filled;
 }
 
-std::string FormatOptions(std::string_view option, std::span<const std::string> values) {
-  std::string options;
+Prose FormatOptions(std::string_view option, std::span<const std::string> values) {
+  std::vector<Prose::Piece> pieces;
   for (const std::string& value : values) {
-    options += fmt::format(" {} {}", option, ShellWord(value));
+    pieces.insert(pieces.end(), {{" "}, {std::string(option), true}, {" " + ShellWord(value)}});
   }
-  return options;
+  return Prose(pieces);
 }
 
 }  // namespace rescue

@@ -17,6 +17,6 @@ struct StandIn {
 std::string FillIn(std::string_view commands, std::span<const StandIn> words);
 
 // " --peer-url A --peer-url B", for an option that may be repeated.
-std::string FormatOptions(std::string_view option, std::span<const std::string> values);
+Prose FormatOptions(std::string_view option, std::span<const std::string> values);
 
 }  // namespace rescue

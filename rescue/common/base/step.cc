@@ -44,12 +44,12 @@ std::vector<StepLine> Render(const Steps& steps) {
     const Step& step = steps[i];
     const std::string prefix = PrefixOf(step.place);
     if (step.command.empty()) {
-      lines.push_back({prefix + step.sentence + (IsHeading(steps, i) ? ":" : "")});
+      lines.push_back({prefix + step.sentence.text() + (IsHeading(steps, i) ? ":" : "")});
     } else if (step.is_one_line && !step.sentence.empty()) {
       lines.push_back({fmt::format("{}{}: {}", prefix, step.sentence, step.command), true});
     } else {
-      if (!step.sentence.empty()) lines.push_back({step.sentence + ":"});
-      lines.push_back({prefix + step.command, true});
+      if (!step.sentence.empty()) lines.push_back({step.sentence.text() + ":"});
+      lines.push_back({prefix + step.command.text(), true});
     }
   }
   return lines;
@@ -65,8 +65,8 @@ nlohmann::json ToJson(const Steps& steps) {
   nlohmann::json array = nlohmann::json::array();
   for (const Step& step : steps) {
     array.push_back({{"place", PlaceInJson(step.place)},
-                     {"command", step.command},
-                     {"sentence", step.sentence},
+                     {"command", step.command.text()},
+                     {"sentence", step.sentence.text()},
                      {"action", Name(step.action)}});
   }
   return array;

@@ -8,6 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "rescue/common/base/prose.h"
+#include "rescue/common/base/step_command.h"
+
 namespace rescue {
 
 // Where a step is carried out.
@@ -54,12 +57,14 @@ std::string_view Name(Action action);
 
 // At least one of `sentence` and `command` is set, and neither has a line break.
 struct Step {
-  std::string sentence = {};  // without a final colon or period
-  std::string command = {};   // as it is typed, with every value quoted for a shell
-  StepPlace place = {};       // of the command; without one, of the sentence
+  Prose sentence = {};  // without a final colon or period
+  StepCommand command = {};
+  StepPlace place = {};  // of the command; without one, of the sentence
   Action action = Action::kOther;
   std::vector<std::string> members = {};  // whom it starts, stops or removes; empty: the local one
   bool is_one_line = false;               // rendered as "SENTENCE: COMMAND"
+  // `sentence` is a line of an old report, and may be a command. It is shown exactly as it is.
+  bool is_verbatim = false;
 
   bool operator==(const Step&) const = default;
 };

@@ -18,7 +18,7 @@ bool IsHeading(const Steps& steps, std::size_t index) {
 Steps Prefixed(std::string_view words, Steps steps) {
   if (steps.empty()) return steps;
   if (Step& first = steps.front(); !first.sentence.empty() && first.place == StepPlace()) {
-    first.sentence.insert(0, words);
+    first.sentence = words + first.sentence;
     return steps;
   }
   Step heading = Heading(std::string(words.substr(0, words.find_last_not_of(":, ") + 1)));
@@ -48,8 +48,8 @@ Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there) {
 
 Steps FillIn(Steps steps, std::span<const StandIn> words) {
   for (Step& step : steps) {
-    step.sentence = FillIn(step.sentence, words);
-    step.command = FillIn(step.command, words);
+    step.sentence = FillIn(step.sentence.text(), words);
+    step.command.shell = FillIn(step.command.shell, words);
     if (step.place.kind == StepPlace::Kind::kOther) {
       step.place.name = FillIn(step.place.name, words);
     }
@@ -77,7 +77,7 @@ std::string AsScript(const Steps& steps) {
     Step step = steps[i];
     if (step.place == StepPlace::Here()) step.place = {};
     for (const StepLine& line : Render({step})) {
-      const bool is_local_command = line.has_command && line.text == step.command;
+      const bool is_local_command = line.has_command && line.text == step.command.text();
       lines.push_back(is_local_command ? line.text : "# " + line.text);
     }
   }
@@ -89,7 +89,8 @@ std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps) {
   return failure;
 }
 
-std::unexpected<Error> WithRetry(std::unexpected<Error> failure, std::vector<RetryOption> options) {
+std::unexpected<Error> WithRetry(std::unexpected<Error> failure,
+                                 std::vector<CommandOption> options) {
   failure.error().retry = std::move(options);
   return failure;
 }
@@ -97,16 +98,6 @@ std::unexpected<Error> WithRetry(std::unexpected<Error> failure, std::vector<Ret
 std::unexpected<Error> Overridable(std::unexpected<Error> failure) {
   failure.error().retry.push_back({"--accept", failure.error().code});
   return failure;
-}
-
-std::string FormatOptions(std::span<const RetryOption> options) {
-  std::vector<std::string> words;
-  for (const RetryOption& option : options) {
-    words.push_back(option.name);
-    if (option.value.empty()) continue;
-    words.push_back(ShellWord(Printable(option.value, 4 * option.value.size())));
-  }
-  return fmt::format("{}", fmt::join(words, " "));
 }
 
 }  // namespace rescue

@@ -27,11 +27,9 @@ std::string AsScript(const Steps& steps);
 
 // Each sets a field of the error that Fail() returned.
 std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps);
-std::unexpected<Error> WithRetry(std::unexpected<Error> failure, std::vector<RetryOption> options);
+std::unexpected<Error> WithRetry(std::unexpected<Error> failure,
+                                 std::vector<CommandOption> options);
 // For a refusal that `--accept CODE` overrides, where CODE is the error's own code.
 std::unexpected<Error> Overridable(std::unexpected<Error> failure);
-
-// "--strategy restore --keep-ids", with the values quoted for a shell.
-std::string FormatOptions(std::span<const RetryOption> options);
 
 }  // namespace rescue

@@ -115,7 +115,7 @@ Result<SpaceNeed> NeedOf(const FileView& data, const Draft& draft) {
 }
 
 std::unexpected<Error> NoSpace(std::string_view what, std::uint64_t needed, std::uint64_t free,
-                               std::string_view hint) {
+                               const Prose& hint) {
   return Fail(ErrorKind::kRefused, "no-space",
               fmt::format("apply: {} {}, but only {} is free; nothing was changed", what,
                           FormatSize(needed), FormatSize(free)),
@@ -124,13 +124,13 @@ std::unexpected<Error> NoSpace(std::string_view what, std::uint64_t needed, std:
 
 Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::string_view directory,
                   const SpaceNeed& need) {
-  constexpr std::string_view kMoveJournal =
-      "free some space, or store the undo journal on another file system (--journal DIR)";
+  const Prose move_journal = Offer(
+      "free some space[, or store the undo journal on another file system (<--journal> DIR)]");
   // Two blocks more: the directory's own and one that its name may need.
   const std::uint64_t journal_need = WholeBlocks(need.journal_bytes) + 2 * kBlock;
   ASSIGN_OR_RETURN(const std::uint64_t journal_free, journals.FreeSpaceAt(directory));
   if (journal_need > journal_free) {
-    return NoSpace("the undo journal needs", journal_need, journal_free, kMoveJournal);
+    return NoSpace("the undo journal needs", journal_need, journal_free, move_journal);
   }
   for (const Growth& growth : need.growth) {
     ASSIGN_OR_RETURN(const std::uint64_t free, data.FreeSpaceAt(growth.path));
@@ -142,7 +142,7 @@ Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::strin
     const bool holds_both = growth.storage == journals.StorageOf(directory);
     if (holds_both && growth.bytes + journal_need > free) {
       return NoSpace("the undo journal and the new files need", journal_need + growth.bytes, free,
-                     kMoveJournal);
+                     move_journal);
     }
   }
   return {};

@@ -398,7 +398,7 @@ Result<NewJournal> ChoosePlace(FileSystem& files, std::string_view directory) {
     return Fail(
         ErrorKind::kRefused, "too-many-journals",
         fmt::format("apply: all file numbers for undo journals are used up in {}", directory),
-        "specify another directory with --journal DIR");
+        Offer("[specify another directory with <--journal> DIR]"));
   }
   place.name = fmt::format("{:04}{}", number, kSuffix);
   return place;

@@ -39,7 +39,7 @@ TEST_CASE("Refuses before the first write when there is no room, and not one byt
   CHECK(refused.error().code == "no-space");
   CHECK(refused.error().kind == ErrorKind::kRefused);
   CHECK(refused.error().message.find("nothing was changed") != std::string::npos);
-  CHECK(refused.error().hint.contains("--journal DIR"));
+  CHECK(refused.error().hint.text().contains("--journal DIR"));
   CHECK(FirstDifference(TreeOf(*files), before) == kSame);
   files->SetFreeSpace(enough + GrowthIn(*need) + 12'288);
   const auto applied = Apply(*files, *files, kJournals, edits, "");
@@ -99,7 +99,7 @@ TEST_CASE("An append into a hole needs a block, and is refused without one") {
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "no-space");
   // The journal is elsewhere already.
-  CHECK_FALSE(refused.error().hint.contains("--journal"));
+  CHECK_FALSE(refused.error().hint.text().contains("--journal"));
   CHECK(FirstDifference(TreeOf(*files), before) == kSame);
   files->SetFreeSpace(need);
   CHECK(Apply(data, journals, "", testing::AppendPlan(), ""));

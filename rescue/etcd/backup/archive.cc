@@ -42,7 +42,7 @@ std::unexpected<Error> Packed(std::string_view shown, std::string_view how,
       fmt::format("unpack the file, then restore from the result: {}", command));
 }
 
-std::unexpected<Error> IsDataDirectory(std::string_view shown, const std::string& how) {
+std::unexpected<Error> IsDataDirectory(std::string_view shown, const Prose& how) {
   return Fail(ErrorKind::kUsage, "data-directory",
               fmt::format("restore from {}: this is not a snapshot but a whole data directory, "
                           "which can be recovered without a restore",
@@ -261,13 +261,11 @@ Status RefuseDataDirectory(const FileView& files, const std::string& path, std::
     });
     if (has_snapshot && !is_member) return {};
     const std::string word = ShellWord(shown);
-    return IsDataDirectory(
-        shown,
-        fmt::format(
-            "{}; or, to restore without the writes that exist only in the WAL, use --from {}/{}",
-            is_member ? "run etcd-rescue plan on the parent directory"
-                      : "run etcd-rescue plan " + word,
-            word, backend));
+    return IsDataDirectory(shown, Offer("{}[; or, to restore without the writes that exist only in "
+                                        "the WAL, use <--from> {}/{}]",
+                                        is_member ? "run etcd-rescue plan on the parent directory"
+                                                  : "run etcd-rescue plan " + word,
+                                        word, backend));
   }
   return {};
 }

@@ -130,17 +130,17 @@ TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
   folder.Add("state.db", AsBytes("SQLite format 3 and more"));
   folder.Add("member.tar.gz", Deflate(Tar({{"etcd/member/snap/db", full}}), kGzipWindow));
   folder.Add("empty.tar.gz", Deflate(Tar({{"README", Bytes(3)}}), kGzipWindow));
-  CHECK(folder.Refusal("a.xz").hint.ends_with("xz -dk /b/a.xz"));
-  CHECK(folder.Refusal("a b.db").hint.ends_with("zstd -dk '/b/a b.db'"));
-  CHECK(folder.Refusal("a.gpg").hint.ends_with("gpg -o snapshot.db -d /b/a.gpg"));
+  CHECK(folder.Refusal("a.xz").hint.text().ends_with("xz -dk /b/a.xz"));
+  CHECK(folder.Refusal("a b.db").hint.text().ends_with("zstd -dk '/b/a b.db'"));
+  CHECK(folder.Refusal("a.gpg").hint.text().ends_with("gpg -o snapshot.db -d /b/a.gpg"));
   CHECK(
       folder.Refusal("login.html").message.ends_with("this is a text file, not an etcd database"));
   CHECK(folder.Refusal("locked.zip").message.find("a password") != std::string::npos);
   CHECK(folder.Refusal("state.db").code == "not-etcd");
-  CHECK(folder.Refusal("member.tar.gz").hint.ends_with("then run etcd-rescue plan etcd"));
+  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("then run etcd-rescue plan etcd"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   folder.Add("copy/member/snap/db", full);
-  CHECK(folder.Refusal("copy").hint.starts_with("run etcd-rescue plan /b/copy"));
+  CHECK(folder.Refusal("copy").hint.text().starts_with("run etcd-rescue plan /b/copy"));
   CHECK(folder.Refusal("copy/member").code == "data-directory");
   // Kubespray's backup has both.
   folder.Add("copy/snapshot.db", testing::FullContent(history, 5));
@@ -182,7 +182,7 @@ TEST_CASE("SnapshotsOfTwoClustersInOneFolderAreNamed") {
     CHECK(source.has_value() != is_other);
     if (!is_other) continue;
     CHECK(source.error().message.contains("from a different cluster than etcd-main-2026-12-20.db"));
-    CHECK(source.error().hint.contains("--from /b/etcd-main-2026-12-20.db"));
+    CHECK(source.error().hint.text().contains("--from /b/etcd-main-2026-12-20.db"));
   }
 }
 

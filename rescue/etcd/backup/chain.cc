@@ -201,8 +201,8 @@ class Choice {
                       newest_->full.path, newest_->reachable));
     }
     if (other_) {
-      chain.warnings.push_back(fmt::format(
-          "{} has a higher revision but belongs to {}; to use it, specify {}", Describe(*other_),
+      chain.warnings.push_back(Offer(
+          "{} has a higher revision but belongs to {}[; to use it, specify {}]", Describe(*other_),
           is_other_cluster_
               ? "another cluster (a newer cluster later saved its backups to the same location)"
               : "a diverged history (etcd was later restored to an older state)",
@@ -264,8 +264,7 @@ class Choice {
           ErrorKind::kUsage, "several-clusters",
           fmt::format("choose a backup: the latest backup, {}, is from a different cluster than {}",
                       Describe(*best_), Describe(chain)),
-          fmt::format("specify which backup to use: {} or {}", OptionFor(chain),
-                      OptionFor(*best_)));
+          Offer("[specify which backup to use: {} or {}]", OptionFor(chain), OptionFor(*best_)));
     }
     if (*kinship != Kinship::kSamePast) {
       if (LeadsToStray(chain.full) && TimeOf(chain) > TimeOf(*best_)) std::swap(*best_, chain);
@@ -281,9 +280,10 @@ class Choice {
   }
 
   // How it is asked for.
-  std::string OptionFor(const Chain& chain) const {
-    if (!chain.full.is_loose) return fmt::format("--to-revision {}", chain.reachable);
-    return "--from " + ShellWord(contents_.name ? contents_.name(chain.full) : chain.full.path);
+  Prose OptionFor(const Chain& chain) const {
+    if (!chain.full.is_loose) return Offer("<--to-revision> {}", chain.reachable);
+    return Offer("<--from> {}",
+                 ShellWord(contents_.name ? contents_.name(chain.full) : chain.full.path));
   }
 
   const Deltas& deltas_;
@@ -358,9 +358,9 @@ Status RefuseGap(const Chain& chain) {
   return Fail(ErrorKind::kDataDamaged, "backup-gap",
               fmt::format("gap in the delta snapshots: revisions {} to {} are missing before {}",
                           chain.gap->first, chain.gap->last, chain.gap->before),
-              fmt::format("add the missing delta snapshot, or restore to the last revision before "
-                          "the gap with --to-revision {}",
-                          chain.reachable));
+              Offer("add the missing delta snapshot[, or restore to the last revision before the "
+                    "gap with <--to-revision> {}]",
+                    chain.reachable));
 }
 
 Moment MomentOf(const Chain& chain, std::uint64_t revision) {
@@ -397,8 +397,8 @@ Result<Chain> ChooseChain(const Store& store, std::optional<std::uint64_t> to_re
   for (const auto& [object, reason] : chain.passed_over) {
     if (object.name.last <= chain.reachable || !IsLater(object, chain.full)) continue;
     Error error = reason;
-    error.hint = fmt::format(
-        "download the file again, or restore from the remaining backups with --to-revision {}",
+    error.hint = Offer(
+        "download the file again[, or restore from the remaining backups with <--to-revision> {}]",
         chain.reachable);
     return Fail(std::move(error));
   }

@@ -35,7 +35,7 @@ struct Chain {
   std::uint64_t newest = 0;             // last revision that any object of this chain names
   std::uint64_t target = 0;             // the revision to end with: `reachable`, or the wanted one
   std::vector<PassedOver> passed_over;  // fulls that are damaged or cannot be read
-  std::vector<std::string> warnings;    // one line each
+  std::vector<Prose> warnings;          // one line each
 };
 
 // What a restore of a chain goes back to when it ends with this revision.

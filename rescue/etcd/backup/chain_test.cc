@@ -101,7 +101,7 @@ TEST_CASE("AnotherPastWithAHigherRevisionIsPointedOutAndCanBeTaken") {
   REQUIRE(chain);
   CHECK(chain->target == 700);
   REQUIRE(chain->warnings.size() == 1);
-  CHECK(chain->warnings[0].find("--to-revision 1200") != std::string::npos);
+  CHECK(chain->warnings[0].text().find("--to-revision 1200") != std::string::npos);
   CHECK(ChooseChain(names.store(), 1000)->full.name.last == 1000);
   CHECK(ChooseChain(names.store(), 1100)->deltas.size() == 1);
   CHECK(ChooseChain(names.store(), 600)->full.name.last == 500);
@@ -114,7 +114,7 @@ TEST_CASE("AHoleIsNamedWithTheLastRevisionBeforeIt") {
   CHECK(chain.error().code == "backup-gap");
   CHECK(chain.error().kind == ErrorKind::kDataDamaged);
   CHECK(chain.error().message.find("401 to 500") != std::string::npos);
-  CHECK(chain.error().hint.find("--to-revision 400") != std::string::npos);
+  CHECK(chain.error().hint.text().find("--to-revision 400") != std::string::npos);
   CHECK(ChooseChain(names.store(), 550).error().code == "backup-gap");
   const auto before = ChooseChain(names.store(), 400);
   REQUIRE(before);
@@ -231,7 +231,7 @@ TEST_CASE("AFullThatWasMadeAfterEtcdWentBackIsNotFollowedByWhatWasBefore") {
     CHECK(chain->reachable == 150);
     CHECK(chain->deltas.empty());
     REQUIRE(chain->warnings.size() == 1);
-    CHECK(chain->warnings.front().contains("--to-revision 200"));
+    CHECK(chain->warnings.front().text().contains("--to-revision 200"));
   }
 }
 
@@ -260,7 +260,7 @@ TEST_CASE("AnOlderFullBeforeTheForkDoesNotBringBackWhatEtcdHasLeft") {
   REQUIRE(chain);
   CHECK(chain->reachable == 190);
   REQUIRE(chain->warnings.size() == 1);
-  CHECK(chain->warnings.front().contains("--to-revision 210"));
+  CHECK(chain->warnings.front().text().contains("--to-revision 210"));
 }
 
 TEST_CASE("OfSnapshotsOfOnePastTheHighestRevisionCountsWhateverTheirTimes") {
@@ -272,7 +272,7 @@ TEST_CASE("OfSnapshotsOfOnePastTheHighestRevisionCountsWhateverTheirTimes") {
   REQUIRE(chain);
   CHECK(chain->reachable == 90);
   REQUIRE(chain->warnings.size() == 1);
-  CHECK(chain->warnings.front().starts_with(
+  CHECK(chain->warnings.front().text().starts_with(
       "skipped etcd-snapshot-server-3-1797818400, which has a later timestamp"));
 }
 
@@ -290,8 +290,8 @@ TEST_CASE("WhoSavedTwoClustersIntoOneFolderIsAskedWhichIsMeant") {
   const auto chain = folder.Chosen();
   REQUIRE_FALSE(chain);
   CHECK(chain.error().code == "several-clusters");
-  CHECK(
-      chain.error().hint.contains("--from /b/main/2026-12-20T08:00:00Z-000001/etcd.backup.gz or "));
+  CHECK(chain.error().hint.text().contains(
+      "--from /b/main/2026-12-20T08:00:00Z-000001/etcd.backup.gz or "));
 }
 
 TEST_CASE("AnEmptySnapshotIsPassedOverAndSaid") {

@@ -198,8 +198,8 @@ class EventOrder {
   std::unexpected<Error> Refuse(std::string_view code, const std::string& reason) const {
     return Fail(
         ErrorKind::kDataDamaged, code, fmt::format("read delta snapshot {}: {}", label_, reason),
-        fmt::format(
-            "download the file again, or restore to an earlier revision with --to-revision {}",
+        Offer(
+            "download the file again[, or restore to an earlier revision with <--to-revision> {}]",
             name_.start > 0 ? name_.start - 1 : 0));
   }
 
@@ -311,9 +311,9 @@ class Delta {
 
  private:
   std::unexpected<Error> Refuse(std::string_view code, const std::string& reason) const {
-    return Fail(ErrorKind::kDataDamaged, code,
-                fmt::format("read delta snapshot {}: {}", label_, reason),
-                "download the file again, or restore to an earlier revision with --to-revision");
+    return Fail(
+        ErrorKind::kDataDamaged, code, fmt::format("read delta snapshot {}: {}", label_, reason),
+        Offer("download the file again[, or restore to an earlier revision with <--to-revision>]"));
   }
   std::unexpected<Error> TooLarge(const std::string& what) const {
     return Fail(ErrorKind::kRefused, "delta-too-large",

@@ -101,8 +101,8 @@ class Follower {
                   fmt::format("read {}: this delta snapshot continues at revision {}, but the "
                               "previous backups end at revision {}",
                               delta_->path, event.main, followed_.revision),
-                  fmt::format("restore to the last revision before the gap with --to-revision {}",
-                              followed_.revision));
+                  Offer("[restore to the last revision before the gap with <--to-revision> {}]",
+                        followed_.revision));
     }
     if (event.main <= known_until_) {
       ++followed_.repeated;
@@ -125,9 +125,9 @@ class Follower {
                                 const std::string& reason) const {
     return Fail(ErrorKind::kDataDamaged, code,
                 fmt::format("read {}: revision {} {}", delta_->path, event.main, reason),
-                fmt::format("this delta snapshot is from a diverged history or another cluster; "
-                            "use --to-revision {} to stop before it",
-                            delta_->name.start - 1));
+                Offer("this delta snapshot is from a diverged history or another cluster[; use "
+                      "<--to-revision> {} to stop before it]",
+                      delta_->name.start - 1));
   }
 
   // Without the lease, as for IsSameWrite.
@@ -223,7 +223,7 @@ Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
         ErrorKind::kUsage, "revision-in-full",
         fmt::format("cannot restore to revision {}: the full snapshot {} is already at revision {}",
                     options.last, LastName(reading.path), held),
-        fmt::format("choose an older full snapshot, or use --to-revision {}", held));
+        Offer("choose an older full snapshot[, or use <--to-revision> {}]", held));
   }
   if (!deltas.empty()) RETURN_IF_ERROR(follower.LearnKeys(base));
   const auto later = FirstOfLater(deltas);

@@ -37,8 +37,8 @@ class MemberView final : public FileView {
 std::unexpected<Error> RefuseAsBase(std::string_view label, std::string_view reason) {
   return Fail(ErrorKind::kUsage, "data-directory",
               fmt::format("cannot use the data directory {} as a base: {}", label, reason),
-              "compare the two members with `etcd-rescue compare`, and recover the better one "
-              "without --from");
+              Offer("compare the two members with `etcd-rescue compare`, and recover the better "
+                    "one[ without <--from>]"));
 }
 
 }  // namespace

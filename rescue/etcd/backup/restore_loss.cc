@@ -34,15 +34,15 @@ Result<bool> IsOtherPast(const FileView& data, const etcd::Findings& old, const 
 
 // Returns the end of a sentence that says what the other choice loses, or an empty string if the
 // member cannot be repaired.
-Result<std::string> DescribeRepair(const FileView& data, const etcd::Findings& old,
-                                   const RestorePlan& restore) {
+Result<Prose> DescribeRepair(const FileView& data, const etcd::Findings& old,
+                             const RestorePlan& restore) {
   etcd::PlanOptions options;
   options.token = restore.options.token;
   options.token_is_random = true;
   options.bump_basis = restore.options.bump_basis;
   ASSIGN_OR_RETURN(const etcd::Advice advice, etcd::Advise(data, old, options));
-  if (!advice.recommended) return std::string();
-  return "; repairing this member instead (omit --from) loses " +
+  if (!advice.recommended) return Prose();
+  return Offer("; repairing this member instead[ (omit <--from>)] loses ") +
          etcd::Describe(advice.alternatives[*advice.recommended].loss);
 }
 
@@ -78,7 +78,7 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
     plan.revision_before = old.backend->latest.main;
     ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, old, source));
   }
-  ASSIGN_OR_RETURN(const std::string repair, DescribeRepair(data, old, restore));
+  ASSIGN_OR_RETURN(const Prose repair, DescribeRepair(data, old, restore));
   // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
   if (etcd::BeganWithARestore(*old.log) && !restore.is_other_past &&
       (!has_database || etcd::LogIsForeign(joined))) {
@@ -129,10 +129,11 @@ Status ExplainLossByRevisions(const FileView& data, const etcd::Findings& old, c
     ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, old, source));
   }
   if (restore.is_other_past) {
-    plan.lost.push_back(fmt::format(
-        "all data of this member, up to revision {}: the backup is from another cluster or a "
-        "diverged history; if the member's data is intact, recover from it instead (omit --from)",
-        most));
+    plan.lost.push_back(
+        Offer("all data of this member, up to revision {}: the backup is from another cluster or a "
+              "diverged history; if the member's data is intact, recover from it instead[ (omit "
+              "<--from>)]",
+              most));
     plan.loss.unknown = true;
   } else if (reached == 0) {
     plan.lost.push_back(
@@ -142,10 +143,10 @@ Status ExplainLossByRevisions(const FileView& data, const etcd::Findings& old, c
     plan.loss.unknown = true;
   } else if (etcd::WritesBetween(reached, most) > 0) {
     plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
-    plan.lost.push_back(fmt::format(
-        "up to {} writes: this member is at revision {}, but the backup ends at {}; if the "
-        "member's data is intact, recover from it instead (omit --from)",
-        plan.loss.revisions, most, reached));
+    plan.lost.push_back(
+        Offer("up to {} writes: this member is at revision {}, but the backup ends at {}; if the "
+              "member's data is intact, recover from it instead[ (omit <--from>)]",
+              plan.loss.revisions, most, reached));
   } else {
     plan.lost.emplace_back(
         "all writes after the backup; this member does not have those writes either");
@@ -189,11 +190,11 @@ Status ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
   plan.loss.revisions = std::max(plan.loss.revisions, entries);
   // The newest pages of the database may be among the corrupt ones.
   plan.loss.unknown = true;
-  ASSIGN_OR_RETURN(const std::string repair, DescribeRepair(data, old, restore));
-  plan.lost.push_back(fmt::format(
-      "the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "
-      "database has applied entry {}{}",
-      entries, old.LastIndex(), old.LastIndex() + entries, repair));
+  ASSIGN_OR_RETURN(const Prose repair, DescribeRepair(data, old, restore));
+  plan.lost.push_back(
+      Offer("the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "
+            "database has applied entry {}{}",
+            entries, old.LastIndex(), old.LastIndex() + entries, repair));
   return {};
 }
 

@@ -33,16 +33,17 @@ Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etc
     }
   }
   if (options.name.empty()) {
-    return Fail(ErrorKind::kUsage, "no-name",
-                "plan restore: cannot determine the member's name from the data directory",
-                "specify this member's name and peer URL; with kubeadm, use --name $(hostname) "
-                "--peer-url https://ADDRESS:2380, where ADDRESS is this node's address");
+    return Fail(
+        ErrorKind::kUsage, "no-name",
+        "plan restore: cannot determine the member's name from the data directory",
+        Offer("specify this member's name and peer URL[; with kubeadm, use <--name> $(hostname) "
+              "<--peer-url> https://ADDRESS:2380, where ADDRESS is this node's address]"));
   }
   if (options.peer_urls.empty()) {
-    return Fail(
-        ErrorKind::kUsage, "no-peer-url",
-        "plan restore: cannot determine the member's peer URL from the data directory",
-        "specify --peer-url (the value of etcd's --initial-advertise-peer-urls on this node)");
+    return Fail(ErrorKind::kUsage, "no-peer-url",
+                "plan restore: cannot determine the member's peer URL from the data directory",
+                Offer("[specify <--peer-url> (the value of etcd's --initial-advertise-peer-urls on "
+                      "this node)]"));
   }
   ASSIGN_OR_RETURN(options.peer_urls, etcd::CheckPeerUrls(options.peer_urls));
   return {};
@@ -169,9 +170,9 @@ void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
     return;
   }
   restore.plan.warnings.push_back(
-      fmt::format("the restore moves the revision backwards, so clients that watched the old "
-                  "cluster would miss changes; the recommended options are {}",
-                  flags));
+      Offer("the restore moves the revision backwards, so clients that watched the old cluster "
+            "would miss changes[; the recommended options are {}]",
+            flags));
   options.bump_revision = 0;
 }
 
@@ -238,11 +239,12 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   if (options.keep_ids) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
                 "plan restore: a restore from a backup cannot keep the cluster and member IDs",
-                "omit --keep-ids");
+                Offer("[omit <--keep-ids>]"));
   }
   if (options.mark_compacted && options.bump() == 0 && !recommend) {
-    return Fail(ErrorKind::kUsage, "bad-bump", "--mark-compacted requires a revision bump",
-                "also specify --bump-revision");
+    return Fail(ErrorKind::kUsage, "bad-bump",
+                "marking revisions as compacted requires a revision bump",
+                Offer("[also specify <--bump-revision>]"));
   }
   RestorePlan restore;
   restore.options = options;

@@ -134,7 +134,7 @@ Status OpenPath(const std::string& path, Source& source) {
                           source.label, *wanted,
                           source.base_revision ? fmt::format(", {}", *source.base_revision)
                                                : std::string()),
-              "omit --to-revision, or specify a backup store that has delta snapshots");
+              Offer("[omit <--to-revision>, or ]specify a backup store that has delta snapshots"));
 }
 
 Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
@@ -236,10 +236,11 @@ Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Err
   const auto left = NewestChain(others, ReadContents(*source.beside, source.root, source.label));
   if (!source.options.to_revision && left && left->reachable > 0) {
     const StoreObject& full = left->full;
-    error.hint = fmt::format(
-        "download the file again, or restore to revision {} with {}", left->reachable,
-        full.is_loose ? "--from " + ShellWord(NameBelow(source.label, source.root, full.path))
-                      : fmt::format("--to-revision {}", left->reachable));
+    error.hint =
+        Offer("download the file again[, or restore to revision {} with {}]", left->reachable,
+              full.is_loose
+                  ? Offer("<--from> {}", ShellWord(NameBelow(source.label, source.root, full.path)))
+                  : Offer("<--to-revision> {}", left->reachable));
   }
   return Fail(std::move(error));
 }
@@ -263,11 +264,11 @@ Status AcceptBase(const Source& source, const SnapshotFile& judged) {
 }
 
 std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision) {
-  return Fail(
-      ErrorKind::kDataDamaged, "revision-not-reached",
-      fmt::format("read {}: the backup ends at revision {}, but revision {} was expected",
-                  source.label, revision, source.target),
-      "list the backups with the backups command, then choose a revision with --to-revision");
+  return Fail(ErrorKind::kDataDamaged, "revision-not-reached",
+              fmt::format("read {}: the backup ends at revision {}, but revision {} was expected",
+                          source.label, revision, source.target),
+              Offer("[list the backups with the backups command, then choose a revision with "
+                    "<--to-revision>]"));
 }
 
 Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source) {

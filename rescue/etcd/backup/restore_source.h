@@ -45,7 +45,7 @@ struct Source {
   // Of the base, where it can be looked at without reading it all (not compressed).
   std::optional<std::uint64_t> base_revision;
   Moment moment;                       // that the restore goes back to
-  std::vector<std::string> notes;      // for people, one line each
+  std::vector<Prose> notes;            // for people, one line each
   std::uint64_t stored_bytes() const;  // of all that has to be read
   // Bytes of storage that the restored backend takes at most.
   std::uint64_t restored_bytes() const;

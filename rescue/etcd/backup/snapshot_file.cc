@@ -190,12 +190,12 @@ Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::s
   if (snapshot.verdict == Verdict::kTrailerMatches) return {};
   constexpr std::string_view kFetchAgain = "download the file again, or use another snapshot";
   constexpr std::string_view kAcceptHint =
-      "download the file again; as a last resort, use --accept-hash-mismatch, which accepts the "
-      "file if all its pages are valid";
+      "download the file again[; as a last resort, use <--accept-hash-mismatch>, which accepts the "
+      "file if all its pages are valid]";
   struct Refusal {
     ErrorKind kind;
     std::string_view code;
-    std::string_view hint;
+    std::string_view hint;  // as markup
   };
   constexpr std::array<Refusal, 6> kRefusals = {{
       // by verdict, without the first
@@ -218,7 +218,8 @@ Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::s
     refusal = kRefusals.back();
     reason = Describe(*snapshot.check);
   }
-  return Fail(refusal.kind, refusal.code, fmt::format("check {}: {}", label, reason), refusal.hint);
+  return Fail(refusal.kind, refusal.code, fmt::format("check {}: {}", label, reason),
+              FromMarkup(refusal.hint));
 }
 
 Result<std::uint64_t> DeclaredBackendSize(const ReadableFile& file, OpenOptions options) {

@@ -47,8 +47,9 @@ std::string_view TakePiece(std::string_view& text) {
 constexpr std::size_t kInputPiece = 64 * kKiB;
 
 Error Broken(std::string_view code, const std::string& name, const std::string& reason) {
-  return {ErrorKind::kDataDamaged, code, fmt::format("read {}: {}", name, reason),
-          "download the file again, or restore to an earlier revision with --to-revision"};
+  return {
+      ErrorKind::kDataDamaged, code, fmt::format("read {}: {}", name, reason),
+      Offer("download the file again[, or restore to an earlier revision with <--to-revision>]")};
 }
 
 Error TooLarge(const std::string& name, std::uint64_t limit) {

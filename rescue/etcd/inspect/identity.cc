@@ -125,7 +125,7 @@ Result<std::uint64_t> GuessSelf(const Crowd& crowd, const std::string& name) {
       fmt::format(
           "cannot identify this member: it has no usable WAL, and the database lists {} members{}",
           crowd.members.size(), names.empty() ? "" : ": " + names),
-      "add --name with the value of etcd's --name on this node");
+      Offer("[add <--name> with the value of etcd's --name on this node]"));
 }
 
 // What was ever said about a member, also if it is gone.

@@ -96,8 +96,8 @@ void CheckAppliedIndex(Findings& findings) {
             fmt::format("cannot use {}: the database is at revision {}, but its consistent index "
                         "(the last applied WAL entry) is missing",
                         findings.backend_path, backend.latest.main),
-            "use another survivor or a backup; or copy this file and restore from the copy (apply "
-            "--from COPY), which loses the writes that exist only in the WAL"};
+            Offer("use another survivor or a backup; or copy this file and restore from the copy[ "
+                  "(apply <--from> COPY)], which loses the writes that exist only in the WAL")};
 }
 
 // etcd creates an empty database in place of a lost one. The WAL cannot refill it if the cluster
@@ -113,7 +113,7 @@ void CheckRestoredKeys(Findings& findings) {
       ErrorKind::kDataDamaged, "backend-missing",
       fmt::format("{} is empty, and the WAL lacks the keys that the cluster was restored with",
                   findings.backend_path),
-      "use another survivor, or restore from a backup (--from)"};
+      Offer("use another survivor, or restore from a backup[ (<--from>)]")};
 }
 
 // Returns the indexes of received backends.
@@ -332,7 +332,7 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
     if (!member && !IsNotFound(member.error())) return Fail(member.error());
     return Fail(ErrorKind::kDataDamaged, "no-data-directory",
                 "cannot inspect the data directory: it has no member/ subdirectory",
-                "specify etcd's --data-dir, the directory that contains member/");
+                Offer("[specify etcd's --data-dir, the directory that contains member/]"));
   }
   Findings findings;
   findings.node = options.node;

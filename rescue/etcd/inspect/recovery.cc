@@ -239,9 +239,10 @@ class Recoverer {
   void NoteWhatRemains() {
     if (found_.backend_error) return;
     if (!FindCorruptStructure(found_).empty()) {
-      found_.backend_error = Error{ErrorKind::kDataDamaged, "backend-damaged",
-                                   fmt::format("cannot read {}: {}", found_.backend_path, cause_),
-                                   "use another survivor, or restore from a backup (--from)"};
+      found_.backend_error =
+          Error{ErrorKind::kDataDamaged, "backend-damaged",
+                fmt::format("cannot read {}: {}", found_.backend_path, cause_),
+                Offer("use another survivor, or restore from a backup[ (<--from>)]")};
       found_.history.reset();
       return;
     }

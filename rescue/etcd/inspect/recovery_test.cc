@@ -175,7 +175,7 @@ TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
   options.name = intact.backend->members.front().name;
   const auto refused = MakePlan(*torn, findings, options);
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().hint.contains("--accept-loss"));
+  CHECK(refused.error().hint.text().contains("--accept-loss"));
 
   options.accept_loss = true;
   const Plan plan = MakePlan(*torn, findings, options).value();
@@ -189,8 +189,8 @@ TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
   CHECK_FALSE(plan.loss.has_upper_bound());
   CHECK(plan.loss.writes <= missing.size());
   REQUIRE(plan.lost.size() == 1);
-  CHECK(plan.lost.front().starts_with(fmt::format("at least {} writes", plan.loss.writes)));
-  CHECK(plan.lost.front().size() < 3 * std::size_t{70});
+  CHECK(plan.lost.front().text().starts_with(fmt::format("at least {} writes", plan.loss.writes)));
+  CHECK(plan.lost.front().text().size() < 3 * std::size_t{70});
   CHECK_FALSE(plan.lost_details.empty());
 }
 

@@ -8,7 +8,7 @@ using raftlog::ConfChangeType;
 constexpr std::string_view kTryRestore = "use the restore strategy, which does not need the WAL";
 
 std::unexpected<Error> Damaged(std::string_view code, std::string message,
-                               std::string_view hint = kTryRestore) {
+                               const Prose& hint = kTryRestore) {
   return Fail(ErrorKind::kDataDamaged, code, std::move(message), hint);
 }
 
@@ -68,10 +68,10 @@ Status CheckLog(const Findings& findings, const Start& start, std::uint64_t up_t
                     up_to));
   }
   if (findings.ConsistentIndex() > last) {
-    return Damaged(
-        "log-ends-before-backend",
-        DescribeOlderWal(findings) + ", so etcd would silently drop new writes",
-        "use the restore strategy with --keep-ids, which creates a new WAL for the database");
+    return Damaged("log-ends-before-backend",
+                   DescribeOlderWal(findings) + ", so etcd would silently drop new writes",
+                   Offer("use the restore strategy[ with <--keep-ids>], which creates a new WAL "
+                         "for the database"));
   }
   if (start.index > findings.ConsistentIndex()) {
     return Damaged("snapshot-ahead-of-backend",

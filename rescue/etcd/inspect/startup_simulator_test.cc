@@ -185,7 +185,7 @@ TEST_CASE("ARemovedSurvivorIsRefusedByName") {
   REQUIRE_FALSE(plan);
   CHECK(plan.error().code == "survivor-removed");
   CHECK(plan.error().kind == ErrorKind::kDataDamaged);
-  CHECK(plan.error().hint.find("restore") != std::string::npos);
+  CHECK(plan.error().hint.text().find("restore") != std::string::npos);
 }
 
 TEST_CASE("NoReplayRemovesTheLastVoter") {

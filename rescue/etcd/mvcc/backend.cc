@@ -221,8 +221,8 @@ Result<Backend> ReadBackend(const FileView& data, std::string_view path) {
   if (!IsNotFound(file.error())) return Fail(file.error());
   return Fail(ErrorKind::kDataDamaged, "backend-missing",
               fmt::format("the database {} does not exist", path),
-              "check that this is the right data directory, or restore from a backup (--from); "
-              "newer writes in the WAL are replayed on top of the backup");
+              Offer("check that this is the right data directory, or restore from a backup[ "
+                    "(<--from>)]; newer writes in the WAL are replayed on top of the backup"));
 }
 
 Result<Backend> ReadBackend(const ReadableFile& file, std::string_view path) {

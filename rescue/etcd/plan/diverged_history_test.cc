@@ -442,8 +442,8 @@ TEST_CASE("OfThreeMembersNobodyKnowsWhatTheOthersDid") {
   const auto findings = Inspect(*data).value();
   const Plan plan = MakePlan(*data, findings, {}).value();
   REQUIRE_FALSE(plan.lost.empty());
-  CHECK(plan.lost.front().starts_with("nothing on this disk is lost"));
-  CHECK(plan.lost.front().contains("their number cannot be known here"));
+  CHECK(plan.lost.front().text().starts_with("nothing on this disk is lost"));
+  CHECK(plan.lost.front().text().contains("their number cannot be known here"));
   CHECK(plan.at_risk.starts_with("an unknown number of writes that reached only "));
 }
 

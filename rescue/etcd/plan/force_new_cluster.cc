@@ -17,7 +17,8 @@ Status CheckOptions(const PlanOptions& options) {
   return Fail(
       ErrorKind::kUsage, "not-for-strategy",
       "the force-new-cluster strategy cannot change the cluster ID, member ID or member name",
-      "use --keep-ids, --name and --initial-cluster-token only with the restore strategy");
+      Offer("[use <--keep-ids>, <--name> and <--initial-cluster-token> only with the restore "
+            "strategy]"));
 }
 
 // Once everything in the log is committed.
@@ -159,7 +160,7 @@ LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange&
 // the v2 store), so the bucket itself is corrected. Seen in the field: members that came back after
 // an upgrade, and learners that had long been promoted.
 void AddMembershipFix(const BootState& state, const Plan& plan, bolt::TransactionRequest& request,
-                      std::vector<std::string>& warnings) {
+                      std::vector<Prose>& warnings) {
   if (state.rule != BootRule::kStoreV2) return;
   const auto set = [&](std::string_view bucket, std::uint64_t id,
                        std::optional<std::string_view> value) {
@@ -247,9 +248,9 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
   if (above > 0 && log.hard_state && log.last_term() < log.hard_state->term) {
     plan.warnings.push_back(
-        fmt::format("the last {} writes were in flight during a leader election, so the new leader "
-                    "may have discarded them (--commit known drops them)",
-                    above));
+        Offer("the last {} writes were in flight during a leader election, so the new leader may "
+              "have discarded them[ (<--commit> known drops them)]",
+              above));
   } else if (above > 0) {
     plan.kept.push_back(
         fmt::format("{} WAL entries above the last known commit index {}; they were in flight when "
@@ -323,9 +324,10 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
   // New members learn of a bump from a snapshot, and there is none before the first applied entry.
   if (findings.ConsistentIndex() == 0) {
     if (raise.bump() != 0 || raise.mark_compacted) {
-      return Unsuitable(Strategy::kForceNewCluster, "bad-bump",
-                        "the revision cannot be bumped while the database has applied no WAL entry",
-                        "use the restore strategy, or omit --bump-revision and --mark-compacted");
+      return Unsuitable(
+          Strategy::kForceNewCluster, "bad-bump",
+          "the revision cannot be bumped while the database has applied no WAL entry",
+          Offer("use the restore strategy[, or omit <--bump-revision> and <--mark-compacted>]"));
     }
     raise.bump_revision = 0;
   }
@@ -336,14 +338,14 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
 }
 
 // Without a log, nothing says which of the members this one is.
-std::string RestoreHint(const Findings& findings) {
+Prose RestoreHint(const Findings& findings) {
   std::string names;
   for (const auto& member : findings.backend->members) {
     if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
   }
-  return fmt::format(
-      "use --strategy restore with --name set to this member's name{}{}; that strategy creates a "
-      "new WAL and loses the writes that exist only in the old WAL",
+  return Offer(
+      "[use <--strategy> restore with <--name> set to this member's name{}{}; that strategy "
+      "creates a new WAL and loses the writes that exist only in the old WAL]",
       names.empty() ? "" : ": ", names);
 }
 
@@ -367,7 +369,7 @@ Status NeedNoRejectedV2Data(const Findings& findings) {
   return Unsuitable(Strategy::kForceNewCluster, "v2-data",
                     fmt::format("this node is configured to run {}, which exits because {}",
                                 findings.StartingRelease(), reason),
-                    "use the restore strategy with --keep-ids, which drops the v2 data");
+                    Offer("use the restore strategy[ with <--keep-ids>], which drops the v2 data"));
 }
 
 // Its writes were made for another key space, and their conditions may not hold in this one.

@@ -92,7 +92,7 @@ bool IsAcknowledged(const Loss& loss) {
          loss.skipped || loss.diverged || loss.newer_data || loss.unproven;
 }
 
-std::string MainCause(const Findings& findings, const Plan& plan) {
+Prose MainCause(const Findings& findings, const Plan& plan) {
   const Loss& loss = plan.loss;
   const bool has_unverified = plan.affected_keys.Count(Harm::kUnverified) > 0;
   if (loss.diverged) return "the WAL and the database have diverged";
@@ -110,7 +110,7 @@ std::string MainCause(const Findings& findings, const Plan& plan) {
            "corrupt";
   }
   if (loss.entries > loss.chosen) return "the WAL is corrupt or incomplete";
-  if (loss.chosen > 0) return "--commit known drops them";
+  if (loss.chosen > 0) return Offer("<--commit> known drops them");
   if (FindRejectedV2Data(findings, StartingRule(findings)).empty()) {
     return "this strategy keeps v3 data only";
   }
@@ -201,8 +201,8 @@ Status SummarizeLoss(const FileView& data, const Findings& findings, Plan& plan)
   if (!IsAcknowledged(plan.loss) && plan.loss.writes == 0) return {};
   plan.lost_details = std::exchange(plan.lost, {});
   const bool has_details = !plan.lost_details.empty() || !plan.affected_keys.names.empty();
-  plan.lost.push_back(fmt::format("{}: {}{}", Describe(plan.loss), MainCause(findings, plan),
-                                  has_details ? " (details: -v)" : ""));
+  plan.lost.push_back(Offer("{}: {}[{}]", Describe(plan.loss), MainCause(findings, plan),
+                            has_details ? " (details: -v)" : ""));
   return {};
 }
 
@@ -215,8 +215,8 @@ Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, co
   return Unsuitable(plan.strategy,
                     has_unreadable ? "record-unreadable" : ErrorCodeOf(findings, plan.loss),
                     fmt::format("it would lose {}{}", plan.lost.front(), example),
-                    "first check for a better survivor (`etcd-rescue compare`) or a backup; to "
-                    "proceed anyway, add --accept-loss");
+                    Offer("first check for a better survivor (`etcd-rescue compare`) or a backup[; "
+                          "to proceed anyway, add <--accept-loss>]"));
 }
 
 std::string Describe(const Loss& loss) {

@@ -15,12 +15,13 @@ namespace {
 
 constexpr std::string_view kRehearsalFailed = "rehearsal-failed";
 constexpr std::string_view kNoWay =
-    "restore from a backup (--from), or use another survivor; nothing was changed";
+    "restore from a backup[ (<--from>)], or use another survivor; nothing was changed";
 
 // Rehearse adds the way that works instead.
 std::unexpected<Error> RehearsalFailed(std::string_view reason) {
   return Fail(ErrorKind::kDataDamaged, kRehearsalFailed,
-              fmt::format("the rehearsal (dry run) of the plan failed: {}", reason), kNoWay);
+              fmt::format("the rehearsal (dry run) of the plan failed: {}", reason),
+              FromMarkup(kNoWay));
 }
 
 std::unexpected<Error> VerificationFailed(const std::string& code, const std::string& reason) {
@@ -126,19 +127,20 @@ Status NeedData(const Findings& findings, Strategy strategy) {
   const bool has_requests = findings.applied_requests > 0 || !findings.tail.requests.empty();
   if (findings.LastIndex() == 0 || (backend->consistent_index <= findings.conf_changes.size() &&
                                     !has_requests && findings.conf_changes.size() > 1)) {
-    return Unsuitable(strategy, "no-data",
-                      "the database is empty and the WAL has no writes: either this directory was "
-                      "wiped, or etcd never completed its first start",
-                      "if the cluster had data, use another member or restore a backup (--from). "
-                      "For a new cluster, move member/ away and start etcd again. If this member "
-                      "was joining a cluster, first remove it from that cluster and add it again");
+    return Unsuitable(
+        strategy, "no-data",
+        "the database is empty and the WAL has no writes: either this directory was "
+        "wiped, or etcd never completed its first start",
+        Offer("if the cluster had data, use another member or restore a backup[ (<--from>)]. For a "
+              "new cluster, move member/ away and start etcd again. If this member was joining a "
+              "cluster, first remove it from that cluster and add it again"));
   }
   if (findings.ConsistentIndex() != 0 || findings.log->Find(1) != nullptr) return {};
   return Unsuitable(strategy, "no-data",
                     "the database is empty (it was probably deleted before etcd restarted), and "
                     "the WAL no longer starts at entry 1",
-                    "use another survivor, or restore from a backup (--from); newer writes in the "
-                    "WAL are replayed on top of the backup");
+                    Offer("use another survivor, or restore from a backup[ (<--from>)]; newer "
+                          "writes in the WAL are replayed on top of the backup"));
 }
 
 // On the backend as it can be read. One that is made anew needs nothing of it.
@@ -206,8 +208,8 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
         fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
   }
   if (!after.check) {
-    plan.warnings.emplace_back(
-        "--quick did not check every record: etcd exits at startup if it cannot read a record");
+    plan.warnings.emplace_back(Offer(
+        "<--quick> did not check every record: etcd exits at startup if it cannot read a record"));
   }
 
   const auto rules = RulesToCheck(after);
@@ -256,8 +258,8 @@ PlanOptions OptionsFor(const Candidate& candidate, const PlanOptions& base) {
 }
 
 // Returns the command-line options that turn `base` into `options`.
-std::vector<RetryOption> RetryFor(const PlanOptions& options, const PlanOptions& base) {
-  std::vector<RetryOption> retry = {{"--strategy", std::string(Name(options.strategy))}};
+std::vector<CommandOption> RetryFor(const PlanOptions& options, const PlanOptions& base) {
+  std::vector<CommandOption> retry = {{"--strategy", std::string(Name(options.strategy))}};
   if (options.keep_ids) retry.push_back({"--keep-ids"});
   if (options.accept_cut_tail && !base.accept_cut_tail) retry.push_back({"--accept-cut-tail"});
   if (options.accept_loss && !base.accept_loss) retry.push_back({"--accept-loss"});
@@ -489,7 +491,7 @@ Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Pla
   ASSIGN_OR_RETURN(const Advice advice, Advise(data, before, base, /*all=*/true));
   if (advice.recommended) {
     const Alternative& way = advice.alternatives[*advice.recommended];
-    error.hint = fmt::format("use {} instead (loses {})", way.flags, Describe(way.loss));
+    error.hint = Offer("[use {} instead (loses {})]", way.flags, Describe(way.loss));
     error.retry = way.retry;
   }
   return Fail(std::move(error));

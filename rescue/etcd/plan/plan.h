@@ -188,13 +188,13 @@ struct Plan {
 
   // One line each, for people.
   std::vector<std::string> kept;
-  std::vector<std::string> lost;
-  std::vector<std::string> lost_details;  // if `lost` is a summary
-  std::vector<std::string> warnings;
-  std::vector<std::string> lasting_warnings;  // those of them that still apply after the change
+  std::vector<Prose> lost;
+  std::vector<Prose> lost_details;  // if `lost` is a summary
+  std::vector<Prose> warnings;
+  std::vector<Prose> lasting_warnings;  // those of them that still apply after the change
   std::string at_risk;  // What may be lost although `loss` is none, for the main screen.
 
-  void AddLastingWarning(const std::string& text) {
+  void AddLastingWarning(const Prose& text) {
     warnings.push_back(text);
     lasting_warnings.push_back(text);
   }
@@ -248,12 +248,12 @@ Status VerifyBackend(const Findings& findings);
 
 struct Alternative {
   PlanOptions options;
-  std::string flags;           // of the command line: "--strategy restore --keep-ids"
+  Prose flags;                 // of the command line: "--strategy restore --keep-ids"
   std::optional<Error> error;  // why it cannot be done at all
   Loss loss;
-  std::vector<std::string> lost;  // one line each
+  std::vector<Prose> lost;        // one line each
   bool needs_acceptance = false;  // the flags hold an --accept-... that the operator did not give
-  std::vector<RetryOption> retry = {};  // `flags` as values
+  std::vector<CommandOption> retry = {};  // `flags` as values
 
   bool possible() const { return !error; }
   // Whether apply takes this way without any further option.
@@ -266,7 +266,7 @@ struct Advice {
   // force-new-cluster, restore --keep-ids, restore; rebuild only where it is possible.
   std::vector<Alternative> alternatives;
   std::optional<std::size_t> recommended;  // nothing when none is possible
-  std::vector<std::string> reasons;        // one line each
+  std::vector<Prose> reasons;              // one line each
 };
 
 // `base` holds the options that hold for every strategy (and a token); its strategy and keep_ids do

@@ -144,7 +144,7 @@ void SetKey(bolt::TransactionRequest& request, std::string_view bucket, ByteView
 }
 
 std::unexpected<Error> Unsuitable(Strategy strategy, std::string_view code,
-                                  std::string_view message, std::string_view hint) {
+                                  std::string_view message, const Prose& hint) {
   return Fail(ErrorKind::kDataDamaged, code,
               fmt::format("cannot use the {} strategy: {}", Name(strategy), message), hint);
 }
@@ -166,9 +166,9 @@ Status NeedAccepted(const PlanOptions& options, std::string_view code, std::stri
   if (options.accepted.contains(std::string(code))) return {};
   const auto* it = std::ranges::find(kAcceptable, code, &Acceptable::code);
   return Unsuitable(options.strategy, code, message,
-                    fmt::format("first check for another survivor or a backup; to proceed anyway, "
-                                "add --accept {} (at worst, {})",
-                                code, it->worst_case));
+                    Offer("first check for another survivor or a backup[; to proceed anyway, add "
+                          "<--accept> {} (at worst, {})]",
+                          code, it->worst_case));
 }
 
 Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
@@ -183,7 +183,7 @@ Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
 }
 
 void ExplainNoLoss(const Findings& findings, Plan& plan) {
-  std::string& lost = plan.lost.emplace_back();
+  Prose& lost = plan.lost.emplace_back();
   const bool has_all = HasAllThatWasAcknowledged(findings);
   if (has_all && findings.LedAloneFrom() == 0) {
     lost = plan.at_risk =
@@ -223,7 +223,7 @@ Status NeedBackend(const Findings& findings, Strategy strategy) {
   const Error error = findings.backend_error.value_or(Error{});
   return Unsuitable(strategy, error.code, error.message,
                     error.code == "bolt-page"
-                        ? "use another survivor, or restore from a backup (--from)"
+                        ? Offer("use another survivor, or restore from a backup[ (<--from>)]")
                         : error.hint);
 }
 
@@ -234,9 +234,9 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
       options.strategy, "log-tail-unlike-torn",
       fmt::format("{} ends with a corrupt record that does not look like an interrupted write: {}",
                   tail.path, tail.reason),
-      fmt::format("add --accept-cut-tail to keep all entries up to {} and move the last {} bytes "
-                  "to the undo journal",
-                  findings.LastIndex(), tail.cut_bytes()));
+      Offer("[add <--accept-cut-tail> to keep all entries up to {} and move the last {} bytes to "
+            "the undo journal]",
+            findings.LastIndex(), tail.cut_bytes()));
 }
 
 void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionRequest& request) {
@@ -268,8 +268,9 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   const bool compacts = is_usual || options.mark_compacted || (options.compact && by != 0);
   if (by == 0) {
     if (!compacts) return {};
-    return Fail(ErrorKind::kUsage, "bad-bump", "--mark-compacted requires a revision bump",
-                "set --bump-revision to a value above 0");
+    return Fail(ErrorKind::kUsage, "bad-bump",
+                "marking revisions as compacted requires a revision bump",
+                Offer("[set <--bump-revision> to a value above 0]"));
   }
   constexpr std::uint64_t kLargest = kLargestRevision / 2;
   if (by > kLargest || latest > kLargest - by) {
@@ -412,7 +413,7 @@ Status NeedFree(const FileView& data, std::string_view path) {
 }
 
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
-                        std::vector<std::string>& lost) {
+                        std::vector<Prose>& lost) {
   const std::uint64_t last = findings.LastIndex();
   if (limit == CommitLimit::kLogEnd) return last;
   const std::uint64_t known =
@@ -421,9 +422,9 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
   loss.entries = loss.chosen = loss.revisions = last - known;
   if (last > known) {
     lost.push_back(
-        fmt::format("{} entries above the last known commit index {} are dropped, as requested "
-                    "with --commit known",
-                    last - known, known));
+        Offer("{} entries above the last known commit index {} are dropped, as requested[ with "
+              "<--commit> known]",
+              last - known, known));
   }
   return known;
 }
@@ -448,18 +449,18 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
                             backend.meta_problem);
   }
   if (full && options.clear_alarms) {
-    plan.warnings.emplace_back(
-        "the NOSPACE alarm is cleared, but the database is still full: add --compact, raise "
-        "--quota-backend-bytes, or run `etcdctl compact` and `defrag` before the next write");
+    plan.warnings.emplace_back(Offer(
+        "the NOSPACE alarm is cleared, but the database is still full: [add <--compact>, ]raise "
+        "--quota-backend-bytes, or run `etcdctl compact` and `defrag` before the next write"));
   } else if (full) {
     plan.warnings.emplace_back(
-        "the NOSPACE alarm stays set and blocks all writes: add --compact, or start etcd, free up "
-        "space and run `etcdctl alarm disarm`");
+        Offer("the NOSPACE alarm stays set and blocks all writes: [add <--compact>, or ]start "
+              "etcd, free up space and run `etcdctl alarm disarm`"));
   }
   if (!options.clear_alarms && !std::ranges::all_of(backend.alarms, no_space)) {
     plan.AddLastingWarning(
-        "the CORRUPT alarm stays set and blocks all requests: add --clear-alarms, or run `etcdctl "
-        "alarm disarm` after etcd starts");
+        Offer("the CORRUPT alarm stays set and blocks all requests: [add <--clear-alarms>, or ]run "
+              "`etcdctl alarm disarm` after etcd starts"));
   }
   // In the same breath, so that "nothing" stays what a plan without losses says.
   const bool is_bumped = plan.lists_again && plan.revision_after > plan.revision_before;
@@ -471,9 +472,9 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   for (const auto& url : plan.survivor.peer_urls) {
     if (url.find("localhost") == std::string::npos) continue;
     plan.warnings.push_back(
-        fmt::format("peer URL {} is only reachable from this machine, so members on other machines "
-                    "cannot join (change it with --peer-url)",
-                    url));
+        Offer("peer URL {} is only reachable from this machine, so members on other machines "
+              "cannot join[ (change it with <--peer-url>)]",
+              url));
   }
 }
 

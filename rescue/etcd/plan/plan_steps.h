@@ -9,7 +9,7 @@ namespace rescue::etcd {
 
 // kDataDamaged: this strategy cannot work here.
 std::unexpected<Error> Unsuitable(Strategy strategy, std::string_view code,
-                                  std::string_view message, std::string_view hint);
+                                  std::string_view message, const Prose& hint);
 
 // Fails with the code unless it was accepted by name (kAcceptable).
 Status NeedAccepted(const PlanOptions& options, std::string_view code, std::string_view message);
@@ -66,7 +66,7 @@ Status NeedFree(const FileView& data, std::string_view path);
 
 // Up to which entry the log counts; notes what is dropped.
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
-                        std::vector<std::string>& lost);
+                        std::vector<Prose>& lost);
 
 // Sets `lost` and `at_risk` of a plan that drops nothing.
 void ExplainNoLoss(const Findings& findings, Plan& plan);

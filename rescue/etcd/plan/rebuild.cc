@@ -17,15 +17,14 @@ constexpr std::string_view kSnapAside = "member/snap.before-rebuild";
 Status CheckRebuild(const PlanOptions& options) {
   if (options.compact) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
-                "the rebuild strategy does not support --compact: etcd re-creates the database "
-                "from the WAL, with all its history",
-                "omit --compact, and compact the database after etcd has rebuilt it");
+                "the rebuild strategy cannot compact: etcd re-creates the database from the WAL, "
+                "with all its history",
+                Offer("[omit <--compact>, and ]compact the database after etcd has rebuilt it"));
   }
   if (!options.clear_alarms) return {};
-  return Fail(
-      ErrorKind::kUsage, "not-for-strategy",
-      "the rebuild strategy does not support --clear-alarms: etcd replays all alarms from the WAL",
-      "omit --clear-alarms, and run `etcdctl alarm disarm` after etcd starts");
+  return Fail(ErrorKind::kUsage, "not-for-strategy",
+              "the rebuild strategy cannot clear alarms: etcd replays all alarms from the WAL",
+              Offer("[omit <--clear-alarms>, and ]run `etcdctl alarm disarm` after etcd starts"));
 }
 
 // A bbolt file whose only bucket is an empty key space, as etcd itself starts with.
@@ -248,12 +247,12 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
     return Unsuitable(
         Strategy::kRebuild, "log-raised",
         "an earlier rescue bumped the revisions in this WAL, and the WAL is too large to rewrite",
-        kUseBackup);
+        UseBackup());
   }
   ReplayedKeys replayed;
   if (!options.keys_read_first.empty()) {
     ASSIGN_OR_RETURN(replayed,
-                     ReplayKeysBelow(*fresh, unapplied, options.keys_read_first, kUseBackup));
+                     ReplayKeysBelow(*fresh, unapplied, options.keys_read_first, UseBackup()));
   }
   // A WAL that is too long to be renumbered gets no bump by default.
   if (founding == 0 && !options.bump_revision && !options.mark_compacted) options.bump_revision = 0;

@@ -94,7 +94,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   const auto plan = MakePlan(*files, findings, Rebuild());
   if (!plan) FAIL(plan.error().message);
   CHECK(plan->lists_again);
-  CHECK(plan->lost.front().starts_with("nothing on this disk is lost"));
+  CHECK(plan->lost.front().text().starts_with("nothing on this disk is lost"));
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const Findings& after = rehearsed->after();
@@ -264,7 +264,7 @@ TEST_CASE("AFutureRevisionThatAClientNamesDoesNotBlockTheRebuild") {
   const auto plan = member.Rebuilt();
   if (!plan) FAIL(plan.error().message);
   CHECK(plan->loss.none());
-  CHECK(plan->warnings.back().contains("refers to revision 500000"));
+  CHECK(plan->warnings.back().text().contains("refers to revision 500000"));
 }
 
 TEST_CASE("AKeyThatAdvancesBeyondTheWalShowsEarlierData") {

@@ -86,7 +86,7 @@ std::unexpected<Error> LacksEarlierWrites(std::string_view evidence) {
   return Unsuitable(
       Strategy::kRebuild, "log-lacks-base",
       fmt::format("the WAL does not contain all of the cluster's writes: {}", evidence),
-      kUseBackup);
+      UseBackup());
 }
 
 // Returns the warning of NeedWholeWal.
@@ -158,7 +158,7 @@ Result<edit::EditList> PlanWithoutV2Requests(const FileView& data, const Finding
                         fmt::format("WAL entry {} is a v2 API request that cannot be replaced, and "
                                     "etcd 3.7 may panic on it",
                                     entry.index),
-                        kUseBackup);
+                        UseBackup());
     }
     ASSIGN_OR_RETURN(edits.emplace_back(),
                      raftlog::PlanOtherData(data, log, entry, *std::move(replacement)));
@@ -187,19 +187,20 @@ Result<std::string> NeedWholeWal(const FileView& data, const Findings& findings)
             : fmt::format(
                   "the WAL starts at entry {}, and earlier writes exist only in the database",
                   log.entries.front().index),
-        kUseBackup);
+        UseBackup());
   }
   if (!findings.snaps.empty() && findings.snaps.front().metadata.index > findings.LastIndex()) {
     return Unsuitable(
         Strategy::kRebuild, "log-lacks-base",
         "a .snap file is newer than the last WAL entry, so the WAL must have been re-created",
-        kUseBackup);
+        UseBackup());
   }
   if (BeganWithARestore(log)) {
     return Unsuitable(
         Strategy::kRebuild, "log-lacks-base",
         "the cluster was restored from a backup, and the backup's data is not in the WAL",
-        "restore from that backup (--from); newer writes in the WAL are replayed on top of it");
+        Offer("restore from that backup[ (<--from>)]; newer writes in the WAL are replayed on top "
+              "of it"));
   }
   if (findings.ConsistentIndex() > findings.LastIndex()) {
     return Unsuitable(Strategy::kRebuild, "log-ends-before-backend", DescribeOlderWal(findings),

@@ -6,8 +6,9 @@
 
 namespace rescue::etcd {
 
-inline constexpr std::string_view kUseBackup =
-    "restore from a backup (--from), or use another survivor";
+inline Prose UseBackup() {
+  return Offer("restore from a backup[ (<--from>)], or use another survivor");
+}
 
 bool WasRescuedBefore(const Findings& findings);
 

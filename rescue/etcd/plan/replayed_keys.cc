@@ -121,7 +121,7 @@ class ReplayedState {
 }  // namespace
 
 Result<ReplayedKeys> ReplayKeysBelow(const FileView& data, const Findings& findings,
-                                     std::string_view prefix, std::string_view hint) {
+                                     std::string_view prefix, const Prose& hint) {
   const auto refuse = [&](std::string_view reason) {
     return Unsuitable(Strategy::kRebuild, "keys-not-replayable",
                       fmt::format("this node reads the keys under {} before it starts etcd, and "

@@ -18,7 +18,8 @@ Status NameSurvivor(const PlanOptions& options, raftlog::Member& self) {
   if (!self.peer_urls.empty()) return {};
   return Fail(ErrorKind::kUsage, "no-peer-url",
               "cannot restore: the survivor's peer URL was not found in its data",
-              "add --peer-url with the value of etcd's --initial-advertise-peer-urls on this node");
+              Offer("[add <--peer-url> with the value of etcd's --initial-advertise-peer-urls on "
+                    "this node]"));
 }
 
 Result<NewIds> ChooseIds(const PlanOptions& options, const Identity& identity,
@@ -27,20 +28,21 @@ Result<NewIds> ChooseIds(const PlanOptions& options, const Identity& identity,
     if (options.token.empty()) {
       return Fail(ErrorKind::kUsage, "no-token",
                   "cannot restore: new cluster and member IDs require a cluster token",
-                  "add --initial-cluster-token");
+                  Offer("[add <--initial-cluster-token>]"));
     }
     const std::uint64_t member = DeriveMemberId(self.peer_urls, options.token);
     return NewIds{member, DeriveClusterId({member})};
   }
   if (!options.token.empty()) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
-                "--keep-ids and --initial-cluster-token cannot be used together");
+                "the IDs cannot be kept if a cluster token is given",
+                Offer("[use either <--keep-ids> or <--initial-cluster-token>]"));
   }
   if (identity.cluster_id == 0 || self.id == 0) {
     return Unsuitable(Strategy::kRestore, "ids-unknown",
                       "the cluster and member IDs cannot be kept, because they are stored only in "
                       "this member's own WAL",
-                      "restore without --keep-ids");
+                      Offer("[restore without <--keep-ids>]"));
   }
   return NewIds{self.id, identity.cluster_id};
 }

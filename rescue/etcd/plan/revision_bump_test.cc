@@ -56,7 +56,7 @@ TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain", "[exhaustiv
   const auto raised = Rehearsed(*survivor.files, survivor.findings, options);
   CHECK(raised.plan.lists_again);
   CHECK_FALSE(raised.plan.misleads_clients);
-  CHECK(raised.plan.lost.back().contains("can no longer be read"));
+  CHECK(raised.plan.lost.back().text().contains("can no longer be read"));
   CHECK(raised.findings.backend->latest == Revision{latest + kRevisionUnit, 0});
   CHECK(raised.findings.backend->compacted == latest + kRevisionUnit);
   CHECK(raised.findings.backend->raised_from == latest);
@@ -93,8 +93,8 @@ TEST_CASE("OfTwoMembersNoneCanHaveAcknowledgedMoreThanTheOther") {
   CHECK_FALSE(raised.plan.lists_again);
   CHECK_FALSE(raised.plan.misleads_clients);
   CHECK(raised.plan.lost ==
-        std::vector<std::string>{"nothing: as far back as the WAL goes, no write was acknowledged "
-                                 "without this member"});
+        std::vector<Prose>{"nothing: as far back as the WAL goes, no write was acknowledged "
+                           "without this member"});
 }
 
 // A backup of before the rescue leads on with this log only when it is raised, too.

@@ -230,7 +230,7 @@ TEST_CASE("RefusesALogThatEndsBeforeTheBackend") {
   CHECK(plan.error().kind == ErrorKind::kDataDamaged);
   CHECK((plan.error().code == "log-ends-before-backend" ||
          plan.error().code == "log-ends-before-commit"));
-  CHECK(plan.error().hint.find("restore") != std::string::npos);
+  CHECK(plan.error().hint.text().find("restore") != std::string::npos);
 }
 
 TEST_CASE("RefusesWithoutALogAndWithoutABackend") {

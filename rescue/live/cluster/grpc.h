@@ -24,7 +24,7 @@ struct GrpcRequest {
 void OfferHttp2(const http::TlsContext& tls);
 
 // Returns the response message, which may have up to 2 GiB. The timeout starts again after each MiB
-// of it. Errors: kEtcdError, and those in http/failure.h.
+// of it. Errors: kEtcdError, and those in network/failure.h.
 Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,
                              const GrpcRequest& request, std::chrono::milliseconds timeout);
 

@@ -1,5 +1,5 @@
 // A data directory of this machine, under the locks that etcd itself takes. A running etcd is left
-// alone while its files are read, and is killed for the write (live/local_etcd.h). If etcd is in a
+// alone while its files are read, and is killed for the write (local_etcd.h). If etcd is in a
 // crash loop, the locks are taken between two of its starts.
 #pragma once
 

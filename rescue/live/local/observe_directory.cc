@@ -23,7 +23,7 @@ Result<observe::Observed> ObserveWithoutData(const std::string& directory, const
   if (is_missing && !is_of_node) return Fail(error);
   datadir::Target target;
   target.name = directory;
-  target.words = target.words_without_journal = ShellWord(directory);
+  target.argument = ShellWord(directory);
   target.places.kind = layout.kind;
   target.access = options.access;
   if (is_of_node) target.node.emplace().layout = std::move(layout);

@@ -271,7 +271,7 @@ std::optional<RejoinObstacle> FindOtherDirectory(const datadir::Target& target) 
   if (layout.instead.empty()) return std::nullopt;
   return RejoinObstacle{fmt::format("the node's etcd uses /{}, and not {}",
                                     Printable(layout.instead), Printable(target.name, 200)),
-                        {{.command = "etcd-rescue rejoin " + ShellWord("/" + layout.instead),
+                        {{.command = RescueCommand("rejoin", ShellWord("/" + layout.instead)),
                           .action = Action::kRejoin}}};
 }
 

@@ -82,7 +82,7 @@ report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings&
   way.kind = &procedures::WithUser(*target.places.kind,
                                    findings.backend ? findings.backend->users : etcd::Users());
   way.diagnosis = std::move(diagnosis);
-  way.plan = "etcd-rescue plan " + target.words;
+  way.plan = RescueCommand("plan", target.argument, target.options);
   way.runs = observations.process.is_running;
   way.members = MembersOf(observations);
   way.etcdctl = observations.commands.etcdctl;

@@ -160,7 +160,7 @@ std::unexpected<Error> NoCluster(std::string_view code, const std::vector<std::s
               fmt::format("rejoin: no other member has a leader: {}", fmt::join(problems, "; ")),
               "start the other members, or specify a running member with --endpoints. If those "
               "members are lost, run `etcd-rescue plan` on the member with the newest data");
-  error.steps = {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}};
+  error.steps = {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}};
   return Fail(std::move(error));
 }
 

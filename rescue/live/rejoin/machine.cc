@@ -47,7 +47,7 @@ Result<datadir::Target> OpenTarget(const Request& request) {
   }
   datadir::Target target;
   target.name = path;
-  target.words = ShellWord(path);
+  target.argument = ShellWord(path);
   node::Layout& layout = target.node.emplace().layout;
   layout = node::LayoutOnMachine(*MachineFiles(), fs::absolute(path, error).string());
   target.places.kind = layout.kind;

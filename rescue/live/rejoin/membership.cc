@@ -51,7 +51,7 @@ Status Membership::Repeat(const Attempt& attempt, bool with_survey) {
     if (waited) continue;
     waited.error().steps = error.steps;
     if (!cluster) {
-      waited.error().steps = {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}};
+      waited.error().steps = {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}};
     }
     return waited;
   }
@@ -189,7 +189,7 @@ Error Membership::Withdraw(std::uint64_t id, Error reason) {
     reason.message +=
         fmt::format("; the new member {} or its alarms may still be in the cluster ({})",
                     raftlog::FormatMemberId(id), withdrawn.error().message);
-    reason.steps.push_back({.command = "etcd-rescue diagnose", .action = Action::kDiagnose});
+    reason.steps.push_back({.command = RescueCommand("diagnose"), .action = Action::kDiagnose});
   }
   return reason;
 }

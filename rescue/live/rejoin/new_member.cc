@@ -9,7 +9,9 @@ namespace {
 // Reading the WAL takes time, and the client port usually answers sooner.
 constexpr std::chrono::seconds kBetweenWalReads{2};
 // Without the bump, `apply` finds nothing to do on a single member.
-constexpr std::string_view kRestoreInPlace = "--strategy restore --keep-ids --bump-revision 1";
+std::vector<CommandOption> RestoreInPlace() {
+  return {{"--strategy", "restore"}, {"--keep-ids"}, {"--bump-revision", "1"}};
+}
 constexpr int kTimesBehindToBelieve = 8;
 // An empty database is smaller, so a larger file is data from the leader.
 constexpr std::uint64_t kEmptyDatabaseBytes = 128 * kKiB;
@@ -43,7 +45,7 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
                           leader, revision, leader_revision),
               fmt::format("recover {} with `etcd-rescue apply {}`, which keeps its "
                           "database, then rejoin the other members",
-                          leader, kRestoreInPlace));
+                          leader, FormatOptions(RestoreInPlace())));
   const StepPlace there = StepPlace::On(leader);
   const node::NodeKind& kind = *target.places.kind;
   const auto is_voter = [](const ClusterMember& each) { return !each.member.is_learner; };
@@ -52,7 +54,7 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
     error.hint =
         fmt::format("make another member the leader with `etcdctl move-leader`, or {}", error.hint);
     error.steps = {
-        {.command = "etcd-rescue diagnose", .place = there, .action = Action::kDiagnose}};
+        {.command = RescueCommand("diagnose"), .place = there, .action = Action::kDiagnose}};
     return Fail(std::move(error));
   }
   const auto step = [&](std::string_view command, std::string_view sentence, Action action) {
@@ -62,12 +64,11 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
                 action};
   };
   const node::NodeKind& usual = node::KindOf(kind.name);
-  error.steps = {
-      step(usual.stop, "stop etcd", Action::kStop),
-      {.command = fmt::format("etcd-rescue apply {} {}", ShellWord(target.name), kRestoreInPlace),
-       .place = there,
-       .action = Action::kApply},
-      step(usual.start, "start etcd", Action::kStart)};
+  error.steps = {step(usual.stop, "stop etcd", Action::kStop),
+                 {.command = RescueCommand("apply", ShellWord(target.name), RestoreInPlace()),
+                  .place = there,
+                  .action = Action::kApply},
+                 step(usual.start, "start etcd", Action::kStart)};
   return Fail(std::move(error));
 }
 
@@ -103,7 +104,7 @@ Status NewMember::CheckIsRunning() {
   }
   if (has_run_) {
     return NotYet("etcd has started and exited again; its log says why",
-                  {{.command = "etcd-rescue diagnose", .action = Action::kDiagnose}});
+                  {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}});
   }
   const Steps start = {HowToStart(target_)};
   return NotYet("etcd is not running: " + TextOf(start), start);

@@ -34,9 +34,9 @@ void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
 }
 
 std::string DiagnoseCommand(const datadir::Target& target) {
-  const std::string access = datadir::FormatAccess(target.access);
-  return fmt::format("etcd-rescue diagnose {}{}{}", target.words, access.empty() ? "" : " ",
-                     access);
+  StepCommand command = RescueCommand("diagnose", target.argument, target.options);
+  std::ranges::copy(datadir::OptionsOf(target.access), std::back_inserter(command.options));
+  return command.text();
 }
 
 // For a refusal after the old member has been removed.

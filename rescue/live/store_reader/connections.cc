@@ -30,7 +30,7 @@ Result<http::TlsContext> MakeTlsContext(const std::string& ca, bool skips_verifi
   if (count > 0) return context;
   return Fail(ErrorKind::kUsage, "store-certificate",
               "read the object store's CA: no certificate found",
-              "pass a PEM file (-----BEGIN CERTIFICATE-----) with --store-ca");
+              Offer("[pass a PEM file (-----BEGIN CERTIFICATE-----) with <--store-ca>]"));
 }
 
 Error AsStoreError(Error error, const Server& server) {
@@ -38,19 +38,20 @@ Error AsStoreError(Error error, const Server& server) {
   if (error.code == failure::kProxy) return error;
   if (error.code == failure::kUntrusted) {
     return {ErrorKind::kRefused, "store-certificate", std::move(error.message),
-            fmt::format("specify the CA that signed the certificate with --store-ca, and check "
-                        "this machine's clock ({})",
-                        FormatTime(std::time(nullptr)))};
+            Offer("[specify the CA that signed the certificate with <--store-ca>, and ]check this "
+                  "machine's clock ({})",
+                  FormatTime(std::time(nullptr)))};
   }
-  std::string hint =
-      "check this machine's network connection, or specify another server with --store-endpoint";
+  Prose hint = Offer(
+      "check this machine's network connection[, or specify another server with "
+      "<--store-endpoint>]");
   if (error.code == failure::kTimeout || error.code == failure::kBroken) {
     hint = "try again later";
   } else if (error.code == failure::kMalformed) {
-    hint = "check that --store-endpoint is the address of the object store";
+    hint = Offer("[check that <--store-endpoint> is the address of the object store]");
   } else if (error.code == failure::kNotTls) {
-    hint = fmt::format("if you trust the network, connect without TLS: --store-endpoint http://{}",
-                       server.Authority());
+    hint = Offer("[if you trust the network, connect without TLS: <--store-endpoint> http://{}]",
+                 server.Authority());
   }
   return {ErrorKind::kOther, "io", std::move(error.message), hint};
 }

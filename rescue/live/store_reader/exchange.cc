@@ -93,7 +93,7 @@ Error Exchange::Refused(const Request& request, const Answer& answer) const {
   }
   if (IsPassing(answer)) {
     return {ErrorKind::kOther, "io", text,
-            "try again later, or specify another address with --store-endpoint"};
+            Offer("try again later[, or specify another address with <--store-endpoint>]")};
   }
   switch (answer.status) {
     case 401:
@@ -111,7 +111,7 @@ Error Exchange::Refused(const Request& request, const Answer& answer) const {
               "run the command again to get a new listing"};
     default:
       return {ErrorKind::kRefused, "store-refused", text,
-              "try again later, or specify another address with --store-endpoint"};
+              Offer("try again later[, or specify another address with <--store-endpoint>]")};
   }
 }
 
@@ -158,7 +158,7 @@ Result<Listing> Exchange::List(Connections& connections, const std::string& pref
     return Fail(ErrorKind::kRefused, "store-refused",
                 fmt::format("list {}: the object store keeps returning the same page of results",
                             access_.Label()),
-                "copy the backups to a local directory, and specify it with --from");
+                Offer("copy the backups to a local directory[, and specify it with <--from>]"));
   });
 }
 

@@ -17,7 +17,7 @@ Endpoint::Endpoint(std::string text) {
 Result<Element> XmlOf(const Answer& answer) {
   if (auto root = ParseXml(answer.body)) return *std::move(root);
   return Fail(ErrorKind::kOther, "io", "read the object store's response: invalid XML",
-              "check that --store-endpoint is the address of the object store");
+              Offer("[check that <--store-endpoint> is the address of the object store]"));
 }
 
 bool IsExcluded(const Element& parent) {

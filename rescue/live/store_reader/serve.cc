@@ -70,6 +70,10 @@ std::string TextOf(const Listing& listing, const std::string& prefix) {
 std::string TextOf(const Error& error) {
   json document = ToJson(error);
   document["kind"] = static_cast<int>(error.kind);
+  json& pieces = document["hint"] = json::array();
+  for (const Prose::Piece& piece : error.hint.pieces()) {
+    pieces.push_back({piece.text, piece.is_option, piece.needs_options});
+  }
   return document.dump(-1, ' ', /*ensure_ascii=*/true, json::error_handler_t::replace);
 }
 

@@ -161,7 +161,7 @@ class Swift final : public Provider {
     return Fail(ErrorKind::kUsage, "no-store",
                 fmt::format("read {}: the token's service catalog lists no object store{}",
                             access_.Label(), region.empty() ? "" : " in region " + region),
-                "specify its address with --store-endpoint");
+                Offer("[specify its address with <--store-endpoint>]"));
   }
 
   Request To(const std::string& object) const {

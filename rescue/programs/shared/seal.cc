@@ -29,8 +29,8 @@ Result<std::string> Keep(const secret::Tpm& tpm, ByteView blob, const SealJob& j
     return Fail(ErrorKind::kRefused, "no-esp",
                 "cannot write the sealed secret: the EFI system partition (ESP) that this system "
                 "booted from is unknown",
-                "boot the rescue image with UEFI, or store the sealed secret elsewhere (--to nv or "
-                "--to console)");
+                Offer("boot the rescue image with UEFI[, or store the sealed secret elsewhere "
+                      "(<--to> nv or <--to> console)]"));
   }
   RETURN_IF_ERROR(secret::WriteToEsp(*esp, blob, job.replace));
   return fmt::format("{} on the ESP", secret::kBlobOnEsp);

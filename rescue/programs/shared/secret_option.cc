@@ -10,9 +10,10 @@ std::function<Result<secret::Secret>()> SecretFrom(std::string option,
     if (!option.empty()) return secret::Obtain(option, sources);
     if (!sources.credentials.empty()) return secret::Obtain("credential", sources);
     if (::isatty(STDIN_FILENO) == 1) return secret::Obtain("prompt", sources);
-    return Fail(ErrorKind::kCannotUnlock, "no-secret",
-                "a secret is required to unlock the disk, but none was given",
-                "use --secret FILE, --secret - to read standard input, or --secret tpm");
+    return Fail(
+        ErrorKind::kCannotUnlock, "no-secret",
+        "a secret is required to unlock the disk, but none was given",
+        Offer("[use <--secret> FILE, <--secret> - to read standard input, or <--secret> tpm]"));
   };
 }
 

@@ -26,7 +26,7 @@ namespace {
 // Returns the typed arguments that `verb` takes too and that `way` does not replace. Each has a
 // space before it.
 std::string RepeatArguments(const Typed& line, const std::vector<std::string>& words,
-                            const char* verb, std::span<const RetryOption> way = {}) {
+                            const char* verb, std::span<const CommandOption> way = {}) {
   const CLI::App* const typed = line.program.get_subcommand(words.front());
   const CLI::App* const other = line.program.get_subcommand(verb);
   std::string repeated;
@@ -53,7 +53,7 @@ std::string RepeatArguments(const Typed& line, const std::vector<std::string>& w
 }
 
 std::string Repeat(const Typed& line, const std::vector<std::string>& words, const char* verb,
-                   std::span<const RetryOption> way = {}) {
+                   std::span<const CommandOption> way = {}) {
   return fmt::format("etcd-rescue {}{}", verb, RepeatArguments(line, words, verb, way));
 }
 
@@ -167,7 +167,7 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
                                      std::string_view suffix, const RescueWords& words,
                                      bool asks_for_consent) {
   std::vector<report::AnswerLine> lines;
-  const auto say_once = [&](const char* label, const std::string& text) {
+  const auto say_once = [&](const char* label, const Prose& text) {
     if (!std::ranges::contains(lines, text, &report::AnswerLine::text))
       lines.push_back({label, text});
   };
@@ -200,7 +200,7 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
 bool LacksOnlyConsent(const std::vector<WholeCommand>& commands) {
   if (commands.size() != 1) return false;
   const WholeCommand& command = commands.front();
-  const auto gives_consent = [](const RetryOption& option) {
+  const auto gives_consent = [](const CommandOption& option) {
     return option.name == "--accept-loss" || option.name == "--accept-cut-tail";
   };
   return command.planned && !command.overrides && !command.planned->nothing_to_do() &&
@@ -523,7 +523,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
   words.next = CommandsForSameData(typed, line);
   words.places.request.disk_words = WordsForSameData(typed, line);
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
-  words.without = [&](const char* verb, std::span<const RetryOption> way) {
+  words.without = [&](const char* verb, std::span<const CommandOption> way) {
     return Repeat(typed, line, verb, way);
   };
   return Conversation(command, words).Run();

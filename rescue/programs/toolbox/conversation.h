@@ -18,7 +18,7 @@ struct RescueWords {
   Status plan_file;           // `apply FILE`: whether that could be read
   report::NextCommands next;  // for the same data
   // Returns `verb` for the same data, without the typed options that `options` replace.
-  std::function<std::string(const char* verb, std::span<const RetryOption> options)> without;
+  std::function<std::string(const char* verb, std::span<const CommandOption> options)> without;
 
   // The place, where its journal lies, and the options of these kinds.
   void Declare(CLI::App& command, unsigned kinds) {

@@ -52,7 +52,7 @@ std::string MakeSections() {
     if (row.next == disk::kHeaderBackup) {
       headers += Item(row.code, Sentence(row.meaning));
     } else {
-      disks += Item(row.code, Sentence(row.meaning) + " " + Sentence(row.next));
+      disks += Item(row.code, Sentence(row.meaning) + " " + Sentence(FromMarkup(row.next).text()));
     }
     if (!row.acceptable.empty()) {
       header_overrides +=

@@ -13,12 +13,12 @@ using session::Request;
 constexpr std::size_t kMaxPlans = 32;
 constexpr std::string_view kNotUnlocked = "not-unlocked";
 
-const RetryOption* FindOption(std::span<const RetryOption> options, std::string_view name) {
-  const auto found = std::ranges::find(options, name, &RetryOption::name);
+const CommandOption* FindOption(std::span<const CommandOption> options, std::string_view name) {
+  const auto found = std::ranges::find(options, name, &CommandOption::name);
   return found == options.end() ? nullptr : &*found;
 }
 
-bool HasOption(std::span<const RetryOption> options, const RetryOption& option) {
+bool HasOption(std::span<const CommandOption> options, const CommandOption& option) {
   return std::ranges::contains(options, option);
 }
 
@@ -33,7 +33,7 @@ struct Attempt {
   WholeCommand command;
 
   etcd::PlanOptions& options() { return request.change.options; }
-  void Add(RetryOption option) {
+  void Add(CommandOption option) {
     if (!std::ranges::contains(command.options, option))
       command.options.push_back(std::move(option));
   }
@@ -54,7 +54,7 @@ struct Attempt {
   // Takes the strategy and the consent that it needs. This must agree with IsReplaced.
   void Follow(const etcd::PlanOptions& way) {
     const bool restores = way.strategy == etcd::Strategy::kRestore;
-    std::erase_if(command.options, [&](const RetryOption& option) {
+    std::erase_if(command.options, [&](const CommandOption& option) {
       return option.name == "--strategy" || option.name == "--keep-ids" ||
              (!restores && option.name == "--name");
     });
@@ -97,7 +97,7 @@ std::vector<Attempt> FollowAdvice(Attempt attempt, const Outcome& outcome) {
 }
 
 // Returns the strategy that these options select, with the consent that they give.
-std::optional<etcd::PlanOptions> WayOf(std::span<const RetryOption> retry) {
+std::optional<etcd::PlanOptions> WayOf(std::span<const CommandOption> retry) {
   using enum etcd::Strategy;
   for (const etcd::Strategy strategy : {kForceNewCluster, kRestore, kRebuild}) {
     if (!HasOption(retry, {"--strategy", std::string(etcd::Name(strategy))})) continue;
@@ -106,7 +106,7 @@ std::optional<etcd::PlanOptions> WayOf(std::span<const RetryOption> retry) {
     way.keep_ids = HasOption(retry, {"--keep-ids"});
     way.accept_cut_tail = HasOption(retry, {"--accept-cut-tail"});
     way.accept_loss = HasOption(retry, {"--accept-loss"});
-    for (const RetryOption& option : retry) {
+    for (const CommandOption& option : retry) {
       if (option.name == "--accept") way.accepted.insert(option.value);
     }
     return way;
@@ -136,7 +136,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   if (own) {
     if (lacks_name) attempt.SetName(own->name);
     if (change.options.peer_urls.empty()) attempt.SetPeerUrls({own->peer_url});
-  } else if (const RetryOption* const directory = FindOption(error.retry, "--wal-dir")) {
+  } else if (const CommandOption* const directory = FindOption(error.retry, "--wal-dir")) {
     attempt.request.log_directory = directory->value;
     attempt.Add(*directory);
   } else if (code == "address-unclear" && outcome.node && outcome.node->layout.etcd) {
@@ -170,7 +170,7 @@ class Search {
 
   void Plan(Attempt attempt) {
     std::set<std::string> options;
-    for (const RetryOption& option : attempt.command.options) {
+    for (const CommandOption& option : attempt.command.options) {
       options.insert(option.name + " " + option.value);
     }
     if (tried_.size() == kMaxPlans || !tried_.insert(std::move(options)).second) return;
@@ -224,7 +224,7 @@ std::vector<WholeCommand> FindWholeCommands(Request request, const Outcome& outc
   return std::move(search.found);
 }
 
-bool IsReplaced(std::string_view typed, std::span<const RetryOption> options) {
+bool IsReplaced(std::string_view typed, std::span<const CommandOption> options) {
   const auto has = [&](std::string_view name) { return FindOption(options, name) != nullptr; };
   if (typed == "--accept") return false;  // each one names another refusal
   if (has(typed)) return true;

@@ -7,12 +7,12 @@
 namespace rescue::cli {
 
 struct WholeCommand {
-  std::vector<RetryOption> options;  // to add to those that were typed
+  std::vector<CommandOption> options;  // to add to those that were typed
   // Whether the command, by an added or a typed option, overrides a safety check or accepts a loss.
   bool overrides = false;
   bool accepts_loss = false;
   std::vector<std::string> also;  // the messages of the later refusals that the options resolve
-  std::vector<std::string> lost;  // what the resulting plan loses
+  std::vector<Prose> lost;        // what the resulting plan loses
   std::optional<Error> first;     // an obstacle that no option removes, such as a running etcd
   std::shared_ptr<const session::Outcome> planned;  // of `plan` with the options, if that succeeds
 };
@@ -25,6 +25,6 @@ std::vector<WholeCommand> FindWholeCommands(session::Request request,
 
 // Returns whether an option that was typed, such as "--name", must be left out of a command to which
 // `options` are added.
-bool IsReplaced(std::string_view typed, std::span<const RetryOption> options);
+bool IsReplaced(std::string_view typed, std::span<const CommandOption> options);
 
 }  // namespace rescue::cli

@@ -2,17 +2,17 @@
 
 namespace rescue::datadir {
 
-std::string FormatAccess(const ClusterAccess& access) {
-  std::vector<std::string> words;
-  const auto add = [&](std::string_view option, const std::string& value) {
-    if (!value.empty()) words.push_back(fmt::format("{}={}", option, ShellWord(value)));
+std::vector<CommandOption> OptionsOf(const ClusterAccess& access) {
+  std::vector<CommandOption> options;
+  const auto add = [&](const char* name, const std::string& value) {
+    if (!value.empty()) options.push_back({name, value, /*is_typed=*/true});
   };
-  add("--endpoints", fmt::format("{}", fmt::join(access.endpoints, ",")));
-  add("--cacert", access.tls.cacert);
-  add("--cert", access.tls.cert);
-  add("--key", access.tls.key);
-  if (access.tls.insecure_skip_tls_verify) words.emplace_back("--insecure-skip-tls-verify");
-  return fmt::format("{}", fmt::join(words, " "));
+  add("--endpoints=", fmt::format("{}", fmt::join(access.endpoints, ",")));
+  add("--cacert=", access.tls.cacert);
+  add("--cert=", access.tls.cert);
+  add("--key=", access.tls.key);
+  if (access.tls.insecure_skip_tls_verify) options.push_back({"--insecure-skip-tls-verify"});
+  return options;
 }
 
 }  // namespace rescue::datadir

@@ -22,7 +22,7 @@ struct ClusterAccess {
   TlsFiles tls = {};
 };
 
-// Returns the options that give another command the same access, quoted for a shell.
-std::string FormatAccess(const ClusterAccess& access);
+// Returns the options that give another command the same access.
+std::vector<CommandOption> OptionsOf(const ClusterAccess& access);
 
 }  // namespace rescue::datadir

@@ -335,10 +335,13 @@ Result<Target> OpenDirectory(const std::string& data_directory,
                                                : journal_directory));
   RETURN_IF_ERROR(RefuseJournalInside(target));
   target.name = data_directory;
-  target.words = ShellWord(data_directory);
-  if (!log_directory.empty()) target.words += " --wal-dir " + ShellWord(log_directory);
-  target.words_without_journal = target.words;
-  if (!journal_directory.empty()) target.words += " --journal " + ShellWord(journal_directory);
+  target.argument = ShellWord(data_directory);
+  if (!log_directory.empty()) {
+    target.options.push_back({"--wal-dir", log_directory, /*is_typed=*/true});
+  }
+  if (!journal_directory.empty()) {
+    target.options.push_back({"--journal", journal_directory, /*is_typed=*/true});
+  }
   return target;
 }
 
@@ -421,7 +424,7 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
     return Overridable(Fail(ErrorKind::kRefused, "managed-etcd",
                             fmt::format("cannot rescue {}: {}", target.name, kind.refused),
-                            "to rescue it anyway, add --accept managed-etcd"));
+                            Offer("[to rescue it anyway, add <--accept> managed-etcd]")));
   }
   if (!target.node || options.accepted.contains("other-directory")) return {};
   const node::Layout& layout = target.node->layout;
@@ -434,22 +437,22 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
         fmt::format(
             "cannot rescue {}: etcd's data is on {}, which is normally mounted over this directory",
             named, Printable(cover)),
-        fmt::format("use --{} {}; or, to rescue the data underneath the mount point, add --accept "
-                    "other-directory",
-                    is_disk ? "disk" : "data-dir", ShellWord(cover))));
+        Offer("[use {} {}; or, to rescue the data underneath the mount point, add <--accept> "
+              "other-directory]",
+              is_disk ? Offer("<--disk>") : Offer("<--data-dir>"), ShellWord(cover))));
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;
-  return Overridable(
-      Fail(ErrorKind::kRefused, "other-directory",
-           fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,
-                       layout.manifest.empty()
-                           ? ""
-                           : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
-           fmt::format(
-               "{}{}{}; or, to rescue the specified directory anyway, add --accept other-directory",
-               on_disk ? "use --data-dir " : "etcd-rescue plan ", ShellWord(used),
-               on_disk ? "" : HowToExchange(layout, used))));
+  return Overridable(Fail(
+      ErrorKind::kRefused, "other-directory",
+      fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,
+                  layout.manifest.empty()
+                      ? ""
+                      : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
+      Offer(
+          "[{}{}{}; or, to rescue the specified directory anyway, add <--accept> other-directory]",
+          on_disk ? Offer("use <--data-dir> ") : "etcd-rescue plan ", ShellWord(used),
+          on_disk ? "" : HowToExchange(layout, used))));
 }
 
 Status RefuseLinked(const Target& target, const edit::EditList& edits) {
@@ -506,8 +509,9 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   }
   if (interrupted) {
     const bool finishes = interrupted->finish.has_value();
-    const std::string command =
-        fmt::format("etcd-rescue {} {} --yes", finishes ? "apply" : "undo", target.words);
+    StepCommand command =
+        RescueCommand(finishes ? "apply" : "undo", target.argument, target.options);
+    command.options.push_back({"--yes"});
     return WithSteps(
         Fail(
             ErrorKind::kUnfinishedJournal, "unfinished-journal",
@@ -521,8 +525,8 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
     if (!there) continue;
-    const std::string hint =
-        fmt::format("run undo with the same --journal as the interrupted restore; {}", way);
+    const Prose hint =
+        Offer("[run undo with the same <--journal> as the interrupted restore]; {}", way);
     return WithSteps(
         Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal",
              fmt::format("an earlier restore was interrupted and left {} behind, but its undo "

@@ -72,9 +72,10 @@ struct Target {
   JournalPlace journal;
   const RealFileSystem* volume = nullptr;  // of a state disk: all of it
   std::optional<NodeFacts> node;           // absent for a data directory of no known node
-  // For a command on the same data: the data directory with its options; "..." for a disk.
-  std::string words = "...";
-  std::string words_without_journal = "...";  // for rejoin, which keeps none
+  // For a command on the same data: the data directory quoted for a shell, or the arguments that name
+  // the disk; and --wal-dir and --journal, if they were given.
+  std::string argument = "...";
+  std::vector<CommandOption> options;
   // Other data directories beside this one, each of an etcd of its own.
   std::vector<std::string> other_directories;
   ClusterAccess access;

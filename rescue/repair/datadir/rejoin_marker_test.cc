@@ -23,7 +23,7 @@ struct BegunRejoin : rescue::testing::Unpacked {
     REQUIRE(!steps.empty());
     for (const Step& step : steps) {
       // NOLINTNEXTLINE(cert-env33-c, concurrency-mt-unsafe): the steps are shell commands
-      REQUIRE(std::system(step.command.c_str()) == 0);
+      REQUIRE(std::system(step.command.text().c_str()) == 0);
     }
   }
 

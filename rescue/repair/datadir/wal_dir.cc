@@ -19,7 +19,7 @@ std::unexpected<Error> LeavesVolume(const RealFileSystem& directory, std::string
   return Fail(ErrorKind::kRefused, "link-leaves-volume",
               fmt::format("cannot open the WAL: {} is a symbolic link to {}, {}", kLogPath,
                           text ? Printable(*text) : "an unknown target", reason),
-              "specify the WAL directory with --wal-dir");
+              Offer("[specify the WAL directory with <--wal-dir>]"));
 }
 
 Result<bool> IsLink(const FileView& files, std::string_view path) {
@@ -122,11 +122,11 @@ Result<LogPlace> NamedByNode(const node::Layout& layout, const Open& open) {
   if (!layout.log_directory.empty()) {
     if (auto place = open(layout.log_directory)) return place;
   }
-  return Fail(
-      ErrorKind::kRefused, "log-not-on-volume",
-      fmt::format("cannot open the WAL: {} sets --wal-dir {}, which was not found",
-                  Printable(layout.manifest), Printable(layout.log_named)),
-      "specify the WAL directory with --wal-dir (use an empty directory if the WAL is lost)");
+  return Fail(ErrorKind::kRefused, "log-not-on-volume",
+              fmt::format("cannot open the WAL: {} sets --wal-dir {}, which was not found",
+                          Printable(layout.manifest), Printable(layout.log_named)),
+              Offer("[specify the WAL directory with <--wal-dir> (use an empty directory if the "
+                    "WAL is lost)]"));
 }
 
 Result<bool> HoldsLog(const FileView& files, std::string_view directory) {
@@ -160,16 +160,14 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
       if (!holds_log.value_or(false)) continue;
       const std::string suggested = fmt::format("{}{}", root, near);
       const std::string shown = ShellWord(suggested);
-      return WithRetry(
-          Fail(
-              ErrorKind::kRefused, "log-nearby",
-              fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}", kLogPath,
-                          shown, layout.unread.empty() ? "" : "; ", fmt::join(layout.unread, "; ")),
-              fmt::format(
-                  "if those files are this member's WAL, add --wal-dir {}; if the WAL is lost, "
-                  "set --wal-dir to an empty directory",
-                  shown)),
-          {{"--wal-dir", suggested}});
+      return WithRetry(Fail(ErrorKind::kRefused, "log-nearby",
+                            fmt::format("cannot open the WAL: {} has no WAL files, but {} does{}{}",
+                                        kLogPath, shown, layout.unread.empty() ? "" : "; ",
+                                        fmt::join(layout.unread, "; ")),
+                            Offer("[if those files are this member's WAL, add <--wal-dir> {}; if "
+                                  "the WAL is lost, set <--wal-dir> to an empty directory]",
+                                  shown)),
+                       {{"--wal-dir", suggested}});
     }
   }
   return usual;
@@ -187,9 +185,9 @@ Result<LogPlace> UnlessEmpty(const RealFileSystem& directory, const node::Layout
       Fail(ErrorKind::kRefused, "log-in-two-places",
            fmt::format("cannot open the WAL: etcd's --wal-dir {} has no WAL files, but {} does",
                        Printable(layout.log_named), kLogPath),
-           fmt::format(
-               "add --wal-dir {}; before you start etcd, remove etcd's own --wal-dir flag from {}",
-               ShellWord(suggested), Printable(layout.manifest))),
+           Offer("[add <--wal-dir> {}]; before you start etcd, remove etcd's own --wal-dir flag "
+                 "from {}",
+                 ShellWord(suggested), Printable(layout.manifest))),
       {{"--wal-dir", suggested}});
 }
 

@@ -22,17 +22,20 @@ bool NeedsLogin(const causes::Observations& observed, const etcd::Users& users) 
   return needs_login;
 }
 
-// Returns the arguments of a rejoin that finds what this run has found.
-std::string RejoinArguments(const datadir::Target& target, const raftlog::Member& self,
-                            bool needs_login) {
-  std::string words = target.words_without_journal;
+// Returns a rejoin that finds what this run has found.
+StepCommand RejoinCommand(const datadir::Target& target, const raftlog::Member& self,
+                          bool needs_login) {
+  std::vector<CommandOption> options = target.options;
+  // rejoin keeps no journal.
+  std::erase_if(options, [](const CommandOption& option) { return option.name == "--journal"; });
   const bool is_name_known =
       self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
-  if (!is_name_known && !self.name.empty())
-    words += " --name=" + ShellWord(Printable(self.name, 100));
-  const std::string access = datadir::FormatAccess(target.access);
-  if (!access.empty()) words += " " + access;
-  return needs_login ? fmt::format("{} --user {}", words, datadir::kRootUser) : words;
+  if (!is_name_known && !self.name.empty()) {
+    options.push_back({"--name=", Printable(self.name, 100)});
+  }
+  std::ranges::copy(datadir::OptionsOf(target.access), std::back_inserter(options));
+  if (needs_login) options.push_back({"--user", std::string(datadir::kRootUser)});
+  return RescueCommand("rejoin", target.argument, std::move(options));
 }
 
 std::string WithAddress(std::string_view command, const raftlog::Member& self) {
@@ -92,9 +95,10 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   const node::NodeKind& kind = procedures::WithUser(*target.places.kind, backend.users);
   const raftlog::Member self = procedures::AsItListens(observed.self.member, target.manifest());
   causes::Commands commands;
-  commands.target = target.words;
+  commands.target = target.argument;
+  commands.target_options = target.options;
   commands.directory = ShellWord(target.name);
-  commands.access = datadir::FormatAccess(target.access);
+  commands.access = datadir::OptionsOf(target.access);
   if (!target.is_copy()) commands.launcher = WithAddress(kind.launcher, self);
   commands.shut_down = ShutDownSteps(kind, self);
   commands.has_etcdctl = kind.compacts;
@@ -117,7 +121,7 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.restart = procedures::RestartStep(kind);
   commands.renew = node::RenewStep(kind, faults);
   commands.rejoin = procedures::ReplaceMemberStep(
-      kind, self, RejoinArguments(target, self, NeedsLogin(observed, backend.users)), healthy);
+      kind, self, RejoinCommand(target, self, NeedsLogin(observed, backend.users)), healthy);
   if (observed.access.free_bytes) {
     commands.free_disk = datadir::FreeDiskStep(target, *MachineFiles());
   }

@@ -12,6 +12,7 @@
 #include "rescue/repair/report/plan_summary.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/steps_text.h"
+#include "rescue/repair/report/stored_steps.h"
 
 namespace rescue::report {
 namespace {
@@ -20,11 +21,6 @@ constexpr std::size_t kWidth = 80;
 constexpr std::size_t kColumn = 10;  // where what follows a label begins
 
 using Lines = std::vector<AnswerLine>;
-
-// One label for all of them.
-void Say(Lines& lines, std::string label, const std::vector<std::string>& texts) {
-  for (const auto& text : texts) lines.push_back({std::exchange(label, ""), text});
-}
 
 std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
   const auto member = state.store.members.find(self);
@@ -153,14 +149,14 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines = CauseLines(*outcome.diagnosis);
     lines.push_back(
         {"plan", survivor + " is already a single-member cluster, so a rescue has nothing to do"});
-    Say(lines, "warning", plan.warnings);
+    List(lines, "warning", plan.warnings);
     return SayCure(outcome.diagnosis->first(), lines);
   }
   if (plan.nothing_to_do()) {
     lines.push_back(
         {"", survivor + " is already a single-member cluster: there is nothing to do."});
-    Say(lines, "lost", plan.lost);
-    Say(lines, "warning", plan.warnings);
+    List(lines, "lost", plan.lost);
+    List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
     SayRefusal(outcome, lines);
     return SayFormer(outcome, next, lines);
@@ -168,7 +164,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
                                    plan.compaction ? "compacted and run" : "recovered",
                                    plan.loss.none() ? "" : ", but some data is lost")});
-  std::vector<std::string> warnings = plan.warnings;
+  std::vector<Prose> warnings = plan.warnings;
   // The question covers members that were asked and did not respond.
   const causes::ApplyPermit& members = outcome.members;
   const bool is_urgent = members.is_member_running || !members.were_all_asked;
@@ -180,7 +176,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   SaySteps("WARNING", outcome.full_disk, lines);
   SayBackup(outcome, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
-  Say(lines, "warning", warnings);
+  List(lines, "warning", warnings);
   SayBoot(outcome, lines);
   SayDoubts(members, lines);
   SayWhoUndoesIt(outcome, lines);
@@ -217,8 +213,8 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   SayRefusal(outcome, lines);
   SayBackup(outcome, lines);
   // Before the steps: without the old keys an API server would start, and read no Secret.
-  if (outcome.built) Say(lines, "warning", outcome.built->notes);
-  Say(lines, "warning", outcome.lasting_warnings);
+  if (outcome.built) List(lines, "warning", outcome.built->notes);
+  List(lines, "warning", outcome.lasting_warnings);
   SayOthers(outcome, lines);
   SayBoot(outcome, lines);
   // What etcd has written since is not taken back.
@@ -258,7 +254,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   lines.push_back(
       {lines.empty() ? "" : "data",
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
-  Say(lines, "corrupt", damage);
+  List(lines, "corrupt", damage);
   if (findings.last_written != 0) {
     lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
                                              FormatTime(findings.last_written))});
@@ -309,7 +305,7 @@ std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const Ne
   for (const Outcome& other : outcome.others) {
     Lines more = Answer(command, other);
     if (more.empty()) continue;
-    more.front().text.insert(0, fmt::format("{}: ", other.node->layout.data_directory));
+    more.front().text = Offer("{}: {}", other.node->layout.data_directory, more.front().text);
     lines.push_back({"", ""});
     std::ranges::move(more, std::back_inserter(lines));
   }
@@ -325,8 +321,8 @@ std::vector<std::string> ToText(const std::vector<AnswerLine>& answer, Emphasis 
     const bool strong = emphasis != Emphasis::kNone && part.weight != AnswerLine::Weight::kUsual;
     const bool red =
         strong && emphasis == Emphasis::kColour && part.weight == AnswerLine::Weight::kBad;
-    for (const auto& text :
-         part.to_type ? std::vector{part.text} : Wrapped(part.text, kWidth - column)) {
+    for (const auto& text : part.to_type ? std::vector{part.text.text()}
+                                         : Wrapped(part.text.text(), kWidth - column)) {
       lines.push_back(fmt::format("{:<{}}{}{}{}", std::exchange(label, ""), column,
                                   red      ? "\x1b[1;31m"
                                   : strong ? "\x1b[1m"
@@ -376,7 +372,7 @@ std::string AddedFlags(const Outcome& outcome) {
   if (!advice || !advice->recommended) return {};
   // What apply does by itself need not be said.
   const auto& way = advice->alternatives[*advice->recommended];
-  return way.is_default() ? "" : " " + way.flags;
+  return way.is_default() ? "" : " " + way.flags.text();
 }
 
 }  // namespace rescue::report

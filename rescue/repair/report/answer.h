@@ -3,17 +3,10 @@
 // line, in the wizard, in reports and on a job's console; report.h has all of it.
 #pragma once
 
+#include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/outcome.h"
 
 namespace rescue::report {
-
-struct AnswerLine {
-  std::string label;  // "" goes on with the one above
-  std::string text;
-  bool to_type = false;  // a command, which stays in one line
-  // What nobody may overlook. Something is lost, or wrong: it has a colour, too.
-  enum class Weight { kUsual, kStrong, kBad } weight = Weight::kUsual;
-};
 
 // What to type to go on with the same data; what is empty is not shown.
 struct NextCommands {

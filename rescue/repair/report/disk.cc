@@ -141,8 +141,8 @@ json ToJson(const DiskFacts& facts) {
   return document;
 }
 
-std::vector<std::string> ToText(const DiskFacts& facts) {
-  TextLines lines;
+std::vector<AnswerLine> Details(const DiskFacts& facts) {
+  std::vector<AnswerLine> lines;
   Row(lines, "disk", "{}", disk::Describe(facts.found));
   const BootSafety& boot = facts.boot;
   if (boot.answer == BootSafety::Answer::kYes) {

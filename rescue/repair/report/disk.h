@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/outcome.h"
 
 namespace rescue::report {
@@ -11,7 +12,7 @@ namespace rescue::report {
 nlohmann::json ToJson(const disk::FoundDisk& found);
 nlohmann::json ToJson(const DiskFacts& facts);
 
-std::vector<std::string> ToText(const DiskFacts& facts);
+std::vector<AnswerLine> Details(const DiskFacts& facts);
 // What is there, one below the other, in 80 columns.
 std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks);
 

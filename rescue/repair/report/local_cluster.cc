@@ -36,7 +36,7 @@ void DropTransfers(Steps& item) {
     return;
   }
   const auto transfers =
-      std::ranges::remove_if(item | std::views::drop(1), &std::string::empty, &Step::command);
+      std::ranges::remove_if(item | std::views::drop(1), &StepCommand::empty, &Step::command);
   item.erase(transfers.begin(), item.end());
 }
 
@@ -44,7 +44,7 @@ void RewriteItems(std::vector<Steps>& items, const node::LocalCluster& cluster) 
   for (Steps& item : items) {
     if (IsFinalCheck(item)) {
       item = {Heading("check the result"),
-              {.command = "etcd-rescue next", .action = Action::kLook}};
+              {.command = RescueCommand("next"), .action = Action::kLook}};
       continue;
     }
     const std::size_t before = item.size();
@@ -162,7 +162,7 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
   std::vector<AnswerLine> lines;
   for (const Outcome* const member : members) {
     const causes::Cause& cause = member->diagnosis->first();
-    if (std::ranges::contains(lines, cause.summary, &AnswerLine::text)) continue;
+    if (std::ranges::contains(lines, Prose(cause.summary), &AnswerLine::text)) continue;
     const bool is_first = lines.empty();
     lines.push_back({is_first ? "" : "also", cause.summary});
     if (is_first && !cause.evidence.empty()) lines.push_back({"evidence", cause.evidence});

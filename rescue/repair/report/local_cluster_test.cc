@@ -44,7 +44,7 @@ struct SharedMachine {
       CHECK(item.size() > 1);
       for (const Step& step : item) {
         CHECK(step.place == StepPlace());
-        if (!step.command.empty()) commands.push_back(step.command);
+        if (!step.command.empty()) commands.push_back(step.command.text());
       }
     }
     return commands;
@@ -157,17 +157,21 @@ TEST_CASE("ARecoveredMemberIsStartedUnlessThatLosesWrites") {
 
 TEST_CASE("StepsForALocalMemberNameItsDirectory") {
   SharedMachine machine({State::kStopped, State::kStopped, State::kStopped});
-  const auto rewritten = [&](const char* member, std::string command, Action action) {
+  const auto rewritten = [&](const char* member, StepCommand command, Action action) {
     const Step step{
         .command = std::move(command), .place = StepPlace::On(member), .action = action};
     return TextOf(procedures::ForThisMachine({step}, machine.cluster));
   };
-  const std::string rejoin = "etcd-rescue rejoin --endpoints=URL";
-  CHECK(rewritten("m1", "etcd-rescue diagnose", Action::kDiagnose) == "etcd-rescue diagnose /m1");
-  CHECK(rewritten("m1", "etcd-rescue diagnose --json > m1.json", Action::kLook) ==
-        "etcd-rescue diagnose /m1 --json > m1.json");
+  const StepCommand rejoin = RescueCommand("rejoin", "", {{"--endpoints=", "URL"}});
+  StepCommand save_report = RescueCommand("diagnose", "", {{"--json"}});
+  save_report.output = "m1.json";
+  CHECK(rewritten("m1", RescueCommand("diagnose"), Action::kDiagnose) ==
+        "etcd-rescue diagnose /m1");
+  CHECK(rewritten("m1", save_report, Action::kLook) == "etcd-rescue diagnose /m1 --json > m1.json");
   CHECK(rewritten("m1", rejoin, Action::kRejoin) == "etcd-rescue rejoin /m1 --endpoints=URL");
-  CHECK(rewritten("remote", rejoin, Action::kRejoin) == "on remote: " + rejoin);
+  CHECK(rewritten("remote", rejoin, Action::kRejoin) == "on remote: " + rejoin.text());
+  CHECK(rewritten("m1", RescueCommand("plan", "/other"), Action::kLook) ==
+        "on m1: etcd-rescue plan /other");
 
   machine.RemoveContainer(1);
   CHECK(rewritten("m1", rejoin, Action::kRejoin) ==

@@ -7,6 +7,7 @@
 #include "rescue/etcd/backup/moment.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/lines.h"
+#include "rescue/repair/report/stored_steps.h"
 
 namespace rescue::report {
 namespace {
@@ -112,21 +113,6 @@ std::string WhatChanged(const KeptReport& report, bool runs) {
                         "all of these changes.");
 }
 
-// Returns whether the item with this number in "next_steps" starts etcd, or waits for its start.
-bool StartsEtcd(const json& document, std::size_t number, std::string_view stored) {
-  const json& steps = At(document, "/steps");
-  if (steps.is_array()) {
-    return std::ranges::any_of(steps, [&](const json& step) {
-      const std::string action = TextAt(step, "/action");
-      return NumberAt(step, "/item") == number &&
-             (action == Name(Action::kStart) || action == Name(Action::kWait));
-    });
-  }
-  // Earlier releases stored only text. Their wording can no longer change.
-  constexpr std::string_view kStarts[] = {"start ", "wait for etcd", "make this machine "};
-  return std::ranges::any_of(kStarts, [&](auto words) { return stored.starts_with(words); });
-}
-
 }  // namespace
 
 Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
@@ -151,27 +137,6 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
   if (!status) return Fail(status.error());
   auto document = text ? ParseJson(AsText(*text)) : Fail(text.error());
   return KeptReport{document ? *std::move(document) : json(), SecondsOf(status->modified), newest};
-}
-
-std::vector<Steps> StepsOf(const KeptReport& report, bool runs) {
-  auto texts = TextsAt(report.document, "/next_steps");
-  if (texts.empty()) texts = TextsAt(report.document, "/plan/next_steps");
-  std::vector<Steps> items;
-  for (std::size_t i = 0; i < texts.size(); ++i) {
-    if (runs && StartsEtcd(report.document, i + 1, texts[i])) continue;
-    items.push_back(FromStoredText(texts[i]));
-  }
-  return items;
-}
-
-Steps FromStoredText(std::string_view text) {
-  Steps steps;
-  for (const auto part : std::views::split(text, '\n')) {
-    const std::string line(part.begin(), part.end());
-    steps.push_back(line.ends_with(':') ? Heading(line.substr(0, line.size() - 1))
-                                        : Step{.sentence = line.empty() ? " " : line});
-  }
-  return steps;
 }
 
 std::string Page(const KeptReport& report, bool runs) {

@@ -27,10 +27,4 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
 // Empty for a report that is of no rescue. `runs`: an etcd has been started on the result.
 std::string Page(const KeptReport& report, bool runs = false);
 
-// Returns the items of NextSteps (next_steps.h) that the report holds, without starting etcd if it runs.
-std::vector<Steps> StepsOf(const KeptReport& report, bool runs);
-
-// Returns steps that are rendered as exactly this text. They are only to be shown.
-Steps FromStoredText(std::string_view text);
-
 }  // namespace rescue::report

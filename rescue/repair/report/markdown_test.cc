@@ -4,6 +4,7 @@
 #include <catch2/matchers/catch_matchers_string.hpp>
 
 #include "rescue/common/base/json.h"
+#include "rescue/repair/report/stored_steps.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
 

@@ -22,7 +22,7 @@ Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
                               "settings that member add prints",
                   .place = StepPlace::There()}}};
   Steps steps = procedures::BringBack(survivor, lost, by_hand);
-  steps.front().command.insert(0, procedures::EtcdctlOn(kind, survivor) + " ");
+  steps.front().command.shell.insert(0, procedures::EtcdctlOn(kind, survivor) + " ");
   return steps;
 }
 
@@ -106,7 +106,7 @@ Steps RescueOtherEtcd(const Outcome& outcome) {
                                      fmt::join(others, ", "))}};
   }
   return {{.sentence = "this node also has etcds of other clusters; check them",
-           .command = "etcd-rescue diagnose",
+           .command = RescueCommand("diagnose"),
            .action = Action::kDiagnose,
            .is_one_line = true}};
 }

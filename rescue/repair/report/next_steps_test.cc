@@ -5,6 +5,7 @@
 
 #include "rescue/repair/report/markdown.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/repair/report/stored_steps.h"
 
 namespace rescue::report {
 namespace {

@@ -106,8 +106,8 @@ struct Inspected {
 struct Planned : Inspected {
   std::optional<etcd::Advice> advice;  // if it was asked for, or if the plan could not be made
   std::optional<etcd::Plan> plan;
-  etcd::PlanOptions options;                  // with these, the same plan is made again
-  std::vector<std::string> lasting_warnings;  // those that still need attention after an apply
+  etcd::PlanOptions options;            // with these, the same plan is made again
+  std::vector<Prose> lasting_warnings;  // those that still need attention after an apply
   // The members that earlier rescues have removed, and that have not come back yet.
   std::vector<raftlog::Member> missing_before;
   // Of a restore: the time and revision of the backup, and the recommended options that were added.

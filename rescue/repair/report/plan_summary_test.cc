@@ -55,7 +55,7 @@ TEST_CASE("ACompactionWithoutABumpWarnsThatHistoryIsLost") {
   outcome.plan->revision_after = outcome.plan->revision_before;
   CHECK_FALSE(Screen(outcome).contains("compacts history"));
   outcome.plan->compaction.emplace();
-  CHECK(PlanSummary(outcome).back().text.contains(
+  CHECK(PlanSummary(outcome).back().text.text().contains(
       "compacts history, so earlier revisions can no longer be read"));
 }
 

@@ -52,7 +52,7 @@ json JournalsJson(const Outcome& outcome) {
 
 // ---- text ----
 
-void DescribeNode(const Outcome& outcome, TextLines& lines) {
+void DescribeNode(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (!outcome.node) return;
   const node::NodeFacts& facts = *outcome.node;
   const auto& directory = facts.layout.data_directory;
@@ -92,7 +92,7 @@ std::string BackendText(const etcd::Findings& findings) {
   return text;
 }
 
-void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
+void DescribeBackend(const etcd::Findings& findings, std::vector<AnswerLine>& lines) {
   if (findings.backend_error) Row(lines, "database", "{}", findings.backend_error->message);
   if (!findings.backend) return;
   Row(lines, "database", "{}", BackendText(findings));
@@ -110,7 +110,7 @@ void DescribeBackend(const etcd::Findings& findings, TextLines& lines) {
   List(lines, "warning", findings.backend->problems);
 }
 
-void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
+void DescribeLog(const etcd::Findings& findings, std::vector<AnswerLine>& lines) {
   if (findings.log_error) Row(lines, "WAL", "{}", findings.log_error->message);
   if (!findings.log) return;
   const raftlog::Log& log = *findings.log;
@@ -132,7 +132,7 @@ void DescribeLog(const etcd::Findings& findings, TextLines& lines) {
                         findings.tail.above_commit));
 }
 
-void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {
+void DescribeMembers(const etcd::Findings& findings, std::vector<AnswerLine>& lines) {
   if (!findings.log) return;
   const std::uint64_t self = findings.log->metadata.node_id;
   Row(lines, "survivor", "member {} of cluster {}, {}", Hex16(self),
@@ -154,13 +154,13 @@ void DescribeMembers(const etcd::Findings& findings, TextLines& lines) {
   }
 }
 
-void DescribeAdvice(const Outcome& outcome, TextLines& lines) {
+void DescribeAdvice(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (!outcome.advice) return;
   const etcd::Advice& advice = *outcome.advice;
   Gap(lines);
   for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
     const auto& way = advice.alternatives[i];
-    Row(lines, advice.recommended == i ? "RECOMMENDED" : "alternative", "{}", way.flags);
+    lines.push_back({advice.recommended == i ? "RECOMMENDED" : "alternative", way.flags});
     if (way.error) {
       Row(lines, "", "  not possible: {}", way.error->message);
     } else {
@@ -170,7 +170,7 @@ void DescribeAdvice(const Outcome& outcome, TextLines& lines) {
   List(lines, "because", advice.reasons);
 }
 
-void DescribePlan(const Outcome& outcome, TextLines& lines) {
+void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (!outcome.plan) return;
   const etcd::Plan& plan = *outcome.plan;
   Gap(lines);
@@ -201,7 +201,7 @@ void DescribePlan(const Outcome& outcome, TextLines& lines) {
   List(lines, "warning", plan.warnings);
 }
 
-void DescribeResult(const Outcome& outcome, TextLines& lines) {
+void DescribeResult(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   Gap(lines);
   if (outcome.verdict && outcome.verdict->leads_alone) {
     // Without an apply after it, a verdict is about a plan; without a plan, about what is there.
@@ -232,7 +232,7 @@ void DescribeResult(const Outcome& outcome, TextLines& lines) {
   }
 }
 
-void DescribeFindings(const Outcome& outcome, TextLines& lines) {
+void DescribeFindings(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (outcome.findings) {
     DescribeMembers(*outcome.findings, lines);
     DescribeBackend(*outcome.findings, lines);
@@ -355,17 +355,24 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   return document;
 }
 
-std::vector<std::string> ToText(const Outcome& outcome) {
-  TextLines lines = outcome.disk ? ToText(*outcome.disk) : TextLines();
+std::vector<AnswerLine> Details(const Outcome& outcome) {
+  std::vector<AnswerLine> lines;
+  if (outcome.disk) lines = Details(*outcome.disk);
   for (const auto describe :
        {DescribeNode, DescribeFindings, DescribeAdvice, DescribePlan, DescribeResult}) {
     describe(outcome, lines);
   }
   for (const Outcome& other : outcome.others) {
     lines.emplace_back();
-    std::ranges::move(ToText(other), std::back_inserter(lines));
+    std::ranges::move(Details(other), std::back_inserter(lines));
   }
   return lines;
+}
+
+std::vector<std::string> ToText(const Outcome& outcome) {
+  TextLines text;
+  for (const AnswerLine& line : Details(outcome)) Add(text, line);
+  return text;
 }
 
 std::vector<std::string> ToText(const Error& error) {

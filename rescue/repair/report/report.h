@@ -6,6 +6,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/real_file_system.h"
+#include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/outcome.h"
 
 namespace rescue::report {
@@ -19,8 +20,8 @@ nlohmann::json PlanJson(const Outcome& outcome);
 // Keys are stable; identifiers are 16-digit hexadecimal strings, sizes bytes, times milliseconds.
 nlohmann::json ToJson(const Command& command, const Outcome& outcome, const Status& status);
 
-// All of it: a label, padded to kLabelWidth, a blank and the text; lines without label continue the
-// one before.
+// The full report, as values and in columns.
+std::vector<AnswerLine> Details(const Outcome& outcome);
 std::vector<std::string> ToText(const Outcome& outcome);
 // "error: ...", and the hint below.
 std::vector<std::string> ToText(const Error& error);

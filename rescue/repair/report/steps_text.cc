@@ -26,7 +26,7 @@ void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& 
     if (item.empty()) continue;
     const std::size_t first = lines.size();
     SaySteps(++number == 1 ? "next" : "", item, lines);
-    lines[first].text.insert(0, fmt::format("{}. ", number));
+    lines[first].text = Offer("{}. {}", number, lines[first].text);
   }
 }
 

@@ -34,7 +34,7 @@ struct WayBack {
   std::vector<std::string> expired;  // certificates, a sentence each
   Steps api_server;                  // the step that ends its back-off, if it is in one
   std::string etcdctl;               // for the local etcd, up to the verb
-  std::string plan;                  // "etcd-rescue plan /var/lib/etcd"
+  StepCommand plan;                  // for this data
   node::LocalCluster local;          // the members that are on this machine
 };
 

@@ -134,18 +134,19 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
     sentences.push_back(fmt::format("refusing to lose {}: {}", fmt::join(lines, ", and "),
                                     fmt::join(sizes, ", and ")));
   }
-  Error error(ErrorKind::kRefused, "better-copy", fmt::format("{}", fmt::join(sentences, "; ")),
-              has_unreadable
-                  ? "provide a secret that unlocks every disk of the cluster, or detach the disks "
-                    "of other clusters; to go on without them, use --accept-loss"
-                  : "recover the other disk instead; to give up its writes, use --accept-loss");
+  Error error(
+      ErrorKind::kRefused, "better-copy", fmt::format("{}", fmt::join(sentences, "; ")),
+      has_unreadable
+          ? Offer("provide a secret that unlocks every disk of the cluster, or detach the disks of "
+                  "other clusters[; to go on without them, use <--accept-loss>]")
+          : Offer("recover the other disk instead[; to give up its writes, use <--accept-loss>]"));
   error.retry = {{"--accept-loss"}};
   return Fail(std::move(error));
 }
 
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
-    if (std::ranges::contains(plan.lost, given_up.lines.front())) continue;
+    if (std::ranges::contains(plan.lost, Prose(given_up.lines.front()))) continue;
     plan.lost.insert(plan.lost.begin(), given_up.lines.begin(), given_up.lines.end());
     etcd::Loss& loss = plan.loss;
     const auto most = CountMostWrites(given_up.comparison);

@@ -36,7 +36,7 @@ TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
   INFO(error.message);
   CHECK(error.kind == ErrorKind::kRefused);
   CHECK(error.code == "better-copy");
-  CHECK(error.retry == std::vector<RetryOption>{{"--accept-loss"}});
+  CHECK(error.retry == std::vector<CommandOption>{{"--accept-loss"}});
   CHECK(error.message.contains("80 writes that only"));
   CHECK(error.message.contains("on older has 250 writes"));
   CHECK(error.message.contains("on newer has 330 writes"));
@@ -45,7 +45,7 @@ TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
   etcd::Plan plan;
   StateLosses(losses, plan);
   StateLosses(losses, plan);
-  CHECK(plan.lost == losses.front().lines);
+  CHECK(std::ranges::equal(plan.lost, losses.front().lines, {}, &Prose::text));
   CHECK(plan.loss.has_upper_bound());
   CHECK(plan.loss.writes == 80);
 }

@@ -133,7 +133,7 @@ Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, boo
   }
   constexpr std::size_t kMost = 3;
   for (const Error& error : closed | std::views::take(kMost)) {
-    chosen.error().hint += fmt::format(". Also, {}; {}", error.message, error.hint);
+    chosen.error().hint += Offer(". Also, {}; {}", error.message, error.hint);
   }
   return chosen;
 }

@@ -255,7 +255,7 @@ TEST_CASE("AFileWithASecondNameIsNotWrittenTo") {
     const auto refused = RunOn(unpacked, command);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "linked");
-    CHECK(refused.error().hint.find("cp -a " + log.string() + " ") != std::string::npos);
+    CHECK(refused.error().hint.text().find("cp -a " + log.string() + " ") != std::string::npos);
   }
   CHECK(TreeOf(unpacked) == before);
   fs::remove(backup);

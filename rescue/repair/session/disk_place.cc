@@ -302,9 +302,9 @@ Status Disk::FindInside(Status closed) {
     Error& error = closed.error();
     error.message = fmt::format("{}; etcd's data may be on {}, which this secret does not unlock",
                                 inside.error().message, fmt::join(shut, ", or "));
-    error.hint =
-        "also enter the passphrase of the disk that is still locked; on the command line, use "
-        "--key-file FILE with one line for each disk";
+    error.hint = Offer(
+        "also enter the passphrase of the disk that is still locked[; on the command line, use "
+        "<--key-file> FILE with one line for each disk]");
     return closed;
   }
   if (!inside) return Fail(std::move(inside).error());
@@ -341,13 +341,13 @@ Status Disk::SwitchTo(const Request& request) {
       volume_->files(), volume_->mount_point(), request.data_directory, request.journal_directory,
       request.log_directory, beside_, PreferenceOf(request).may_be_emptied);
   if (!opened && opened.error().code == "no-data-directory" && RestoresBackup(request)) {
-    opened.error().hint =
-        "specify the disk that had etcd's data with --disk, and the directory on it with "
-        "--data-dir; that is / if the node mounts this disk as its data directory";
+    opened.error().hint = Offer(
+        "[specify the disk that had etcd's data with <--disk>, and the directory on it with "
+        "<--data-dir>; that is / if the node mounts this disk as its data directory]");
   }
   ASSIGN_OR_RETURN(target_, std::move(opened));
   target_.name = found_.path;
-  if (!request.disk_words.empty()) target_.words = request.disk_words;
+  if (!request.disk_words.empty()) target_.argument = request.disk_words;
   if (access_ != disk::Access::kReadWrite) return {};
   ASSIGN_OR_RETURN(lock_,
                    datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive));

@@ -113,9 +113,9 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& 
   Error error = std::move(text).error();
   if (error.kind == ErrorKind::kDataDamaged) return std::move(error.message);
   if (IsReadError(error)) {
-    error.hint =
-        "try again; if the error persists, move member/ away and identify this member with --name "
-        "and --peer-url";
+    error.hint = Offer(
+        "try again; if the error persists, move member/ away[ and identify this member with "
+        "<--name> and <--peer-url>]");
   }
   return Fail(std::move(error));
 }
@@ -188,9 +188,9 @@ Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
       fmt::format("not enough free space to restore {}: up to {} needed, {} free, {} missing; "
                   "nothing was changed",
                   source_.label, FormatSize(needed), FormatSize(free), FormatSize(needed - free)),
-      fmt::format("free up enough space, or restore into a directory on another disk: "
-                  "--data-dir DIRECTORY --name {}{}",
-                  ShellWord(member.name), FormatOptions("--peer-url", member.peer_urls)));
+      Offer("free up enough space[, or restore into a directory on another disk: <--data-dir> "
+            "DIRECTORY <--name> {}{}]",
+            ShellWord(member.name), FormatOptions("--peer-url", member.peer_urls)));
 }
 
 std::string FromElsewhere::PlanText() const {
@@ -262,8 +262,8 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Place& pla
             "refusing to restore {}: the backup has higher revisions but lacks this member's data, "
             "so it is from another cluster or from before an earlier restore",
             source_.label),
-        "use a backup from this member's history, or run `apply --from` to discard the member's "
-        "data");
+        Offer("use a backup from this member's history[, or run `apply --from` to discard the "
+              "member's data]"));
   }
   result.backup = source_.moment;
   result.added = restore_.added;
@@ -307,7 +307,7 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
       !other.empty()) {
     result.plan->warnings.push_back(other);
   }
-  const std::string strangers = StrangersWarning(result, target.node);
+  const Prose strangers = StrangersWarning(result, target.node);
   if (strangers.empty() || std::ranges::contains(result.plan->warnings, strangers)) return;
   result.plan->warnings.push_back(strangers);
   result.lasting_warnings.push_back(strangers);

@@ -96,7 +96,7 @@ TEST_CASE("ABackupIsRestoredBesideTheOldMemberAndUndone") {
   CHECK(scene.outcome.plan->edits.size() == 4);
   bool recommends = false;
   for (const auto& warning : scene.outcome.plan->warnings) {
-    recommends = recommends || warning.contains("000000000 --mark-compacted");
+    recommends = recommends || warning.text().contains("000000000 --mark-compacted");
   }
   CHECK(recommends);
   // A program gets what it always got; who is asked first gets what is recommended, or says 0.
@@ -128,10 +128,10 @@ TEST_CASE("ABackupOfAnotherClusterLosesAllThatTheSurvivorHolds") {
   Scene scene;
   const Unpacked old("3530-learner");
   REQUIRE(scene.Do(kPlan, old.data()));
-  CHECK(scene.outcome.plan->lost.front().starts_with("all data of this member"));
+  CHECK(scene.outcome.plan->lost.front().text().starts_with("all data of this member"));
   CHECK(scene.outcome.plan->loss.unknown);
   REQUIRE(scene.Do(kPlan, scene.source.data()));
-  CHECK(scene.outcome.plan->lost.front().starts_with("up to "));
+  CHECK(scene.outcome.plan->lost.front().text().starts_with("up to "));
 }
 
 TEST_CASE("WithoutABackendEverythingSinceTheBackupComesFromTheLog") {
@@ -234,8 +234,8 @@ TEST_CASE("WhatK3sAndK0sStillHaveInSqliteIsSaidOfAnEtcdThatLeadsAlone") {
     rescue::testing::WriteFileBytes(home / file, AsBytes("SQLite format 3"));
     REQUIRE(scene.Do(kPlan, data));
     REQUIRE(scene.outcome.plan->warnings.size() == usual + 1);
-    CHECK(scene.outcome.plan->warnings.front().contains(std::string(file) +
-                                                        " still exists and has all the data"));
+    CHECK(scene.outcome.plan->warnings.front().text().contains(
+        std::string(file) + " still exists and has all the data"));
   }
 }
 
@@ -298,7 +298,7 @@ TEST_CASE("AnInterruptedRestoreSaysSoWhenItsJournalLiesElsewhere") {
     fs::remove(fs::path(old.data()) / left);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "unfinished-journal");
-    CHECK(refused.error().hint.find("--journal") != std::string::npos);
+    CHECK(refused.error().hint.text().find("--journal") != std::string::npos);
   }
 }
 
@@ -355,7 +355,7 @@ TEST_CASE("WithoutRoomForBothMembersTheOldOneStaysAndTheRefusalSaysWhatIsMissing
   CHECK(refused.error().code == "no-space");
   INFO(refused.error().message << "\n" << refused.error().hint);
   CHECK(refused.error().message.find(" missing; nothing was changed") != std::string::npos);
-  CHECK(refused.error().hint.find("--data-dir DIRECTORY --name ") != std::string::npos);
+  CHECK(refused.error().hint.text().find("--data-dir DIRECTORY --name ") != std::string::npos);
   CHECK(testing::TreeOf(*old.Files()) == before);
 }
 

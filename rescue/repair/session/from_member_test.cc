@@ -130,8 +130,8 @@ TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
   CHECK(plan.carried_entries == 0);
   CHECK(plan.loss.has_upper_bound());
   CHECK(plan.loss.writes == copies.newest() - copies.applied());
-  CHECK(plan.lost.front().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
-  CHECK(plan.lost.front().contains("(omit --from) loses") == has_database);
+  CHECK(plan.lost.front().text().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
+  CHECK(plan.lost.front().text().contains("(omit --from) loses") == has_database);
   CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains("the WAL is missing entries"));
 }
 
@@ -144,7 +144,7 @@ TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
   REQUIRE(copies.Do(Command::kPlan));
   CHECK(copies.outcome.plan->carried_entries == 0);
   CHECK(copies.outcome.plan->loss.unknown);
-  CHECK(copies.outcome.plan->lost.front().starts_with("all data of this member"));
+  CHECK(copies.outcome.plan->lost.front().text().starts_with("all data of this member"));
 }
 
 TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
@@ -156,7 +156,7 @@ TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
   damage::BreakLeaf("key")(*copies.newer.Files());
   REQUIRE(copies.Do(Command::kPlan));
   CHECK(copies.outcome.plan->loss.entries == 7);
-  CHECK(copies.outcome.plan->lost.front().starts_with("the writes of 7 or more entries"));
+  CHECK(copies.outcome.plan->lost.front().text().starts_with("the writes of 7 or more entries"));
 }
 
 TEST_CASE("ADataDirectoryIsNoBaseForAMemberThatIsIntactOrOlder") {

@@ -73,8 +73,8 @@ Result<std::string> FollowAddress(const datadir::Target& target, const etcd::Fin
   if (address == node::Address::kUnclear) {
     return Fail(ErrorKind::kRefused, "address-unclear",
                 fmt::format("cannot tell which peer URL other members should use: {}", differ),
-                fmt::format("specify the correct one:{}, or{}", FormatOptions("--peer-url", now),
-                            FormatOptions("--peer-url", urls)));
+                Offer("[specify the correct one:{}, or{}]", FormatOptions("--peer-url", now),
+                      FormatOptions("--peer-url", urls)));
   }
   options.peer_urls = now;
   return differ;
@@ -109,7 +109,7 @@ Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::F
 Error WithAdvice(const std::optional<etcd::Advice>& advice, Error error) {
   if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
   const auto& way = advice->alternatives[*advice->recommended];
-  error.hint = fmt::format("use {} instead (loses {})", way.flags, etcd::Describe(way.loss));
+  error.hint = Offer("[use {} instead (loses {})]", way.flags, etcd::Describe(way.loss));
   error.retry = way.retry;
   return error;
 }
@@ -349,7 +349,7 @@ Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
   if (plan.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
   return Fail(ErrorKind::kRefused, "plan-stale",
               "the approved plan used a random cluster token, but you did not pass that token",
-              "pass the plan's `token` field with --initial-cluster-token");
+              Offer("[pass the plan's `token` field with <--initial-cluster-token>]"));
 }
 
 std::unexpected<Error> IsStale(std::string_view than) {

@@ -61,8 +61,8 @@ Status Instances::ForEachOther(const std::function<Status(const Instance& instan
     }
     if (done) continue;
     Error error = std::move(done).error().Within(context.request.data_directory);
-    error.hint += fmt::format("{}to work only on the other etcd instance, use --data-dir {}",
-                              error.hint.empty() ? "" : "; ", ShellWord(first_directory));
+    error.hint += Offer("[{}to work only on the other etcd instance, use <--data-dir> {}]",
+                        error.hint.empty() ? "" : "; ", ShellWord(first_directory));
     return Fail(std::move(error));
   }
   return place.SwitchTo(request);

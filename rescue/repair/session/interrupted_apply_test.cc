@@ -125,7 +125,7 @@ TEST_CASE("AnInterruptedRestoreIsNoDeadEndHoweverOftenEtcdWasStarted", "[exhaust
       ++undone;
       continue;
     }
-    CHECK(refused.error().hint.find("etcd-rescue apply") != std::string::npos);
+    CHECK(refused.error().hint.text().find("etcd-rescue apply") != std::string::npos);
     testing::MustRun(*survivor, kPlan, kInPlace);
     testing::MustRun(*survivor, kApply, kInPlace);
     testing::MustRun(*survivor, kVerify, kInPlace);

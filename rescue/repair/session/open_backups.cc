@@ -130,8 +130,8 @@ std::unexpected<Error> WebAddress(std::string_view from) {
   return Fail(ErrorKind::kUsage, "web-address",
               fmt::format("cannot open {}: HTTP and HTTPS URLs are not supported",
                           from.substr(0, from.find('?'))),
-              "download the file with curl -fLo snapshot.db 'URL' (keep the quotes), then use "
-              "--from snapshot.db; for an object store, use s3://BUCKET/PREFIX");
+              Offer("download the file with curl -fLo snapshot.db 'URL' (keep the quotes)[, then "
+                    "use <--from> snapshot.db]; for an object store, use s3://BUCKET/PREFIX"));
 }
 
 // "./a//b/" -> "a/b".

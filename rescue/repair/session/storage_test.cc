@@ -69,7 +69,7 @@ TEST_CASE("UndoWithoutTheLogSaysWhatIsMissing") {
   const auto nearby = RunOn(survivor, kUndo, kRestore);
   REQUIRE_FALSE(nearby);
   CHECK(nearby.error().code == "log-nearby");
-  CHECK(nearby.error().hint.find("--wal-dir " + named) != std::string::npos);
+  CHECK(nearby.error().hint.text().find("--wal-dir " + named) != std::string::npos);
   const fs::path far = survivor.Top() / "far/away";
   fs::create_directory(far.parent_path());
   fs::rename(survivor.Log(), far);
@@ -78,7 +78,7 @@ TEST_CASE("UndoWithoutTheLogSaysWhatIsMissing") {
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "changed-since");
   CHECK(refused.error().message.find("the data directory has no member/wal") != std::string::npos);
-  CHECK(refused.error().hint.find("--wal-dir") != std::string::npos);
+  CHECK(refused.error().hint.text().find("--wal-dir") != std::string::npos);
   CHECK(survivor.All() == after);
   MustRun(survivor, kUndo, kRestore, far.string());
 }

@@ -23,7 +23,8 @@ Result<edit::UndoOutcome> UndoEdits(const datadir::Target& target) {
   if (has_log) return undone;
   Error error = std::move(undone).error();
   error.message += fmt::format("; the data directory has no {}", etcd::kLogDirectory);
-  error.hint = "if the WAL is in another directory, specify that directory with --wal-dir";
+  error.hint =
+      Offer("[if the WAL is in another directory, specify that directory with <--wal-dir>]");
   return Fail(std::move(error));
 }
 

@@ -151,7 +151,7 @@ Result<Unlocked> OfOtherNode(const DiskRequest& request, const FoundDisk& found,
     if (wrong) RETURN_IF_ERROR(disk::CheckKeysAreKnown(found, header));
     if (Error& error = unlocked.error(); wrong || error.code == "no-secret") {
       error.steps = {{.sentence = WhatToGive(found)}};
-      error.hint = WhatToGive(found) + ": --passphrase-file FILE ('-' prompts for it)";
+      error.hint = WhatToGive(found) + Offer("[: <--passphrase-file> FILE ('-' prompts for it)]");
     }
     return unlocked;
   };

@@ -64,7 +64,7 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
   if (kIsOneFile) {
     access.endpoint = options.endpoint;
     auto refused = NeedsFullProgram("read " + access.Label());
-    refused.error().hint = CopyCommand(access) + "; then use --from backups";
+    refused.error().hint = CopyCommand(access) + Offer("[; then use <--from> backups]");
     return refused;
   }
   ASSIGN_OR_RETURN(access.secret, options.secret.empty()
@@ -73,8 +73,8 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
   if (access.secret.empty()) {
     return Fail(ErrorKind::kUsage, "no-store-secret",
                 fmt::format("read {}: no credentials found for the object store", access.Label()),
-                "pass the credentials of the cluster's backup job with --store-secret (in the "
-                "rescue image, as the credential etcd-rescue.store-secret); or: " +
+                Offer("pass the credentials of the cluster's backup job[ with <--store-secret>] "
+                      "(in the rescue image, as the credential etcd-rescue.store-secret); or: ") +
                     HintFor(access));
   }
   access.endpoint = options.endpoint.empty() ? access.Field("endpoint") : options.endpoint;

@@ -260,7 +260,7 @@ class SecretReader {
       return Fail(ErrorKind::kUsage, "bad-store-secret",
                   fmt::format("found both {} and {}, and their content differs",
                               Printable(first->first), Printable(name)),
-                  "specify the correct file with --store-secret");
+                  Offer("[specify the correct file with <--store-secret>]"));
     }
     for (const auto& [name, text] : files) {
       if (is_alone && name != first->first) continue;
@@ -505,25 +505,28 @@ std::string NeedsElse(const Fields& fields) {
   return is_done ? "" : "the authentication type " + Printable(type, 40);
 }
 
-std::string HintFor(const Access& access) {
+Prose HintFor(const Access& access) {
   if (access.scheme == "s3") {
-    return "aws configure export-credentials > key.json; then use --store-secret key.json";
+    return Offer(
+        "aws configure export-credentials > key.json[; then use <--store-secret> key.json]");
   }
   if (access.scheme == "gs") {
-    return "gcloud auth print-access-token > accessToken; then use --store-secret accessToken";
+    return Offer(
+        "gcloud auth print-access-token > accessToken[; then use <--store-secret> accessToken]");
   }
   if (access.scheme == "swift") {
     return "set OS_AUTH_URL and run export OS_TOKEN=$(openstack token issue -f value -c id)";
   }
   if (access.scheme == "abs") {
-    return fmt::format(
+    return Offer(
         "az storage container generate-sas --account-name ACCOUNT -n {} --permissions rlt --expiry "
-        "DATE --auth-mode login --as-user -o tsv > sasToken; then use --store-secret sasToken "
-        "--store-endpoint https://ACCOUNT.blob.core.windows.net",
+        "DATE --auth-mode login --as-user -o tsv > sasToken[; then use <--store-secret> sasToken "
+        "<--store-endpoint> https://ACCOUNT.blob.core.windows.net]",
         access.bucket);
   }
-  return "set --store-secret to the directory where the backup job's Secret is mounted, or to the "
-         "Secret's JSON file";
+  return Offer(
+      "[set <--store-secret> to the directory where the backup job's Secret is mounted, or to the "
+      "Secret's JSON file]");
 }
 
 }  // namespace rescue::store

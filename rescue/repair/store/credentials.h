@@ -23,6 +23,6 @@ Result<Fields> FindCredentials(std::string_view scheme);
 // browser, a metadata service.
 std::string NeedsElse(const Fields& fields);
 // The command that turns any login into what is taken here.
-std::string HintFor(const Access& access);
+Prose HintFor(const Access& access);
 
 }  // namespace rescue::store

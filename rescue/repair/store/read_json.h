@@ -8,7 +8,7 @@ namespace rescue::store {
 // The error for a response with unexpected content.
 inline std::unexpected<Error> Strange() {
   return Fail(ErrorKind::kOther, "io", "read the object store's response: unexpected content",
-              "check that --store-endpoint is the address of the object store");
+              Offer("[check that <--store-endpoint> is the address of the object store]"));
 }
 
 // Returns what `read` makes of the document. It may throw if a value has an unexpected type.

@@ -27,13 +27,24 @@ Result<ReaderPipes> ReachReader(const std::function<Result<ReaderPipes>()>& star
               "boot the rescue image with the credential etcd-rescue.store-secret");
 }
 
+// Each piece is [text, is_option, needs_options].
+Prose ReadHint(const json& list) {
+  constexpr std::size_t kMostPieces = 32;
+  std::vector<Prose::Piece> pieces;
+  for (const json& piece : list) {
+    if (pieces.size() == kMostPieces) break;
+    pieces.push_back({Printable(piece.at(0).get<std::string>(), 1000), piece.at(1).get<bool>(),
+                      piece.at(2).get<bool>()});
+  }
+  return Prose(pieces);
+}
+
 Status FailAs(const json& error) {
   const int kind = error.at("kind").get<int>();
   const bool known = kind > 0 && kind <= static_cast<int>(ErrorKind::kVerificationFailed);
   return Fail(known ? static_cast<ErrorKind>(kind) : ErrorKind::kOther,
               error.at("code").get<std::string>(),
-              Printable(error.at("message").get<std::string>(), 1000),
-              Printable(error.at("hint").get<std::string>(), 1000));
+              Printable(error.at("message").get<std::string>(), 1000), ReadHint(error.at("hint")));
 }
 
 }  // namespace

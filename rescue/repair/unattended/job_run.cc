@@ -134,21 +134,13 @@ Status SealOnly(const Job& job, const JobHooks& hooks, JobEnd& end) {
 
 }  // namespace
 
-std::string WithFields(std::string_view hint) {
-  static const json kFields = JobSchema()["properties"];
-  std::string text;
-  for (std::size_t at = hint.find("--"); at != std::string_view::npos; at = hint.find("--")) {
-    const std::size_t end =
-        std::min(hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at), hint.size());
-    std::string_view field = hint.substr(at + 2, end - at - 2);
-    const auto option = std::ranges::find(session::AllOptions(), field, &session::Option::name);
-    if (option != session::AllOptions().end()) field = option->field;
-    const bool is_known = kFields.contains(field.substr(0, field.find('.')));
-    text += hint.substr(0, at);
-    text += is_known ? fmt::format("the job's {}", field) : hint.substr(at, end - at);
-    hint.remove_prefix(end);
-  }
-  return text.append(hint);
+std::string ForJob(const Prose& hint) {
+  return hint.WithOptionsAs([](std::string_view name) {
+    const auto options = session::AllOptions();
+    const auto option = std::ranges::find(options, name.substr(2), &session::Option::name);
+    const bool has_field = option != options.end() && !option->field.empty();
+    return has_field ? fmt::format("the job's {}", option->field) : std::string(name);
+  });
 }
 
 JobEnd RunJob(const Job& job, const JobHooks& hooks, Observer& observer) {
@@ -159,7 +151,7 @@ JobEnd RunJob(const Job& job, const JobHooks& hooks, Observer& observer) {
       job.seal ? SealOnly(job, hooks, end) : Rescue(job, hooks, observer, end, report_disk);
   if (!end.status) {
     end.text = end.status.error().message;
-    end.status.error().hint = WithFields(end.status.error().hint);
+    end.status.error().hint = ForJob(end.status.error().hint);
   }
   if (report_disk) KeepReport(*report_disk, job.report.path, end);
   return end;

@@ -39,8 +39,8 @@ struct JobEnd {
   int exit_code() const { return status ? 0 : static_cast<int>(status.error().kind); }
 };
 
-// Hints name options of the command line; a job has fields for them.
-std::string WithFields(std::string_view hint);
+// Renders each option as the job's field, if there is one for it.
+std::string ForJob(const Prose& hint);
 
 // The disk for the report is looked for before anything else, so that a misspelt one costs nothing.
 // Errors of that: kUsage "bad-report-disk".

@@ -124,10 +124,11 @@ TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
 }
 
 TEST_CASE("AHintFitsAJob") {
-  CHECK(WithFields("add --accept-loss, or --peer-url URL; never --force") ==
-        "add the job's accept-loss, or the job's peer-urls URL; never --force");
-  CHECK(WithFields("with --from, or --disk") == "with the job's backup.from, or the job's disk");
-  CHECK(WithFields("look at the disk") == "look at the disk");
+  CHECK(ForJob(Offer("[add <--accept-loss>, or <--peer-url> URL, or <--pin>]")) ==
+        "add the job's accept-loss, or the job's peer-urls URL, or --pin");
+  CHECK(ForJob(Offer("with <--from>, or <--disk>")) ==
+        "with the job's backup.from, or the job's disk");
+  CHECK(ForJob("remove etcd's --wal-dir") == "remove etcd's --wal-dir");
 }
 
 TEST_CASE("AJobMayTakeBackAnInterruptedRescue") {
@@ -147,7 +148,7 @@ TEST_CASE("AJobMayTakeBackAnInterruptedRescue") {
     CHECK(end.exit_code() == (allowed ? 0 : 9));
     REQUIRE(fake.asked.size() == (allowed ? 3 : 1));
     if (allowed) CHECK(fake.asked[1].command == kUndo);
-    if (!allowed) CHECK(end.status.error().hint.contains("undo-unfinished"));
+    if (!allowed) CHECK(end.status.error().hint.text().contains("undo-unfinished"));
   }
 }
 

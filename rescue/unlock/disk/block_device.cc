@@ -19,8 +19,7 @@ namespace rescue::disk {
 namespace fs = std::filesystem;
 namespace {
 
-std::unexpected<Error> InUse(const std::string& path, const std::string& by,
-                             const std::string& way) {
+std::unexpected<Error> InUse(const std::string& path, const std::string& by, const Prose& way) {
   return Fail(ErrorKind::kRefused, "disk-in-use", fmt::format("{} is in use: {}", path, by),
               way + ", then run this command again");
 }
@@ -46,10 +45,10 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
   const auto mount = std::ranges::find(mounts, state.device, &MountEntry::device);
   if (const auto target = mount != mounts.end() ? mount->target : FindBtrfsMount(name, system)) {
     state.in_use = "mounted on " + Printable(*target);
-    state.way =
-        *target == "/"
-            ? "this machine runs from the specified disk: omit --disk to work on the local etcd"
-            : "umount " + ShellWord(*target);
+    state.way = *target == "/" ? Offer(
+                                     "this machine runs from the specified disk[: omit <--disk> to "
+                                     "work on the local etcd]")
+                               : Offer("umount {}", ShellWord(*target));
     return;
   }
   if (IsSwap(state.device, system)) {

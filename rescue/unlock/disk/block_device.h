@@ -29,7 +29,7 @@ struct DiskState {
   dev_t device = 0;    // the block device, or the file system that holds the image file
   ino_t inode = 0;     // of an image file
   std::string in_use;  // who uses it: "mounted on /boot", "held by dm-0 (vg-root)"; "" when nobody
-  std::string way;     // how that ends: "umount /boot"
+  Prose way;           // how that ends: "umount /boot"
 };
 
 // Opens nothing for writing. Errors: kNoStateDisk "no-such-disk" (missing, or neither a block

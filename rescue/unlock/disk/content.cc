@@ -137,7 +137,7 @@ void LookForOthers(int fd, Content& content) {
       content.word = found->word;
       if (!found->unpack.empty()) {
         content.next =
-            fmt::format("unpack the file with {}, then pass the result to --disk", found->unpack);
+            Offer("unpack the file with {}[, then pass the result to <--disk>]", found->unpack);
       }
     }
     if (content.word.empty()) LookForRest(fd, content);
@@ -160,15 +160,19 @@ void LookForOthers(int fd, Content& content) {
 
 }  // namespace
 
-void FillIn(std::string& command, std::string_view word, const std::string& by) {
-  for (std::size_t at = 0; (at = command.find(word, at)) != std::string::npos; at += by.size()) {
-    // Which one is meant, only the reader knows.
-    if (command.substr(0, at).ends_with("--disk")) return;
-    command.replace(at, word.size(), by);
+void FillIn(Prose& hint, std::string_view word, const std::string& by) {
+  std::vector<Prose::Piece> pieces = hint.pieces();
+  for (auto& [text, is_option, needs_options] : pieces) {
+    // In "--disk DEVICE", only the reader knows which device is meant.
+    if (is_option) continue;
+    for (std::size_t at = 0; (at = text.find(word, at)) != std::string::npos; at += by.size()) {
+      text.replace(at, word.size(), by);
+    }
   }
+  hint = Prose(pieces);
 }
 
-void NameVolume(const std::string& path, std::string& command) {
+void NameVolume(const std::string& path, Prose& command) {
   const std::string volume = path.substr(path.rfind(':') + 1);
   const std::size_t slash = volume.find('/');
   if (volume.size() == path.size()) return FillIn(command, " DEVICE", " " + ShellWord(path));

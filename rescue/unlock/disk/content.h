@@ -24,7 +24,7 @@ struct Content {
   std::string why;               // one line: what it is; "" for a LUKS2 header that can be read
   // What to do first, where that is more than the row of its refusal says. Of a file system: before
   // anything is written to it, for it is damaged, and can only be read.
-  std::string next;
+  Prose next;
 
   bool operator==(const Content&) const = default;
 };
@@ -35,10 +35,10 @@ inline constexpr std::string_view kNothingKnown = "no LUKS2 header or other know
 Content LookInside(int fd, const std::string& path);
 
 // Puts what the reader would have to fill in where a command has this word.
-void FillIn(std::string& command, std::string_view word, const std::string& by);
+void FillIn(Prose& hint, std::string_view word, const std::string& by);
 // Puts the names of a device, or of "/dev/vda3:ubuntu-vg/ubuntu-lv", into a command that says DEVICE
 // or VG.
-void NameVolume(const std::string& path, std::string& command);
+void NameVolume(const std::string& path, Prose& command);
 
 // Errors kVolumeRefused, by name, with what to do first: the first rows of kRefusals.
 Status CheckOpenable(const std::string& path, const Content& content);

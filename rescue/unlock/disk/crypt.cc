@@ -156,11 +156,11 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
     return Unlocked{std::make_shared<SecretBytes>(std::move(volume_key)), code, 1, token.number};
   }
   if (code == -ENOANO) {
-    return Fail(
-        ErrorKind::kCannotUnlock, "pin-needed",
-        fmt::format("cannot unlock the disk with LUKS2 token {}: it needs a PIN{}", token.number,
-                    pin == nullptr ? "" : ", and the given PIN is wrong"),
-        "pass the PIN with --passphrase-file (every wrong PIN counts towards the TPM's lockout)");
+    return Fail(ErrorKind::kCannotUnlock, "pin-needed",
+                fmt::format("cannot unlock the disk with LUKS2 token {}: it needs a PIN{}",
+                            token.number, pin == nullptr ? "" : ", and the given PIN is wrong"),
+                Offer("[pass the PIN with <--passphrase-file> (every wrong PIN counts towards the "
+                      "TPM's lockout)]"));
   }
   // What systemd's plugin says so that its caller waits for a device to appear.
   if (code == -EAGAIN) {
@@ -290,10 +290,11 @@ Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
     if (unlocked) return *std::move(unlocked);
   }
   if (trouble.empty()) {
-    return Fail(ErrorKind::kCannotUnlock, "no-token",
-                fmt::format("cannot unlock disk {}: it has no LUKS2 token of type {}", header.uuid,
-                            kTpm2Token),
-                "pass the passphrase with --passphrase-file, or the key file with --key-file");
+    return Fail(
+        ErrorKind::kCannotUnlock, "no-token",
+        fmt::format("cannot unlock disk {}: it has no LUKS2 token of type {}", header.uuid,
+                    kTpm2Token),
+        Offer("[pass the passphrase with <--passphrase-file>, or the key file with <--key-file>]"));
   }
   return Fail(ErrorKind::kCannotUnlock, "token-failed",
               fmt::format("cannot unlock disk {}: {}", header.uuid, trouble),

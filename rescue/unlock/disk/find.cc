@@ -79,12 +79,14 @@ std::string ListOf(const std::vector<FoundDisk>& disks) {
 std::unexpected<Error> Several(const std::vector<FoundDisk>& disks) {
   const auto what = std::views::transform(
       disks, [](const FoundDisk& disk) { return fmt::format("{}, on {}", disk.why, disk.path); });
-  const auto options = std::views::transform(
-      disks, [](const FoundDisk& disk) { return "--disk " + ShellWord(disk.path); });
+  Prose options;
+  for (const FoundDisk& disk : disks) {
+    options += Offer("{}<--disk> {}", options.empty() ? "" : ", or ", ShellWord(disk.path));
+  }
   return Fail(ErrorKind::kNoStateDisk, "several-state-disks",
               fmt::format("cannot choose a disk: there are {} candidates: {}", disks.size(),
                           fmt::join(what, "; ")),
-              fmt::format("specify which disk to use: {}", fmt::join(options, ", or ")));
+              Offer("[specify which disk to use: {}]", options));
 }
 
 // "sda2" before "sda10", and a volume behind the disk that it lies on.
@@ -375,7 +377,7 @@ Result<FoundDisk> ChooseDisk(const std::vector<FoundDisk>& disks) {
   return Fail(ErrorKind::kNoStateDisk, "no-state-disk",
               disks.empty() ? "cannot find etcd's disk: no disks are attached"
                             : "cannot find etcd's disk among the attached disks: " + ListOf(disks),
-              "attach the broken node's disk, or specify it with --disk DEVICE");
+              Offer("attach the broken node's disk[, or specify it with <--disk> DEVICE]"));
 }
 
 std::string Identify(const FoundDisk& disk) {

@@ -158,7 +158,7 @@ void RefuseOlderImage(const std::string& image, FoundDisk& disk) {
   const std::string newest = NewerImage(image);
   if (newest.empty()) return;
   disk.is_candidate = false;
-  std::string next(Reason("older-image").row().next);
+  Prose next = FromMarkup(Reason("older-image").row().next);
   FillIn(next, "NEWEST", ShellWord(newest));
   Refuse(disk, "older_image",
          fmt::format(

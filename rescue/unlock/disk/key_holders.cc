@@ -13,15 +13,15 @@ struct KeyHolder {
   std::string_view token;  // its type
   std::string_view code;
   std::string_view what;
-  std::string_view next;  // DEVICE and SLOT are filled in
+  std::string_view next;  // as markup (prose.h); DEVICE and SLOT are filled in
 };
 
 constexpr std::string_view kOnTalos =
     "boot the node, then run this on a machine with talosctl: talosctl -n NODE debug "
     "etcd-rescue-*.oci.tar --args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
 constexpr std::string_view kWithToken =
-    "plug in the key or card, and run cryptsetup open --token-only DEVICE etcd; then use --disk "
-    "/dev/mapper/etcd";
+    "plug in the key or card, and run cryptsetup open --token-only DEVICE etcd[; then use <--disk> "
+    "/dev/mapper/etcd]";
 
 constexpr KeyHolder kHolders[] = {
     {"talos-tpm2", "talos-tpm", "only Talos can unlock this disk, with the node's TPM", kOnTalos},
@@ -102,7 +102,7 @@ std::optional<Opener> OpenerOf(const Header& header) {
 Status CheckKeysAreKnown(const FoundDisk& disk, const Header& header) {
   const auto opener = OpenerOf(header);
   if (!opener) return {};
-  std::string next(opener->holder->next);
+  Prose next = FromMarkup(opener->holder->next);
   FillIn(next, "SLOT", std::to_string(opener->slot));
   // What lies on others has no device that another program could be given.
   if (disk.below.empty()) FillIn(next, "DEVICE", ShellWord(disk.path));

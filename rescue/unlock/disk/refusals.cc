@@ -8,9 +8,9 @@ namespace rescue::disk {
 
 Error ErrorFor(Reason reason, std::string message) {
   const Refusal& row = reason.row();
-  std::string hint(row.next);
+  Prose hint = FromMarkup(row.next);
   if (!row.acceptable.empty())
-    hint += fmt::format(". To open the disk anyway, add --accept header:{}", row.code);
+    hint += Offer("[. To open the disk anyway, add <--accept> header:{}]", row.code);
   return {ErrorKind::kVolumeRefused, row.code, std::move(message), hint};
 }
 

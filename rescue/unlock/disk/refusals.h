@@ -9,7 +9,7 @@ namespace rescue::disk {
 struct Refusal {
   std::string_view code;     // Error::code
   std::string_view meaning;  // "it is a physical volume of LVM"
-  std::string_view next;     // what to do
+  std::string_view next;     // what to do, as markup (prose.h)
   // libblkid's words for disks that have this reason, with spaces between; a * stands for anything.
   // None of them is assembled by us: a rescue does not start arrays, and volumes of the same name
   // on several disks must not be mixed up.
@@ -34,7 +34,7 @@ inline constexpr Refusal kRefusals[] = {
     {"lvm-incomplete", "part of the logical volume is on a missing disk",
      "attach the other disks of this volume group", "LVM2_incomplete"},
     {"lvm-doubled", "two attached disks have the same LVM physical volume UUID",
-     "specify which disk to use (--disk DEVICE), or detach the duplicate disk", "LVM2_doubled"},
+     "[specify which disk to use (<--disk DEVICE>), or ]detach the duplicate disk", "LVM2_doubled"},
     {"lvm-damaged", "the LVM metadata on the disk is corrupt or inconsistent",
      "repair a copy of the disk with lvm2: pvck --dump metadata_search DEVICE lists earlier "
      "versions of the metadata, newest last; pvck --dump metadata_search --settings "
@@ -69,31 +69,31 @@ inline constexpr Refusal kRefusals[] = {
      "truncated, copy the disk again",
      "bad_partition"},
     {"raid", "the disk is a member of a RAID array",
-     "assemble the array with mdadm --assemble --scan --readonly, then use --disk /dev/mdN; before "
-     "apply, run mdadm --readwrite /dev/mdN",
+     "assemble the array with mdadm --assemble --scan --readonly[, then use <--disk> /dev/mdN]; "
+     "before apply, run mdadm --readwrite /dev/mdN",
      "*_raid_member DM_*"},
     {"raid-half", "a member of this RAID 1 array is missing, or was used without the other member",
-     "attach all disks of the array; if only one is left, copy it to another device, run mdadm "
-     "--assemble --run /dev/md127 COPY, then use --disk /dev/md127",
+     "attach all disks of the array[; if only one is left, copy it to another device, run mdadm "
+     "--assemble --run /dev/md127 COPY, then use <--disk> /dev/md127]",
      "raid_half"},
     {"drbd", "the disk is one side of a DRBD mirror, and the other side may have newer data",
      "on a machine where the DRBD resource is configured, run drbdadm up RESOURCE and drbdadm "
-     "primary RESOURCE; then use --disk /dev/drbdN",
+     "primary RESOURCE[; then use <--disk> /dev/drbdN]",
      "drbd*"},
     {"luks1", "the disk uses LUKS1, and only LUKS2 is supported",
-     "on a Linux machine, run cryptsetup open DEVICE etcd, then use --disk /dev/mapper/etcd (for "
-     "Constellation, attach the state disk instead, which uses LUKS2)",
+     "on a Linux machine, run cryptsetup open DEVICE etcd[, then use <--disk> /dev/mapper/etcd] "
+     "(for Constellation, attach the state disk instead, which uses LUKS2)",
      "LUKS1 crypto_LUKS"},
     {"bitlocker", "the disk is encrypted with BitLocker",
      "etcd nodes do not use BitLocker; run `etcd-rescue disks` to list the other disks",
      "BitLocker"},
     {"zfs", "the disk is a member of a ZFS pool",
-     "on a machine with ZFS, run zpool import -f POOL, then pass etcd's directory in the pool to "
-     "--data-dir",
+     "on a machine with ZFS, run zpool import -f POOL[, then pass etcd's directory in the pool to "
+     "<--data-dir>]",
      "zfs_member"},
     {"bcache", "the disk is a bcache device",
-     "also attach the cache device, which may hold the newest data; when both are registered with "
-     "bcache, use --disk /dev/bcacheN",
+     "also attach the cache device, which may hold the newest data[; when both are registered with "
+     "bcache, use <--disk> /dev/bcacheN]",
      "bcache"},
     {"swap", "the disk is swap space", "run `etcd-rescue disks` to list the other disks", "swap"},
     {"suspended",
@@ -104,20 +104,20 @@ inline constexpr Refusal kRefusals[] = {
      "swsuspend"},
     {"older-image",
      "this disk image is outdated: its virtual machine wrote later changes to an overlay image",
-     "convert the newest image to a raw image with qemu-img convert -O raw NEWEST disk.img; then "
-     "use --disk disk.img",
+     "convert the newest image to a raw image with qemu-img convert -O raw NEWEST disk.img[; then "
+     "use <--disk> disk.img]",
      "older_image"},
     {"virtual-disk", "the file is a virtual disk in a hypervisor's own format",
-     "convert the file to a raw image with qemu-img convert -O raw DEVICE disk.img; then use "
-     "--disk disk.img",
+     "convert the file to a raw image with qemu-img convert -O raw DEVICE disk.img[; then use "
+     "<--disk> disk.img]",
      "qcow2 qed vmdk vhd vhdx vdi"},
     {"packed-disk", "the file is compressed or is an archive",
-     "unpack the file (tar -xf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x), then pass the result "
-     "to --disk",
+     "unpack the file (tar -xf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x)[, then pass the result "
+     "to <--disk>]",
      "tar gzip xz zstd bzip2 zip 7z lz4"},
     {"proxmox-backup", "the file is a Proxmox backup",
-     "on a Proxmox host, run vma extract DEVICE DIRECTORY; then pass the disk image in DIRECTORY "
-     "to --disk",
+     "on a Proxmox host, run vma extract DEVICE DIRECTORY[; then pass the disk image in DIRECTORY "
+     "to <--disk>]",
      "vma"},
     {"vmfs", "the disk contains a VMware VMFS datastore",
      "attach the virtual disk that is stored in the datastore", "VMFS*"},
@@ -125,7 +125,7 @@ inline constexpr Refusal kRefusals[] = {
      "run sfdisk --list DEVICE to see what is left of the partition table; to find lost "
      "partitions, run testdisk on a copy of the disk"},
     {"file-system-unsupported", "the disk has an unsupported file system",
-     "mount the file system yourself and use --data-dir; etcd-rescue opens only LUKS2, ext2 to "
+     "[mount the file system yourself and use <--data-dir>]; etcd-rescue opens only LUKS2, ext2 to "
      "ext4, xfs and btrfs"},
     {"not-luks", "no known format was found on the disk",
      "run `etcd-rescue disks` to list the other disks; if this is the right disk, its first "
@@ -181,9 +181,9 @@ inline constexpr Refusal kRefusals[] = {
      "run modprobe -a dm-crypt dm-integrity xts authenc hmac, then run this command again; also "
      "check the kernel log (dmesg), and that libcryptsetup is 2.4 or later"},
     {"table-mismatch", "the kernel's device-mapper table does not match the LUKS2 header",
-     "report this error with your kernel and cryptsetup versions (the volume has been closed). To "
+     "report this error with your kernel and cryptsetup versions (the volume has been closed)[. To "
      "skip the device-mapper check, open a copy of the disk with cryptsetup open DEVICE etcd, then "
-     "use --disk /dev/mapper/etcd"},
+     "use <--disk> /dev/mapper/etcd]"},
     {"no-file-system", "no supported file system was found on the volume",
      "do not boot the node with this disk, because the node would create a new file system. The "
      "LUKS2 header may be from another disk: on a copy of this disk, restore the right header with "
@@ -193,8 +193,8 @@ inline constexpr Refusal kRefusals[] = {
      "rescue super-recover -y DEVICE",
      "damaged_*"},
     {"btrfs-parts", "the disk is part of a btrfs file system that spans several disks",
-     "attach all of the disks to a Linux machine, run btrfs device scan, mount one of the disks, "
-     "then pass the data directory to --data-dir"},
+     "attach all of the disks to a Linux machine, run btrfs device scan, mount one of the disks[, "
+     "then pass the data directory to <--data-dir>]"},
     {"file-system-bounds", "the file system is larger than its disk",
      "copy the whole disk again (nothing was mounted); if the original is gone, extend a copy to "
      "the size of the file system with truncate -s SIZE COPY (the missing part reads as zeros, and "

@@ -119,17 +119,17 @@ std::vector<Result<Member>> ReadMembers(const std::vector<FoundDisk>& disks,
 }
 
 // A copy that was cut off can be made as long as the disk was.
-std::string WayToTheEnd(const FoundDisk& disk, const std::vector<Partition>& partitions) {
+Prose WayToTheEnd(const FoundDisk& disk, const std::vector<Partition>& partitions) {
   std::uint64_t end = 0;
   for (const Partition& partition : partitions) {
     end = std::max(end, partition.start + partition.size);
   }
   const std::string file = disk.is_image_file ? ShellWord(disk.path) : "disk.img";
-  return fmt::format(
-      "copy the whole disk again; if the original is gone, {}run truncate -s {} {}, then use {} "
+  return Offer(
+      "copy the whole disk again; if the original is gone, {}run truncate -s {} {}[, then use {}] "
       "(the missing part reads as zeros, and etcd's checksums show whether data was lost)",
       disk.is_image_file ? "" : "copy this disk to disk.img, ", end, file,
-      disk.is_image_file ? "the same file again" : "--disk disk.img");
+      disk.is_image_file ? "the same file again" : Offer("<--disk> disk.img"));
 }
 
 std::vector<FoundDisk> PartitionsOf(FoundDisk& disk) {
@@ -370,7 +370,7 @@ class Mirrors {
 
 }  // namespace
 
-void Refuse(FoundDisk& disk, std::string word, std::string why, std::string next) {
+void Refuse(FoundDisk& disk, std::string word, std::string why, Prose next) {
   disk.inside.kind = ContentKind::kContainer;
   disk.inside.word = disk.content = std::move(word);
   disk.inside.why = disk.why = std::move(why);

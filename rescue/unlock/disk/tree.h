@@ -16,7 +16,7 @@ void NameBy(const Partition& entry, FoundDisk& disk);
 
 // Makes it one that cannot be opened as it is: by its row in kRefusals, which may have a better
 // next step than that for all.
-void Refuse(FoundDisk& disk, std::string word, std::string why, std::string next = {});
+void Refuse(FoundDisk& disk, std::string word, std::string why, Prose next = {});
 
 // Puts what lies on these disks behind them, and partitions in the place of their disk. Of disks
 // that are copies of each other, the one at (or on) the path `named` counts; without it, none does.

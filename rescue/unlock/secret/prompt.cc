@@ -250,9 +250,11 @@ std::vector<int> SilenceThese(const std::vector<std::string>& devices) {
 }
 
 std::unexpected<Error> NoAnswer(std::string_view why, std::string_view code = "no-secret") {
-  return Fail(ErrorKind::kCannotUnlock, code,
-              fmt::format("cannot read the secret from the terminal: {}", why),
-              "run the command again and type or paste the secret, or pass a file with --secret");
+  return Fail(
+      ErrorKind::kCannotUnlock, code,
+      fmt::format("cannot read the secret from the terminal: {}", why),
+      Offer(
+          "run the command again and type or paste the secret[, or pass a file with <--secret>]"));
 }
 
 std::vector<pollfd> InputsOf(const std::vector<int>& terminals) {

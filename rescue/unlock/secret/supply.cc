@@ -27,7 +27,7 @@ Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sourc
   if (word == "credential" && sources.credentials.empty()) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
                 "cannot read the secret: no systemd credentials were passed to this process",
-                "pass a file with --secret, or type the secret with --secret prompt");
+                Offer("[pass a file with <--secret>, or type the secret with <--secret> prompt]"));
   }
   if (word == "credential") return ReadSecretFile(sources.credentials + "/" + kSecretCredential);
   auto text = word == "-" ? ReadSecretFd(STDIN_FILENO, "standard input") : ReadSecretFile(word);
@@ -61,9 +61,11 @@ Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
 }
 
 std::unexpected<Error> NoSecret(const std::string& name, std::string_view why) {
-  return Fail(ErrorKind::kCannotUnlock, "no-secret",
-              fmt::format("cannot read the secret from {}: {}", Printable(name), why),
-              "pass the master secret with --secret FILE, or with --secret - on standard input");
+  return Fail(
+      ErrorKind::kCannotUnlock, "no-secret",
+      fmt::format("cannot read the secret from {}: {}", Printable(name), why),
+      Offer(
+          "[pass the master secret with <--secret> FILE, or with <--secret> - on standard input]"));
 }
 
 }  // namespace

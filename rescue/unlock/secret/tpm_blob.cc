@@ -184,7 +184,7 @@ Result<SecretBytes> EncodePayload(const Secret& secret) {
         ErrorKind::kUsage, "secret-too-long",
         fmt::format("cannot seal the secret: it has {} bytes, but a TPM can seal at most {}",
                     size - kHead, kMaxPayload - kHead),
-        "seal the disk key instead (--disk-key LUKS-UUID)");
+        Offer("seal the disk key instead[ (<--disk-key> LUKS-UUID)]"));
   }
   SecretBytes payload(size);
   const auto bytes = payload.Reveal();

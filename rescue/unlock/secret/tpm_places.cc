@@ -29,8 +29,8 @@ std::unexpected<Error> FailEsp(std::string_view what, int error) {
   if (error == EROFS || error == EACCES) {
     return Fail(ErrorKind::kRefused, "read-only",
                 fmt::format("cannot {} the EFI system partition: the boot disk is read-only", what),
-                "attach the boot disk read-write, or store the sealed secret elsewhere (--to nv or "
-                "--to console)");
+                Offer("attach the boot disk read-write[, or store the sealed secret elsewhere "
+                      "(<--to> nv or <--to> console)]"));
   }
   return Fail(ErrorKind::kOther, "esp",
               fmt::format("cannot {} the EFI system partition: {}", what, std::strerror(error)));
@@ -204,10 +204,11 @@ Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
   const bool exists = ::access(path.c_str(), F_OK) == 0;
   if (!exists && errno != ENOENT) return FailEsp("write to", errno);
   if (exists && !replace) {
-    return Fail(ErrorKind::kRefused, "exists",
-                fmt::format("cannot write {} on the EFI system partition: the file already exists",
-                            kBlobOnEsp),
-                "to overwrite the file, add --replace (in a job file: \"replace\": true)");
+    return Fail(
+        ErrorKind::kRefused, "exists",
+        fmt::format("cannot write {} on the EFI system partition: the file already exists",
+                    kBlobOnEsp),
+        Offer("[to overwrite the file, add <--replace> (in a job file: \"replace\": true)]"));
   }
   const std::string folder = ParentPath(path);
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return FailEsp("write to", errno);
@@ -226,7 +227,7 @@ Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace, TPM2_HANDLE index)
   if (old && !replace) {
     return Fail(ErrorKind::kRefused, "tpm-nv-exists",
                 "cannot " + Named("create", index) + ": it already exists",
-                "overwrite it with --replace");
+                Offer("[overwrite it with <--replace>]"));
   }
   if (old) RETURN_IF_ERROR(Undefine(tpm, *old, index));
   ASSIGN_OR_RETURN(const ESYS_TR handle, Define(tpm, index, blob.size()));

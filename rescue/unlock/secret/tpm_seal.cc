@@ -95,7 +95,7 @@ std::vector<unsigned> NumbersOf(const PcrValues& values) {
 // ---- diagnosis: everything that can be seen before the TPM is asked to unseal ----
 
 std::unexpected<Error> Refused(std::string_view code, const std::string& message,
-                               std::string_view hint) {
+                               const Prose& hint) {
   return Fail(ErrorKind::kCannotUnlock, code, "cannot unseal the secret: " + message, hint);
 }
 
@@ -189,10 +189,11 @@ std::unexpected<Error> Locked(const LockoutState& state) {
 Status CheckLockout(const LockoutState& state, bool spend_last_try) {
   if (state.locked || state.tries_left() == 0) return Locked(state);
   if (state.tries_left() > 1 || spend_last_try) return {};
-  return Refused("tpm-last-try",
-                 fmt::format("one more wrong PIN will lock the TPM ({} of {} attempts used)",
-                             state.failed, state.allowed),
-                 ForgetText(state) + "; or use the last attempt now with --spend-last-try");
+  return Refused(
+      "tpm-last-try",
+      fmt::format("one more wrong PIN will lock the TPM ({} of {} attempts used)", state.failed,
+                  state.allowed),
+      ForgetText(state) + Offer("[; or use the last attempt now with <--spend-last-try>]"));
 }
 
 // ---- the TPM's part ----
@@ -315,7 +316,8 @@ Status SetPin(const Tpm& tpm, ESYS_TR object, const UnsealOptions& options) {
   if (!options.pin) {
     return Refused(
         "tpm-pin-needed", "the secret was sealed with a PIN, and none was given",
-        "run this command in a terminal to type the PIN, or pass the PIN with --pin FILE");
+        Offer(
+            "[run this command in a terminal to type the PIN, or pass the PIN with <--pin> FILE]"));
   }
   ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
   RETURN_IF_ERROR(CheckLockout(state, options.spend_last_try));

@@ -268,7 +268,7 @@ TEST_CASE("ALockedTpmSaysSoAndHowLongToWait") {
   CheckRefused(machine.UnsealWith(blob, "wrong", /*last_try=*/true), "tpm-wrong-pin");
   const auto locked = machine.UnsealWith(blob, kPin, /*last_try=*/true);
   CheckRefused(locked, "tpm-lockout");
-  CHECK(locked.error().hint.find("3600 s") != std::string::npos);
+  CHECK(locked.error().hint.text().find("3600 s") != std::string::npos);
   // Guessing somebody's PIN does not lock what has none.
   CHECK(machine.Unseal(without_pin));
 }
