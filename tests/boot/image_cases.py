@@ -68,6 +68,10 @@ def the_image_holds_what_it_needs_and_no_more(bench):
         check("security.capability" not in os.listxattr(os.path.join(tree, path)), f"{path} carries capabilities")
         if kind == stat.S_IFREG and status.st_mode & 0o111:
             check(not INTERPRETERS.match(os.path.basename(path)), f"{path} takes commands")
+    names = {os.path.basename(path) for path, _ in files_of(tree)}
+    ours = {name for name in os.listdir(os.path.join(tree, "usr/bin")) if name.startswith("etcd-rescue")}
+    check(ours == {"etcd-rescue-agent", "etcd-rescue-store"}, f"the image has these programs of ours: {sorted(ours)}")
+    check(not any(name.startswith("libnghttp2") for name in names), "the image has libnghttp2")
     with open(os.path.join(tree, "etc/machine-id"), encoding="ascii") as file:
         check(not file.read().strip(), "the image has a machine ID of its own")
     units = sorted(name for name in os.listdir(SERVICES) if name.endswith(".service"))
