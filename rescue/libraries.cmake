@@ -23,7 +23,7 @@ set(batch_toolbox cluster local rejoin check initialize toolbox)
 
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
-set(test_batch_1 base edit raftlog kubernetes mvcc node secret disk network store store_reader shared agent)
+set(test_batch_1 base edit raftlog kubernetes mvcc node secret disk network store store_reader)
 set(test_batch_2 inspect backup causes procedures report decisions datadir cluster local rejoin undelete
                  unattended initialize)
 
