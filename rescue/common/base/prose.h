@@ -64,7 +64,7 @@ std::ostream& operator<<(std::ostream& out, const Prose& prose);
 // options, and each {} stands for the next argument. The arguments are never read as markup.
 Prose FromMarkup(std::string_view markup, std::initializer_list<Prose> arguments = {});
 
-inline const Prose& AsProse(const Prose& prose) { return prose; }
+inline Prose AsProse(const Prose& prose) { return prose; }
 template <typename T>
 Prose AsProse(const T& value) {
   return fmt::to_string(value);
