@@ -136,6 +136,23 @@ def secret():
     yield plain[0].encode() + b"\r\n"
 
 
+def age():
+    """The words "correct horse", encrypted by age for an SSH key and for the X25519 key of 32 bytes 0x42."""
+    armor = b"""-----BEGIN AGE ENCRYPTED FILE-----
+YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNzaC1lZDI1NTE5IG0vZWpPUSBHVmY0
+TmtBV2F3WERKZWkyKzFHeWdEZkdCdTRoaG5RYVgvdEl3YXZZelJZClVoR1dFV0h5
+WGhNSVJHQVpPVUxja0JHNzZocHl5VXNrdGxHWVF1Z2EvQXcKLT4gWDI1NTE5IHhL
+a244dTZxRFArK1FjMDZXcmJtNVYxYU9wcGdPVkVXZmozRGVRa3RHQlUKNUlTVUMw
+bFlkRGhEZStueGRVS01hZXdFQ2w4OUxaY0lhWTV1TjR2Mm9IRQotLS0gTXNvRzNV
+STgvY0l6ZVo5L0VvNlA2MWZxZG5DdVZWbEhKMFNTYmdXbm9KdwpmVoKli2pwVgr1
+vr13imxamxs9NBWlCOaCwXBLy2eevdglKFrZLznOA/g6gi4=
+-----END AGE ENCRYPTED FILE-----
+"""
+    yield armor
+    yield b"$ age\r\n  " + armor.replace(b"\n", b"\r\n  ")
+    yield base64.b64decode(b"".join(armor.splitlines()[1:-1]))
+
+
 def tpm_blob():
     """Of every kind, with and without what may be missing; the sealed object is not a TPM's."""
     for kind, flags in ((1, 0), (1, 7), (2, 2), (3, 5)):

@@ -22,26 +22,57 @@ Result<std::optional<Bytes>> ReadInput() {
   return std::optional(std::move(text));
 }
 
-unattended::JobEnd CarryOutJob(unattended::Job job, const JobOptions& options,
-                               session::Observer& observer) {
+// Runs `attempt` again after a secret that was typed wrongly, because a new start costs a boot.
+template <typename Attempt>
+auto WithAttempts(Console& console, const Attempt& attempt) {
+  constexpr int kAttempts = 3;
+  constexpr std::string_view kMistakes[] = {"wrong-secret", "bad-secret"};
+  for (int number = 1;; ++number) {
+    auto result = attempt();
+    if (result || number == kAttempts || !std::ranges::contains(kMistakes, result.error().code)) {
+      return result;
+    }
+    console.Lines(report::ToText(result.error()));
+    console.Line(fmt::format("Try again (attempt {} of {}).", number + 1, kAttempts));
+  }
+}
+
+void AllowAttempts(Console& console, unattended::JobHooks& hooks) {
+  hooks.run = [&console, run = hooks.run](const session::Request& request,
+                                          session::Observer& observer, session::Outcome& outcome) {
+    return WithAttempts(console, [&] {
+      outcome = {};
+      return run(request, observer, outcome);
+    });
+  };
+  hooks.seal = [&console, seal = hooks.seal](const unattended::SealJob& job, const auto& read) {
+    return seal(job, [&] { return WithAttempts(console, read); });
+  };
+}
+
+unattended::JobEnd CarryOutJob(unattended::Job job, const JobOptions& options, Console& console) {
   const ServiceOptions& service = options.service;
   session::DiskRequest& disk = *job.request.disk;
   disk.wait = options.wait_for_disk;
   disk.sources = service.sources;
-  if (!service.consoles.empty()) disk.sources.terminals = service.consoles;
-  const unattended::JobHooks hooks = MakeJobHooks(service, disk.sources);
+  if (!service.consoles.empty()) {
+    disk.sources.terminals = service.consoles;
+    disk.sources.when_empty = secret::WhenEmpty::kAskAgain;
+  }
+  unattended::JobHooks hooks = MakeJobHooks(service, disk.sources);
   disk.sources.any_text = !job.seal;
   if (options.secret) disk.secret_from = *options.secret;
-  disk.secret = [&service, read = SecretFrom(disk.secret_from, disk.sources)] {
-    auto given = read();
-    if (!given && given.error().code == "no-secret" && service.appliance) {
-      given.error().hint =
-          "pass the secret to the machine as the systemd credential etcd-rescue.master-secret";
-    }
-    return given;
-  };
-  if (disk.use_token) disk.secret = {};
-  return unattended::RunJob(job, hooks, observer);
+  if (disk.secret_from.empty()) disk.secret_from = DefaultSecretWord(disk.sources);
+  if (disk.secret_from == "prompt") AllowAttempts(console, hooks);
+  // It does not ask by itself: every machine has a console, but nobody may be at it.
+  if (disk.secret_from.empty() || disk.secret_from == "credential") {
+    hooks.no_secret_hint =
+        R"(to be asked on the console, put "secret": {"from": "prompt"} in the job; or pass the )"
+        "secret as the systemd credential etcd-rescue.master-secret";
+  }
+  if (!disk.use_token) disk.secret = SecretFrom(disk.secret_from, disk.sources);
+  StageLines lines(console, /*brief=*/false, options.json_progress);
+  return unattended::RunJob(job, hooks, lines);
 }
 
 nlohmann::json JobEndJson(const unattended::JobEnd& end) {
@@ -83,8 +114,7 @@ int RunJobFile(const JobOptions& options) {
   unattended::JobEnd end;
   auto at_end = host::AtEnd::kWait;
   if (job) {
-    StageLines lines(console, /*brief=*/false, options.json_progress);
-    end = CarryOutJob(*job, options, lines);
+    end = CarryOutJob(*job, options, console);
     at_end = unattended::ActionAfter(*job, end.status.has_value(), host::AtEnd::kPowerOff);
   } else {
     end.text = job.error().message;

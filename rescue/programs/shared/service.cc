@@ -21,13 +21,7 @@ unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretS
 void ShowEnd(Console& console, const unattended::JobEnd& end, bool report) {
   console.Lines(end.blob_lines);
   console.Line("");
-  if (report) {
-    if (end.status || end.outcome.plan) {
-      console.Lines(report::ToText(report::Answer(session::Command::kApply, end.outcome)), "  ");
-      console.Line("");
-    }
-    console.Lines(report::ToText(end.outcome), "  ");
-  }
+  if (report) console.Lines(unattended::ReportLines(end), "  ");
   for (const auto& warning : end.warnings) console.Line("  warning: " + warning);
   console.Lines(SwapWarnings(), "  ");
   if (!end.status) console.Lines(report::ToText(end.status.error()), "  ");

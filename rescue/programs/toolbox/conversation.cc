@@ -497,7 +497,9 @@ void Conversation::Say(const Status& status, Console& out) const {
     out.Lines(report::ToText(answer, out.emphasis()));
     if (outcome_.plan) SayWorstCases(*request_, out);
   }
-  if (words_.places.verbose) out.Lines(report::ToText(outcome_));
+  if (!words_.places.verbose) return;
+  const bool has_failed = !status && report::WritesData(command_);
+  out.Lines(report::ToText(has_failed ? report::AfterFailure(outcome_) : outcome_));
 }
 
 }  // namespace

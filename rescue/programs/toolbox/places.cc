@@ -90,8 +90,7 @@ Result<secret::Secret> ReadKeyFile(const std::string& path) {
 Result<secret::Secret> ReadPassphrase(const std::string& path) {
   if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
     ASSIGN_OR_RETURN(auto typed,
-                     secret::AskOnTerminals(
-                         {"/dev/tty"}, "\r\nPassphrase (not shown): ", secret::AnswerForm::kLine));
+                     secret::AskForLine(secret::DefaultSources(), "\r\nPassphrase (not shown): "));
     return secret::Secret(secret::Passphrase{std::move(typed)});
   }
   ASSIGN_OR_RETURN(SecretBytes bytes, ReadBytes(path));

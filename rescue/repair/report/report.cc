@@ -355,6 +355,13 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   return document;
 }
 
+Outcome AfterFailure(Outcome outcome) {
+  if (outcome.disk && outcome.disk->boot.answer == BootSafety::Answer::kYes)
+    outcome.disk->boot = {};
+  for (Outcome& other : outcome.others) other = AfterFailure(std::move(other));
+  return outcome;
+}
+
 std::vector<AnswerLine> Details(const Outcome& outcome) {
   std::vector<AnswerLine> lines;
   if (outcome.disk) lines = Details(*outcome.disk);

@@ -20,6 +20,8 @@ nlohmann::json PlanJson(const Outcome& outcome);
 // Keys are stable; identifiers are 16-digit hexadecimal strings, sizes bytes, times milliseconds.
 nlohmann::json ToJson(const Command& command, const Outcome& outcome, const Status& status);
 
+// Returns the outcome of a failed run without "safe to boot: yes", which operators take for success.
+Outcome AfterFailure(Outcome outcome);
 // The full report, as values and in columns.
 std::vector<AnswerLine> Details(const Outcome& outcome);
 std::vector<std::string> ToText(const Outcome& outcome);

@@ -3,6 +3,7 @@
 #include <sys/random.h>
 
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/unlock/secret/age_armor.h"
 
 namespace rescue::rpc {
 namespace {
@@ -52,6 +53,9 @@ bool IsMasterSecret(std::string_view value) {
   value.remove_prefix(std::min(value.find_first_not_of(kBlanks, 1), value.size()));
   return value.starts_with(R"("key")") || value.starts_with(R"("salt")");
 }
+
+// age's armor is text already, so it needs no base64. Unlike base64, it has dashes.
+bool IsArmor(ByteView value) { return AsText(value).contains('-') && secret::IsEncrypted(value); }
 
 // The number in the \uXXXX at `at`.
 std::optional<std::uint32_t> CodeUnit(std::string_view text, std::size_t at) {
@@ -162,7 +166,8 @@ std::expected<Call, BadCall> ReadCall(Record record) {
       call.params.value("secret", json()) == 0 && call.params.erase("secret") == 1;
   // Version 1 has only this method for it, and sends it as its file holds it.
   const auto secret = lifted.first.Reveal();
-  const auto size = call.method == "unlock" ? secret.size() : DecodeBase64(AsText(secret), secret);
+  const bool is_verbatim = call.method == "unlock" || IsArmor(secret);
+  const auto size = is_verbatim ? secret.size() : DecodeBase64(AsText(secret), secret);
   if (lifted.count > 1 || !in_place || !size) {
     return Bad(kInvalidParams, call.id, "bad-secret",
                in_place && lifted.count == 1 ? "params.secret: invalid base64"

@@ -3,6 +3,7 @@
 #include "rescue/common/base/exception.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/unlock/secret/age.h"
 
 namespace rescue::rpc {
 namespace {
@@ -218,12 +219,14 @@ void Service::EndSteps(const std::string& why) {
 }
 
 json Service::State() const {
+  const secret::AgeIdentity* const key = secret::OneTimeKey();
   json state = {{"protocol", kProtocolVersion},
                 {"program", "etcd-rescue " RESCUE_VERSION},
                 {"state", running_ ? "running" : "idle"},
                 {"job", job_},
                 {"job_open", job_open_},
-                {"appliance", hooks_.appliance}};
+                {"appliance", hooks_.appliance},
+                {"recipient", key == nullptr ? json() : json(key->recipient())}};
   if (!running_) return state;
   const auto since = std::chrono::steady_clock::now() - began_;
   state["method"] = method_;
@@ -284,6 +287,11 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   if (!job) return Refuse(kInvalidParams, job.error());
   if (job->seal && call.method != "run")
     return BadParams("seal: only allowed with the JSON-RPC method run");
+  if (call.secret) {
+    auto plain = secret::DecryptIfEncrypted(*std::move(call.secret));
+    if (!plain) return Refuse(kInvalidParams, plain.error());
+    call.secret = *std::move(plain);
+  }
   const bool unlocks = call.method == "unlock";
   // Only clients of version 2 give a secret to another method, and they say everything each time.
   if (call.secret && !unlocks) ForgetSteps();

@@ -7,6 +7,8 @@
 #include <latch>
 #include <mutex>
 
+#include "rescue/unlock/secret/age_testing.h"
+
 namespace rescue::rpc {
 namespace {
 
@@ -133,6 +135,29 @@ std::vector<json> Ask(Service& service, const json& id, const char* method,
 }
 
 json ConsentTo(const char* uuid) { return {{"consent", {{"luks-uuid", uuid}}}}; }
+
+TEST_CASE("ASecretMayBeEncryptedForTheRecipientOfStatus") {
+  Fake fake;
+  Service service(fake.MakeHooks());
+  const std::string recipient = AnswerTo(Ask(service, 1, "status"), 1)["result"]["recipient"];
+  const std::string key_file("\x01\n\x00\xff", 4);
+  const std::string armor = secret::testing::RunAge("age -a -r " + recipient, key_file);
+  const std::string binary = secret::testing::RunAge("age -r " + recipient, key_file);
+  const auto send = [&](const std::string& value) {
+    return AnswerTo(Ask(service, 2, "inspect", {{"secret", value}, {"secret-is", "passphrase"}}),
+                    2);
+  };
+  for (const std::string& value : {ToBase64(AsBytes(armor)), ToBase64(AsBytes(binary)), armor}) {
+    CHECK(send(value).contains("result"));
+  }
+  CHECK(fake.secrets == std::vector(3, key_file));
+
+  const std::string earlier = secret::testing::EncryptedFor(secret::testing::FixedIdentity(), "x");
+  CHECK(send(earlier)["error"]["data"]["code"] == "age-other-key");
+  CHECK(send(armor.substr(0, 100))["error"]["data"]["code"] == "age-cut-off");
+  CHECK(send(armor + std::string(70000, ' '))["error"]["data"]["code"] == "age-too-long");
+  CHECK(fake.asked.size() == 3);
+}
 
 TEST_CASE("EveryCallSaysAllThatItNeeds") {
   Fake fake;

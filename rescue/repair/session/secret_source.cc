@@ -1,6 +1,7 @@
 #include "rescue/repair/session/secret_source.h"
 
 #include "rescue/repair/session/auxiliary_disk.h"
+#include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/tpm_places.h"
 
 namespace rescue::session {
@@ -25,13 +26,10 @@ Result<secret::Secret> FromTpm(const SecretFrom& from, std::optional<PinTries>& 
 Result<secret::Secret> ReadSecret(const SecretFrom& from, std::optional<PinTries>& tries,
                                   secret::SecretSources sources) {
   if (from.tpm) return FromTpm(from, tries, std::move(sources));
-  if (from.disk) {
-    ASSIGN_OR_RETURN(auto text, ReadSecretOn(*from.disk, from.file));
-    return secret::ParseAnySecret(std::move(text));
-  }
-  if (!from.file.empty()) {
-    ASSIGN_OR_RETURN(auto text, secret::ReadSecretFile(from.file));
-    return secret::ParseAnySecret(std::move(text));
+  if (from.disk || !from.file.empty()) {
+    return (from.disk ? ReadSecretOn(*from.disk, from.file) : secret::ReadSecretFile(from.file))
+        .and_then(secret::DecryptIfEncrypted)
+        .and_then(secret::ParseAnySecret);
   }
   if (from.typed.empty()) return NoSecretKept();
   return secret::ParseAnySecret(SecretBytes::CopyOf(from.typed.Reveal()));

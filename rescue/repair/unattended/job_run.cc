@@ -2,6 +2,7 @@
 
 #include "rescue/advice/node/quota.h"
 #include "rescue/common/base/json.h"
+#include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
@@ -30,7 +31,7 @@ Result<disk::FoundDisk> FindReportDisk(const ReportOptions& wanted) {
 }
 
 void KeepReport(const disk::FoundDisk& disk, const std::string& path, JobEnd& end) {
-  std::string text = report::Joined(ToText(end.outcome));
+  std::string text = report::Joined(ReportLines(end));
   if (!end.status) text += report::Joined(report::ToText(end.status.error()));
   text += fmt::format("RESULT exit={} {}\n", end.exit_code(), end.text);
   const Status saved = session::SaveReportOn(
@@ -94,11 +95,19 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
   if (!job.report.disk.empty()) {
     ASSIGN_OR_RETURN(report_disk, FindReportDisk(job.report));
   }
+  // An undo comes between two applies, and neither a TPM nor an operator gives the secret thrice.
+  disk::UnlockCache keys;
   const auto run = [&](Command command) {
     end.outcome = {};
     Request request = job.request;
     request.command = command;
     request.disk->compares_attached = true;
+    if (job.undo_unfinished && request.disk->unlocked == nullptr) request.disk->unlocked = &keys;
+    request.begin_writing = [&] {
+      const bool may_write = !job.request.begin_writing || job.request.begin_writing();
+      end.began_writing = end.began_writing || may_write;
+      return may_write;
+    };
     return hooks.run(request, observer, end.outcome);
   };
   Status status = run(Command::kApply);
@@ -134,6 +143,22 @@ Status SealOnly(const Job& job, const JobHooks& hooks, JobEnd& end) {
 
 }  // namespace
 
+std::vector<std::string> ReportLines(const JobEnd& end) {
+  const Outcome outcome = end.status ? end.outcome : report::AfterFailure(end.outcome);
+  std::vector<std::string> lines;
+  const auto add = [&](const std::vector<std::string>& part) {
+    if (!lines.empty()) lines.emplace_back();
+    lines.insert(lines.end(), part.begin(), part.end());
+  };
+  if (end.status || outcome.plan) add(report::ToText(report::Answer(Command::kApply, outcome)));
+  add(ToText(outcome));
+  if (!end.status && outcome.disk) {
+    add({end.began_writing ? "The job failed after it had begun to write; see the error below."
+                           : "Not rescued; the disk is unchanged."});
+  }
+  return lines;
+}
+
 std::string ForJob(const Prose& hint) {
   return hint.WithOptionsAs([](std::string_view name) {
     const auto options = session::AllOptions();
@@ -150,8 +175,10 @@ JobEnd RunJob(const Job& job, const JobHooks& hooks, Observer& observer) {
   end.status =
       job.seal ? SealOnly(job, hooks, end) : Rescue(job, hooks, observer, end, report_disk);
   if (!end.status) {
-    end.text = end.status.error().message;
-    end.status.error().hint = ForJob(end.status.error().hint);
+    Error& error = end.status.error();
+    end.text = error.message;
+    const bool lacks_secret = error.code == "no-secret" && !hooks.no_secret_hint.empty();
+    error.hint = lacks_secret ? hooks.no_secret_hint : ForJob(error.hint);
   }
   if (report_disk) KeepReport(*report_disk, job.report.path, end);
   return end;

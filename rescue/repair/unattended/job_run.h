@@ -24,6 +24,7 @@ struct JobHooks {
       seal;
   // The pipeline; tests put another in its place.
   std::function<Status(const Request&, Observer&, Outcome&)> run = session::Run;
+  std::string no_secret_hint = {};  // if it is set, it replaces the hint of the error "no-secret"
 };
 
 // What a job ends with.
@@ -35,9 +36,13 @@ struct JobEnd {
   std::vector<std::string> warnings;    // what went wrong beside the job itself
 
   bool refuses_writes = false;  // the job succeeded and etcd will start, but will refuse writes
+  bool began_writing = false;   // the disk was opened for writing
 
   int exit_code() const { return status ? 0 : static_cast<int>(status.error().kind); }
 };
+
+// The report for people. That of a failed job never says that the disk is safe to boot.
+std::vector<std::string> ReportLines(const JobEnd& end);
 
 // Renders each option as the job's field, if there is one for it.
 std::string ForJob(const Prose& hint);

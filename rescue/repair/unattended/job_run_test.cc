@@ -71,6 +71,33 @@ TEST_CASE("AJobWarnsAboutABackupWhoseMembersAreStrangers") {
   CHECK(end.text.ends_with("this node knows none of its members (staging-0)"));
 }
 
+TEST_CASE("AFailedJobNeverSaysThatTheDiskIsSafeToBoot") {
+  for (const bool writes : {false, true}) {
+    JobHooks hooks;
+    hooks.run = [&](const Request& request, Observer&, Outcome& outcome) -> Status {
+      outcome.disk.emplace().boot.answer = report::BootSafety::Answer::kYes;
+      if (writes) outcome.plan.emplace();
+      if (writes) CHECK(request.begin_writing());
+      return Fail(ErrorKind::kOther, "io", "it failed");
+    };
+    Observer silent;
+    const std::string text = report::Joined(ReportLines(RunJob(Read(kJob), hooks, silent)));
+    INFO(text);
+    CHECK_FALSE(text.contains("safe to boot"));
+    CHECK(text.contains("Not rescued; the disk is unchanged") == !writes);
+  }
+}
+
+TEST_CASE("AJobThatUndoesFirstKeepsItsKeysMeanwhile") {
+  Fake fake;
+  Observer silent;
+  (void)RunJob(Read(R"({"version":1,"consent":{"uuid":"abc"},"undo-unfinished":true})"),
+               fake.Hooks(), silent);
+  (void)RunJob(Read(kJob), fake.Hooks(), silent);
+  CHECK(fake.asked.at(0).disk->unlocked != nullptr);
+  CHECK(fake.asked.at(1).disk->unlocked == nullptr);
+}
+
 TEST_CASE("AFailedJobEndsWithItsErrorAndExitCode") {
   Fake fake;
   fake.answer = Fail(ErrorKind::kCannotUnlock, "wrong-key", "it does not open");

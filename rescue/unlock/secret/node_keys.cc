@@ -108,6 +108,19 @@ std::vector<std::string_view> PassphrasesIn(std::string_view text) {
   return lines;
 }
 
+// Returns all that was given, and each of its lines.
+std::vector<ByteView> KeyFileReadings(const Secret& secret) {
+  const auto* key = std::get_if<DiskKey>(&secret);
+  const auto* passphrase = std::get_if<Passphrase>(&secret);
+  const ByteView file = key != nullptr          ? key->file.Reveal()
+                        : passphrase != nullptr ? passphrase->file.Reveal()
+                                                : ByteView();
+  if (file.empty()) return {};
+  std::vector<ByteView> readings = {file};
+  for (const std::string_view line : PassphrasesIn(AsText(file))) readings.push_back(AsBytes(line));
+  return readings;
+}
+
 }  // namespace
 
 bool IsTalosVolume(std::string_view partition) {
@@ -159,6 +172,12 @@ Result<std::vector<DiskKey>> KeysFor(const Secret& secret, std::string_view luks
     for (const std::string_view line : PassphrasesIn(AsText(typed))) {
       keys.push_back({SecretBytes::CopyOf(AsBytes(line))});
     }
+  }
+  for (const ByteView candidate : KeyFileReadings(secret)) {
+    const auto is_same = [&](const DiskKey& tried) {
+      return Equal(tried.bytes.Reveal(), candidate);
+    };
+    if (std::ranges::none_of(keys, is_same)) keys.push_back({SecretBytes::CopyOf(candidate)});
   }
   // An image of the partition alone has no name.
   if (uuid && !is_talos) add_machine(kTalosVolumes);

@@ -41,6 +41,16 @@ TEST_CASE("AMachinesUuidOpensAVolumeOfTalosHoweverItIsWritten") {
   CHECK(std::ranges::contains(keys, std::string(kMachine) + "ETCD"));
 }
 
+TEST_CASE("WhatWasGivenIsAlsoTriedWholeAsAKeyFile") {
+  const std::string hex(64, 'a');
+  for (const std::string& file : {std::string("\x01\x02\n\x03\r\xff"), std::string("\n\x01\x02"),
+                                  std::string("\xff\xfe\x41\x42\x43\x44"), hex + "\n"}) {
+    CHECK(std::ranges::count(KeysOfText(file), file) == 1);
+  }
+  CHECK(KeysOfText("horse\n") == std::vector<std::string>{"horse", "horse\n"});
+  CHECK(std::ranges::contains(KeysOfText("one\ntwo\n"), "two"));
+}
+
 TEST_CASE("APassphraseIsTriedAsItWasTypedWhateverItLooksLike") {
   // 32 bytes in base64: Talos' recovery keys, and what `openssl rand` gives.
   constexpr std::string_view kText = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";

@@ -187,9 +187,9 @@ class Question {
 
 class Answer {
  public:
-  explicit Answer(AnswerForm form) : form_(form), text_(kMaxAnswer + 1) {}
+  explicit Answer(AnswerForm form) : form_(form) {}
 
-  enum class State { kMore, kMaybeComplete, kComplete, kTooLong };
+  enum class State { kMore, kMoreArmor, kMaybeComplete, kComplete, kTooLong };
 
   // Reads what the terminal has, which is at most one line.
   State Read(int fd) {
@@ -205,6 +205,10 @@ class Answer {
   SecretBytes Take() {
     text_.Shorten(text_.text().find_last_not_of("\r\n") + 1);
     return text_.Take();
+  }
+
+  bool is_encrypted() const {
+    return form_ != AnswerForm::kLine && IsEncrypted(AsBytes(text_.text()));
   }
 
  private:
@@ -225,15 +229,14 @@ class Answer {
     const std::string_view text = text_.text();
     // Without a line break at its end it was ended by Ctrl-D.
     const bool line_ended = text.ends_with('\n');
-    if (text.size() > kMaxAnswer) return State::kTooLong;
+    if (text.size() > (is_encrypted() ? kMaxAgeInput : kMaxAnswer)) return State::kTooLong;
     if (form_ == AnswerForm::kLine)
       return pasting_ && !line_ended ? State::kMore : State::kComplete;
     if (pasting_) return State::kMore;
     if (!line_ended) return State::kComplete;
-    const std::size_t first = text.find_first_not_of(" \t\r\n");
-    if (first == std::string_view::npos) return State::kMaybeComplete;
-    if (text[first] == '{' && text.find('}') == std::string_view::npos) return State::kMore;
-    return State::kMaybeComplete;
+    if (AwaitsMoreArmor(text)) return State::kMoreArmor;
+    const bool lacks_brace = Trimmed(text).starts_with('{') && !text.contains('}');
+    return form_ == AnswerForm::kSecretText && lacks_brace ? State::kMore : State::kMaybeComplete;
   }
 
   AnswerForm form_;
@@ -279,6 +282,64 @@ std::optional<std::size_t> WaitForInput(const std::vector<int>& terminals, int t
     }
   }
 }
+
+// The answers on all terminals, until one of them is complete.
+class Answers {
+ public:
+  Answers(const std::vector<int>& terminals, AnswerForm form) : terminals_(terminals) {
+    answers_.reserve(terminals.size());
+    for (std::size_t i = 0; i < terminals.size(); ++i) answers_.emplace_back(form);
+  }
+
+  // The answer is empty for Enter alone.
+  Result<SecretBytes> Await() {
+    while (state_ != State::kComplete && state_ != State::kTooLong) {
+      if (const auto at = WaitForInput(terminals_, Patience())) {
+        last_ = *at;
+        state_ = answers_[last_].Read(terminals_[last_]);
+      } else if (state_ == State::kMaybeComplete) {
+        return answers_[last_].Take();
+      } else if (state_ == State::kMoreArmor) {
+        NoteMissingEnd();
+      } else {
+        return NoAnswer("the prompt was interrupted");
+      }
+    }
+    Answer& answer = answers_[last_];
+    if (state_ == State::kTooLong) {
+      if (answer.is_encrypted()) return Fail(AgeError(AgeFault::kTooLong));
+      return NoAnswer(fmt::format("the input is longer than {} bytes", kMaxAnswer), "bad-secret");
+    }
+    SecretBytes text = answer.Take();
+    if (text.empty()) return NoAnswer("nothing was entered");
+    return text;
+  }
+
+ private:
+  using State = Answer::State;
+
+  int Patience() const {
+    constexpr int kArmorMilliseconds = 1500;
+    if (state_ == State::kMoreArmor && !has_noted_) return kArmorMilliseconds;
+    return state_ == State::kMaybeComplete ? kQuietMilliseconds : -1;
+  }
+
+  // The rest may still come, from a slow console or from someone who types it.
+  void NoteMissingEnd() {
+    if (!std::exchange(has_noted_, true)) {
+      Say(terminals_[last_],
+          "\r\nThe encrypted text is cut off: its END line is missing. Paste the rest, or all of "
+          "it\r\nagain, or press Enter to start over: ");
+    }
+    state_ = State::kMore;
+  }
+
+  const std::vector<int>& terminals_;
+  std::vector<Answer> answers_;
+  std::size_t last_ = 0;  // the terminal that was read last, and the state of its answer
+  State state_ = State::kMore;
+  bool has_noted_ = false;
+};
 
 // Reads one key press, or one paste up to its first line break. Returns no text at the end of the
 // input. A paste on a serial line arrives in pieces, so this waits briefly for more.
@@ -354,33 +415,19 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 }
 
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
-                                   std::string_view question, AnswerForm form) {
+                                   std::string_view question, AnswerForm form,
+                                   WhenEmpty when_empty) {
   const auto terminals = SilenceThese(devices);
   if (terminals.empty()) return NoAnswer("no terminal is available", "no-terminal");
   const Question asking(/*brackets=*/true);
-  for (const int fd : terminals) Say(fd, question);
-  std::vector<Answer> answers;
-  answers.reserve(terminals.size());
-  for (std::size_t i = 0; i < terminals.size(); ++i) answers.emplace_back(form);
-  std::optional<std::size_t> maybe;  // complete, unless more follows at once
-  while (true) {
-    const auto at = WaitForInput(terminals, maybe ? kQuietMilliseconds : -1);
-    if (!at && !maybe) return NoAnswer("the prompt was interrupted");
-    const std::size_t which = at ? *at : *maybe;
-    const auto state = at ? answers[which].Read(terminals[which]) : Answer::State::kComplete;
-    if (state == Answer::State::kTooLong) {
-      return NoAnswer(fmt::format("the input is longer than {} bytes", kMaxAnswer), "bad-secret");
-    }
-    if (state == Answer::State::kComplete) {
-      SecretBytes text = answers[which].Take();
-      for (const int fd : terminals) {
-        Say(fd, fmt::format("\r\n({} characters read)\r\n", text.size()));
-      }
-      if (text.empty()) return NoAnswer("nothing was entered");
-      return text;
-    }
-    maybe = state == Answer::State::kMaybeComplete ? std::optional(which) : std::nullopt;
-  }
+  SecretBytes text;
+  do {
+    for (const int fd : terminals) Say(fd, question);
+    ASSIGN_OR_RETURN(text, Answers(terminals, form).Await());
+  } while (text.empty() && when_empty == WhenEmpty::kAskAgain);
+  for (const int fd : terminals) Say(fd, fmt::format("\r\n({} characters read)\r\n", text.size()));
+  if (text.empty()) return NoAnswer("nothing was entered");
+  return text;
 }
 
 void AskKeyByKey(std::string_view question, const KeyHandler& handle) {

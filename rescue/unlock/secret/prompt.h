@@ -9,20 +9,25 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/secret_bytes.h"
+#include "rescue/unlock/secret/age_armor.h"
 
 namespace rescue::secret {
 
 // How an answer ends.
 enum class AnswerForm {
-  kLine,  // with the first line: a PIN, a passphrase
+  kLine,  // with the first line: a password
   // A pasted secret may contain line breaks, from a mail or a terminal's width. It ends with a line
   // break outside a bracketed paste after which nothing follows for kQuietMilliseconds, and outside
-  // the braces of JSON; or with Ctrl-D.
+  // the braces of JSON and age's armor; or with Ctrl-D.
   kSecretText,
+  kSecretLine,  // the same, but braces mean nothing: a PIN or a passphrase, which may be encrypted
 };
 
+// What Enter alone does. On a console that was attached late, it is how an operator gets a prompt.
+enum class WhenEmpty { kFail, kAskAgain };
+
 inline constexpr int kQuietMilliseconds = 250;
-// A terminal hands over lines of at most 4095 bytes; no form of a secret is longer.
+// A terminal hands over lines of at most 4095 bytes; no plain secret is longer.
 inline constexpr std::size_t kMaxAnswer = 4095;
 
 inline constexpr tcflag_t kAnyEcho = ECHO | ECHOE | ECHOK | ECHONL;
@@ -53,7 +58,7 @@ class TypedText {
  private:
   std::span<std::byte> Room();
 
-  std::size_t longest_ = std::size_t{64} * 1024;
+  std::size_t longest_ = kMaxAgeInput + 1;  // one more, so that excess can be noticed
   SecretBytes memory_;
   std::size_t size_ = 0;
 };
@@ -68,9 +73,11 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 // The lines stay in the kernel's canonical mode: with echo off it wipes its own buffers then
 // (n_tty.c, zero_buffer), and backspace and Ctrl-U work as everywhere.
 //
-// Errors: kCannotUnlock "no-terminal", "no-secret" (nothing was typed), "bad-secret" (too long).
+// Errors: kCannotUnlock "no-terminal", "no-secret" (nothing was typed), "bad-secret" or
+// "age-too-long" (too long).
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
-                                   std::string_view question, AnswerForm form);
+                                   std::string_view question, AnswerForm form,
+                                   WhenEmpty when_empty = WhenEmpty::kFail);
 
 // Gets one key press or one paste, and sets the text to echo. Returns false to end the question.
 using KeyHandler = std::function<bool(std::string_view input, std::string& echo)>;

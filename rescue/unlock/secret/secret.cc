@@ -229,13 +229,19 @@ Result<Secret> ParseSecret(SecretBytes text) {
 
 Result<Secret> ParseAnySecret(SecretBytes text) {
   auto secret = ParseSecret(text.Copy());
-  text = FirstLine(std::move(text));
+  SecretBytes line = FirstLine(text.Copy());
   if (secret) {
-    if (auto* key = std::get_if<DiskKey>(&*secret)) key->text = std::move(text);
+    if (auto* key = std::get_if<DiskKey>(&*secret)) {
+      key->text = std::move(line);
+      key->file = std::move(text);
+    }
     return secret;
   }
-  if (secret.error().code != "bad-secret" || text.empty()) return secret;
-  return Passphrase{std::move(text), std::move(secret).error()};
+  const bool is_blank = line.empty() && Trimmed(AsText(text.Reveal())).empty();
+  if (secret.error().code != "bad-secret" || is_blank) return secret;
+  // A key file of random bytes may begin with a line break.
+  if (line.empty()) return Passphrase{std::move(text), std::move(secret).error()};
+  return Passphrase{std::move(line), std::move(secret).error(), std::move(text)};
 }
 
 std::optional<SecretBytes> HkdfSha256To32(ByteView input_key, ByteView salt, ByteView info) {
@@ -285,10 +291,10 @@ Secret CopyOf(const Secret& secret) {
     return MasterSecret{master->key.Copy(), master->salt.Copy(), master->own_data_only};
   }
   if (const auto* key = std::get_if<DiskKey>(&secret)) {
-    return DiskKey{key->bytes.Copy(), key->own_data_only, key->text.Copy()};
+    return DiskKey{key->bytes.Copy(), key->own_data_only, key->text.Copy(), key->file.Copy()};
   }
   const auto& passphrase = std::get<Passphrase>(secret);
-  return Passphrase{passphrase.bytes.Copy(), passphrase.instead};
+  return Passphrase{passphrase.bytes.Copy(), passphrase.instead, passphrase.file.Copy()};
 }
 
 }  // namespace rescue::secret

@@ -23,6 +23,7 @@ struct DiskKey {
   SecretBytes bytes;
   bool own_data_only = false;  // as above
   SecretBytes text = {};       // as it was typed: another node's disk may have just that
+  SecretBytes file = {};       // all that was given, which may be such a disk's key file
 };
 
 inline constexpr std::size_t kDiskKeySize = 32;
@@ -32,6 +33,7 @@ struct Passphrase {
   SecretBytes bytes;
   // A master secret or disk key was asked for, and this is none: it opens other nodes' disks only.
   std::optional<Error> instead = std::nullopt;
+  SecretBytes file = {};  // all that was given, if `bytes` is only its first line
 };
 
 using Secret = std::variant<MasterSecret, DiskKey, Passphrase>;
@@ -50,7 +52,7 @@ Result<Secret> ParseSecret(SecretBytes text);
 SecretBytes FirstLine(SecretBytes text);
 
 // The same; a text that is none of these is taken for a passphrase, which ends with its line, and
-// that of a disk key is kept beside it.
+// that of a disk key is kept beside it. So is the whole text, because it may be a key file.
 Result<Secret> ParseAnySecret(SecretBytes text);
 
 // HKDF with SHA-256 (RFC 5869) and an output of 32 bytes. Nothing when OpenSSL has none (a broken or

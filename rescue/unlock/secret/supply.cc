@@ -7,7 +7,7 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/unlock/secret/prompt.h"
+#include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/tpm_places.h"
 #include "rescue/unlock/secret/tpm_seal.h"
 
@@ -19,11 +19,34 @@ constexpr std::string_view kSecretQuestion =
     "\r\n"
     "Enter the master secret, disk key or passphrase (input is hidden): ";
 
-// Of every word but those for a TPM.
-Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sources) {
-  if (word == "prompt") {
-    return AskOnTerminals(sources.terminals, kSecretQuestion, AnswerForm::kSecretText);
+std::string OfferEncryption(AnswerForm form) {
+  const AgeIdentity* const key = OneTimeKey();
+  if (key == nullptr) return {};
+  const bool is_line = form == AnswerForm::kSecretLine;
+  return fmt::format(
+      "\r\nTo keep it out of this console's logs, encrypt the answer on your workstation,\r\n"
+      "and paste the result. {}\r\n\r\n    {}\r\n",
+      is_line ? "Run this, type the answer, and end with Ctrl-D:"
+              : "If the secret is in another file, name that one:",
+      key->CommandFor(is_line ? "" : "constellation-mastersecret.json"));
+}
+
+// Text that cannot be decrypted is no wrong answer, so the question is repeated.
+Result<SecretBytes> AskAndDecrypt(const SecretSources& sources, std::string_view question,
+                                  AnswerForm form) {
+  const std::string prompt = OfferEncryption(form) + std::string(question);
+  std::string complaint;
+  while (true) {
+    auto answer = AskOnTerminals(sources.terminals, complaint + prompt, form, sources.when_empty)
+                      .and_then(DecryptIfEncrypted);
+    if (answer || !IsAgeError(answer.error())) return answer;
+    complaint = fmt::format("\r\nerror: {}\r\n  what next: {}\r\n", answer.error().message,
+                            answer.error().hint);
   }
+}
+
+// Of every word but those for a TPM and for the prompt.
+Result<SecretBytes> ReadText(const std::string& word, const SecretSources& sources) {
   if (word == "credential" && sources.credentials.empty()) {
     return Fail(ErrorKind::kCannotUnlock, "no-secret",
                 "cannot read the secret: no systemd credentials were passed to this process",
@@ -92,15 +115,23 @@ SecretSources DefaultSources() {
   return sources;
 }
 
+Result<SecretBytes> AskForLine(const SecretSources& sources, std::string_view question) {
+  ASSIGN_OR_RETURN(SecretBytes line,
+                   AskAndDecrypt(sources, question, AnswerForm::kSecretLine).transform(FirstLine));
+  if (line.empty()) return NoSecret("the terminal", "its first line is empty");
+  return line;
+}
+
 Result<SecretBytes> ReadPin(const SecretSources& sources, const std::string& question) {
-  if (sources.pin_file.empty())
-    return AskOnTerminals(sources.terminals, question, AnswerForm::kLine);
+  if (sources.pin_file.empty()) return AskForLine(sources, question);
   return ReadSecretFile(sources.pin_file).transform(FirstLine);
 }
 
 Result<Secret> Obtain(const std::string& word, const SecretSources& sources) {
   if (const auto blob_file = BlobFileIn(word)) return FromTpm(*blob_file, sources);
-  return ReadText(word, sources).and_then(sources.any_text ? ParseAnySecret : ParseSecret);
+  auto text = word == "prompt" ? AskAndDecrypt(sources, kSecretQuestion, AnswerForm::kSecretText)
+                               : ReadText(word, sources).and_then(DecryptIfEncrypted);
+  return std::move(text).and_then(sources.any_text ? ParseAnySecret : ParseSecret);
 }
 
 Result<SecretBytes> ReadSecretFd(int fd, const std::string& name, std::size_t limit) {

@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/secret_bytes.h"
+#include "rescue/unlock/secret/prompt.h"
 #include "rescue/unlock/secret/secret.h"
 #include "rescue/unlock/secret/tpm.h"
 
@@ -17,6 +18,7 @@ struct SecretSources {
   bool any_text = false;
   std::string credentials;             // directory of systemd's credentials; empty: none
   std::vector<std::string> terminals;  // to ask on, all at once
+  WhenEmpty when_empty = WhenEmpty::kFail;
   std::string tpm = kTpmDevice;
   ConnectSocket connect_socket = nullptr;  // for a software TPM
   std::string pin_file;                    // empty: the PIN is asked for on the terminals
@@ -31,11 +33,14 @@ struct SecretSources {
 // The process's own: $CREDENTIALS_DIRECTORY, and its controlling terminal.
 SecretSources DefaultSources();
 
+// Asks on the terminals for a PIN or a passphrase, which may be encrypted for OneTimeKey (age.h).
+Result<SecretBytes> AskForLine(const SecretSources& sources, std::string_view question);
 // A PIN, without its line break.
 Result<SecretBytes> ReadPin(const SecretSources& sources, const std::string& question);
 // `word`: "-" is standard input, to its end; "credential" is systemd's, etcd-rescue.master-secret;
 // "prompt" is typed or pasted on a terminal; "tpm" and "tpm:BLOB-FILE" are sealed. Anything else is
-// the name of a file (one that is called like these words is written ./tpm).
+// the name of a file (one that is called like these words is written ./tpm). Text that is
+// encrypted for OneTimeKey is decrypted.
 Result<Secret> Obtain(const std::string& word, const SecretSources& sources);
 // The blob's file of a word that says "sealed"; empty: where FindBlob looks.
 std::optional<std::string> BlobFileIn(const std::string& word);
