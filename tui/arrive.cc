@@ -58,7 +58,7 @@ Effects RefuseSecret(Model& model, const Error& error) {
   if (model.screen != Screen::kSecret) (void)AskForSecret(model, model.purpose);
   model.notice = ErrorLines(error);
   WipeSecret(model);
-  if (AsksForPin(model, error)) return {};
+  if (AsksForPin(model, error) || secret::IsAgeError(error)) return {};
   if (std::exchange(model.may_lack_salt, false)) {
     model.notice.push_back(Text(
         "A master secret needs both its key and its salt: enter the whole file.", Style::kWarn));
@@ -92,21 +92,20 @@ const Error* FindUnlockError(const Model& model, const std::vector<Examined>& al
   return has_unlocked_one ? nullptr : &error;
 }
 
-void LearnNames(Model& model) {
-  std::set<std::string> names;
-  for (const Examined& examined : model.examined) {
-    names.insert(examined.member.name);
-    for (const raftlog::Member& other : examined.others) names.insert(other.name);
+void LearnNames(Model& model) { model.names = ShortNames(KnownNames(model)); }
+
+// The operator should first see that the disks are better than a backup.
+Effects GoOnToRestore(Model& model) {
+  const Verdict verdict = model.assessment.verdict;
+  if (verdict == Verdict::kInterrupted) return {};
+  if (model.examined.size() == 1 || verdict == Verdict::kNoData) return OpenRestore(model);
+  if (model.chosen().has_data()) {
+    model.notice = {Text(fmt::format("A restore is not advised: {} still has etcd data, and every "
+                                     "write since the backup would be lost.",
+                                     model.chosen().place.Name()),
+                         Style::kWarn)};
   }
-  for (const FoundBackup& backup : model.backups) {
-    for (const raftlog::Member& member : backup.members) names.insert(member.name);
-  }
-  if (model.proposal) {
-    const etcd::Plan& plan = *model.proposal->outcome.plan;
-    names.insert(plan.survivor.name);
-    for (const raftlog::Member& removed : plan.removed) names.insert(removed.name);
-  }
-  model.names = ShortNames(std::move(names));
+  return {};
 }
 
 Effects ArriveAtSituation(Model& model, std::vector<Examined> all) {
@@ -124,11 +123,14 @@ Effects ArriveAtSituation(Model& model, std::vector<Examined> all) {
   model.proposal.reset();
   LearnNames(model);
   (void)ShowSituation(model);
-  // The operator should first see that the disks are better than a backup.
-  const Verdict verdict = model.assessment.verdict;
-  const bool goes_on = std::exchange(model.wants_backup, false) &&
-                       (model.examined.size() == 1 || verdict == Verdict::kNoData);
-  return goes_on ? Open(model, Screen::kBackups) : Effects{};
+  if (const Verdict verdict = model.assessment.verdict;
+      model.is_resuming && verdict != Verdict::kInterrupted) {
+    model.notice = {Text(verdict == Verdict::kRepair
+                             ? "The interrupted rescue was undone, and has to be repeated."
+                             : "The interrupted rescue was undone.",
+                         Style::kWarn)};
+  }
+  return std::exchange(model.wants_backup, false) ? GoOnToRestore(model) : Effects{};
 }
 
 Effects ArriveAtPlan(Model& model, Finished finished) {
@@ -139,6 +141,11 @@ Effects ArriveAtPlan(Model& model, Finished finished) {
     const Error& error = finished.status.error();
     const bool lacks_setting = error.code == "no-name" || error.code == "no-peer-url";
     if (lacks_setting && model.screen != Screen::kSettings) (void)Open(model, Screen::kSettings);
+    if (error.code == "own-data-only") {
+      if (model.screen == Screen::kSettings) (void)GoBack(model);
+      model.is_key_restricted = true;
+      model.spots.erase(model.screen);
+    }
     model.notice = ErrorLines(error);
     return {};
   }
@@ -154,6 +161,13 @@ Effects ArriveAtPlan(Model& model, Finished finished) {
 Effects ArriveAtDone(Model& model, Finished finished, bool undo) {
   if (undo && !finished.status && finished.status.error().kind == ErrorKind::kCannotUnlock) {
     return RefuseSecret(model, finished.status.error());
+  }
+  // The keys are kept, because the rescue is still to be done, and a TPM releases its secret once.
+  if (undo && finished.status && !model.applied && model.chosen().is_interrupted()) {
+    model.is_resuming = true;
+    model.purpose = Purpose::kRescue;
+    Jump(model, Screen::kDisks, {});
+    return ExamineMarked(model, std::nullopt, "The interrupted rescue was undone");
   }
   model.result = std::move(finished.outcome);
   model.result_status = std::move(finished.status);
@@ -181,6 +195,26 @@ Effects ArriveAfterSealing(Model& model, const Status& status) {
 }
 
 }  // namespace
+
+std::set<std::string> KnownNames(const Model& model) {
+  std::set<std::string> names;
+  const auto add = [&](const std::vector<raftlog::Member>& members) {
+    for (const raftlog::Member& member : members) names.insert(member.name);
+  };
+  for (const Examined& examined : model.examined) {
+    add({examined.member});
+    add(examined.others);
+    add(examined.known_to_node);
+    add(examined.look.missing_before);
+    for (const FoundBackup& backup : examined.backups) add(backup.members);
+  }
+  for (const FoundBackup& backup : model.backups) add(backup.members);
+  if (model.proposal) {
+    add({model.proposal->outcome.plan->survivor});
+    add(model.proposal->outcome.plan->removed);
+  }
+  return names;
+}
 
 Effects Arrive(Model& model, Finished finished) {
   model.pin_tries = finished.pin_tries;

@@ -1,6 +1,7 @@
 #include "tui/assessment.h"
 
 #include "rescue/advice/causes/cluster_plan.h"
+#include "rescue/advice/causes/names.h"
 
 namespace rescue::tui {
 namespace {
@@ -122,7 +123,7 @@ void CountMembers(const std::vector<Examined>& all, Assessment& assessment) {
     const auto holds_it = [&](std::size_t i) { return IsSameMember(all[i].member, other); };
     if (std::ranges::none_of(assessment.cluster, holds_it)) assessment.unseen.push_back(other);
   }
-  std::ranges::sort(assessment.unseen, {}, &raftlog::Member::name);
+  assessment.unseen = causes::SortedByName(std::move(assessment.unseen));
 }
 
 // The disk that the operator can do most with.
@@ -141,13 +142,21 @@ Assessment Assess(const std::vector<Examined>& all, const Preference& preference
                      : preference.kept ? preference.kept
                                        : preference.cluster;
   assessment.chosen = meant.value_or(MostPromising(all));
+  const auto interrupted = std::ranges::find_if(all, &Examined::is_interrupted);
+  if (!meant && interrupted != all.end()) {
+    assessment.chosen = static_cast<std::size_t>(interrupted - all.begin());
+  }
   assessment.cluster = ClusterOf(all, assessment.chosen);
   assessment.comparison = CompareDisks(all, assessment.cluster);
-  if (all[assessment.chosen].has_data() && !preference.disk)
+  const Examined& first = all[assessment.chosen];
+  if (first.has_data() && !first.is_interrupted() && !preference.disk) {
     ChooseDisk(all, preference, assessment);
+  }
   CountMembers(all, assessment);
   const auto with_data = static_cast<std::size_t>(std::ranges::count_if(all, &Examined::has_data));
-  if (!meant && assessment.cluster.size() < with_data) {
+  if (all[assessment.chosen].is_interrupted()) {
+    assessment.verdict = Verdict::kInterrupted;
+  } else if (!meant && assessment.cluster.size() < with_data) {
     assessment.verdict = Verdict::kSeveralClusters;
   } else if (!assessment.choices.empty()) {
     assessment.verdict = Verdict::kEachLoses;
@@ -157,6 +166,18 @@ Assessment Assess(const std::vector<Examined>& all, const Preference& preference
     assessment.verdict = VerdictFor(all[assessment.chosen], all.size() == 1);
   }
   return assessment;
+}
+
+std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
+                                              const Assessment& assessment) {
+  std::vector<raftlog::Member> voters = all[assessment.chosen].others;
+  std::erase_if(voters, [&](const raftlog::Member& member) {
+    const auto has_its_wal = [&](std::size_t i) {
+      return IsSameMember(all[i].member, member) && all[i].data.is_log_intact;
+    };
+    return member.is_learner || std::ranges::any_of(assessment.cluster, has_its_wal);
+  });
+  return causes::SortedByName(std::move(voters));
 }
 
 const etcd::WriteCount& WritesOnlyOn(const Assessment& assessment, std::size_t other,

@@ -16,6 +16,7 @@ enum class Verdict {
   kNoData,           // the chosen disk has no etcd data
   kSeveralClusters,  // the operator has to say which one is meant
   kEachLoses,        // every choice loses writes, so the operator has to make it
+  kInterrupted,      // the chosen disk is half written, and cannot be compared before an undo
 };
 
 // What the operator has decided, as positions in the list of examined disks.
@@ -40,6 +41,10 @@ struct Assessment {
 
 // `all` must not be empty.
 Assessment Assess(const std::vector<Examined>& all, const Preference& preference);
+
+// The other voters whose writes are not all known, because no disk with an intact WAL is theirs.
+std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
+                                              const Assessment& assessment);
 
 // Returns the writes that only the disk `other` has, if the disk `kept` is kept. Both are in
 // Assessment::cluster.

@@ -26,7 +26,8 @@ TEST_CASE("ALockedDiskIsUnlockedByDefaultAndOtherwiseNeedsConsent") {
     CHECK(WordToType(story) == "accept");
     Confirm(story);
     story.Work();
-    CHECK(Show(story.model).body.front().text.starts_with("Keep the other disks"));
+    const std::string text = TextOf(Show(story.model));
+    CHECK(text.find("First take snapshots of the other disks") < text.find("delete the VM"));
   }
 }
 

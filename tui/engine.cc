@@ -149,6 +149,7 @@ session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secre
 }
 
 Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
+  if (task.replaces_keys) unlocked_.Clear();
   const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
   const auto request_for = [&](const Place& place) { return MakeRequest(place, secret); };
   finished_.examined = Examine(task.places, request_for, observer);

@@ -32,6 +32,7 @@ struct FindTask {
 struct ExamineTask {
   std::vector<Place> places;
   std::optional<SecretFrom> secret;
+  bool replaces_keys = false;  // the earlier keys are forgotten first
 };
 // One run of the pipeline.
 struct RunTask {

@@ -1,6 +1,7 @@
 #include "tui/examine.h"
 
 #include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/session/survivors.h"
 
@@ -35,6 +36,12 @@ void FindOwnBackups(Examined& examined, session::Request request) {
   request.look = [&](const datadir::Target& target) -> Result<std::string> {
     if (target.volume != nullptr) {
       examined.backups = FindBackupsOnNode(*target.volume, examined.place.disk);
+    }
+    // An interrupted restore may have left no member/.
+    if (examined.is_empty()) {
+      ASSIGN_OR_RETURN(
+          examined.look.journals,
+          edit::ListJournals(*target.data, *target.journal.files, target.journal.directory));
     }
     return std::string();
   };
@@ -126,7 +133,7 @@ void ProposeBases(std::vector<Examined>& all, const RequestFor& request_for,
   const etcd::Comparison comparison = etcd::Compare(std::move(copies));
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto base = comparison.standings[i].base;
-    if (!base) continue;
+    if (!base || all[i].is_interrupted()) continue;
     if (auto proposal = PlanOnBase(all[i], all[*base], request_for, observer)) {
       all[i].proposal = std::move(proposal);
       all[i].status = {};
@@ -138,6 +145,15 @@ void ProposeBases(std::vector<Examined>& all, const RequestFor& request_for,
 }
 
 }  // namespace
+
+const edit::JournalInfo* Examined::last_rescue() const {
+  return look.running.empty() ? report::NewestToUndo(look.journals) : nullptr;
+}
+
+bool Examined::is_interrupted() const {
+  const edit::JournalInfo* const journal = last_rescue();
+  return !proposal && journal != nullptr && journal->state != edit::JournalState::kApplied;
+}
 
 Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome) {
   session::ChangeRequest change{.options = outcome.options,

@@ -44,6 +44,10 @@ struct Examined : session::MemberCopy {
   // Its repair is refused, because another directory on its node has more writes.
   bool has_better_copy() const { return !status && status.error().code == "better-copy"; }
   bool has_data() const { return data.usable(); }
+  // What an undo would roll back; null if there is nothing, or etcd runs on the data.
+  const edit::JournalInfo* last_rescue() const;
+  // A rescue was cut short while it was writing, and has to be undone before anything else.
+  bool is_interrupted() const;
 };
 
 // Returns the options with what etcd needs besides to accept writes: a compaction if the database

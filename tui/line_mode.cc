@@ -228,6 +228,7 @@ std::string LineMode::Update(const Model& model) {
 }
 
 bool LineMode::MayShow(const Model& model, std::string_view line) const {
+  if (WantsSecret(model)) return false;
   if (IsAnswer(model, line)) return true;
   if (pasting_ || hidden_ || typed_ahead_ || scripted_) return false;
   return !Show(model).takes_secret && !LooksLikeSecret(line);
@@ -318,15 +319,15 @@ Effects LineMode::EndPaste(Model& model, bool more_may_follow, std::string& out)
   input_.Shorten(line.size());
   const View view = Show(model);
   hidden_ = IsForm(view) && field_ < view.fields.size() && !line.starts_with('/') &&
-            view.fields[field_].kind == Field::Kind::kText && !IsSurelyNoSecret(line);
+            view.fields[field_].kind == Field::Kind::kText &&
+            !MayShowPasted(model, view.fields[field_], line);
   out += hidden_ ? HiddenText(line) : input_.Echo([](std::string_view) { return true; }, false);
   return ended ? Press(model, Key{Key::Kind::kEnter}, out) : Effects{};
 }
 
 bool LineMode::WantsSecret(const Model& model) {
-  const View view = Show(model);
-  return model.overlay == Overlay::kNone && !model.work.running && !view.fields.empty() &&
-         view.fields.front().kind == Field::Kind::kSecret;
+  return model.overlay == Overlay::kNone && !model.work.running &&
+         model.screen == Screen::kSecret && model.step != SecretStep::kPath;
 }
 
 Effects LineMode::AnswerSecret(Model& model, std::string_view line) {

@@ -84,6 +84,14 @@ void RescueByMistake(const fs::path& directory) {
   REQUIRE(session::Run(request, silent, outcome));
 }
 
+// Erases the journal's last record, as a reset just before the end of the write does.
+void UnfinishJournal(const fs::path& directory) {
+  const fs::path path = directory.string() + ".etcd-rescue/0001.journal";
+  Bytes journal = rescue::testing::ReadFileBytes(path);
+  std::ranges::fill(std::span(journal).subspan(AsText(journal).rfind("DONE")), std::byte{0});
+  rescue::testing::WriteFileBytes(path, journal);
+}
+
 }  // namespace
 
 void MakeVariant(const std::string& name, const fs::path& directory) {
@@ -98,6 +106,9 @@ void MakeVariant(const std::string& name, const fs::path& directory) {
   if (name.starts_with("newer-corrupt")) {
     PurgeWal(directory, name.ends_with("gap") ? 300 : 200);
     DestroyOldPage(directory);
+  } else if (name == "newer-interrupted") {
+    RescueByMistake(directory);
+    UnfinishJournal(directory);
   } else if (name == "third") {
     GiveToMember(directory, "000002");
   } else if (name.starts_with("older-rescued")) {

@@ -11,6 +11,7 @@ namespace rescue::tui::testing {
 //
 //   newer-corrupt           a page of its database is destroyed, and its WAL lacks the first writes
 //   newer-corrupt-gap       the same, and its WAL begins after the end of the older member's
+//   newer-interrupted       a rescue of it was cut short while it was writing
 //   third                   the third member, which has all writes of the newer one
 //   older-around-newer      the older member, with a newer copy of its own in member.bak
 //   older-beside-newer      the same, with that copy in etcd.bak beside the data directory

@@ -13,8 +13,8 @@ bool Offers(const View& view, Action action) {
 
 Page ScreenPage(const Model& model) {
   constexpr Page (*kPages[])(const Model&) = {
-      DisksPage,        SecretPage,  SituationPage, ConfirmPage, DonePage,
-      OthersMayRunPage, OptionsPage, SettingsPage,  BackupsPage, MorePage};
+      DisksPage,   SecretPage,   SituationPage,     ConfirmPage, DonePage, OthersMayRunPage,
+      OptionsPage, SettingsPage, RestoreTargetPage, BackupsPage, MorePage};
   static_assert(std::size(kPages) == CountOf<Screen>());
   Page page = kPages[static_cast<std::size_t>(model.screen)](model);
   View& view = page.view;
@@ -105,14 +105,14 @@ char LetterOf(Action action) {
 std::string_view Title(Screen screen) {
   return WordFor(screen, {"Disks", "Secret", "What happened", "Confirm", "What to do next",
                           "Check the other machines", "Other repairs", "Settings",
-                          "Restore a backup", "Report and undo"});
+                          "Disk to restore", "Restore a backup", "Report and undo"});
 }
 
 int ExitCodeOf(const Model& model) {
   if (!model.result_status) return static_cast<int>(model.result_status.error().kind);
   const Verdict verdict = model.assessment.verdict;
-  const bool is_done = model.applied || model.undone || verdict == Verdict::kNothingToDo ||
-                       verdict == Verdict::kStartMajority;
+  const bool is_done = model.applied || model.undone || model.is_resuming ||
+                       verdict == Verdict::kNothingToDo || verdict == Verdict::kStartMajority;
   return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
 }
 
@@ -262,7 +262,7 @@ Page Blank(const Model& model) {
   page.view.title = Title(model.screen);
   page.view.notice = model.notice;
   if (model.purpose == Purpose::kSeal) return page;
-  constexpr int kSteps[] = {1, 2, 3, 4, 5, 3, 3, 3, 3, 5};
+  constexpr int kSteps[] = {1, 2, 3, 4, 5, 3, 3, 3, 3, 3, 5};
   static_assert(std::size(kSteps) == CountOf<Screen>());
   const int step = kSteps[static_cast<std::size_t>(model.screen)];
   const std::vector<Place> places = MarkedPlaces(model);
@@ -302,6 +302,7 @@ Effects GoBack(Model& model) {
 
 Effects WipeKeys(Model& model) {
   model.unlocked.clear();
+  model.is_key_restricted = false;
   model.is_tpm_spent = model.is_tpm_spent || std::exchange(model.is_unsealed, false);
   return With(ForgetKeys{});
 }

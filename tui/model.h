@@ -10,6 +10,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/rescue_image.h"
+#include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/prompt.h"
 #include "tui/assessment.h"
 #include "tui/engine.h"
@@ -30,6 +31,7 @@ enum class Screen {
   kOthersMayRun,
   kOptions,
   kSettings,
+  kRestoreTarget,
   kBackups,
   kMore,  // after a rescue
 };
@@ -49,6 +51,8 @@ struct Setup {
   std::string report_path;  // where a report is saved unless the operator says otherwise
   std::string after;        // disks are looked at once this file is there; at once when empty
   bool appliance = false;   // the machine is ours: power off and reboot instead of an exit
+  const secret::AgeIdentity* key =
+      nullptr;  // for which input may be encrypted; null: there is none
 };
 
 // The settings of a plan: the resulting request, and what was typed for each option.
@@ -133,6 +137,8 @@ struct Model {
   std::set<std::string> unlocked;  // the LUKS UUIDs whose keys the engine has
   bool is_unsealed = false;        // the engine has the secret from the TPM
   bool is_tpm_spent = false;       // it had it, and the TPM releases it once per boot
+  bool is_key_restricted =
+      false;  // it was sealed without a PIN, and a restore was refused for that
   SecretFrom to_seal;
   SecretBytes new_pin;
   // What happened
@@ -147,8 +153,9 @@ struct Model {
   // Done
   session::Outcome result;
   Status result_status;
-  bool applied = false;  // result is of an apply
-  bool undone = false;   // result is of an undo
+  bool applied = false;      // result is of an apply
+  bool undone = false;       // result is of an undo
+  bool is_resuming = false;  // an interrupted rescue was undone, and has to be repeated
   std::string report_path;
 
   // How much of the body the console in charge shows; set after each drawing.

@@ -23,7 +23,8 @@ TEST_CASE("TheMainSceneHasFiveScreensAndEndsWithWhatToDoNext") {
   const View view = Show(story.model);
   CHECK(view.step == 5);
   CHECK(view.steps == 5);
-  CHECK(view.body.front().label == "1.");
+  CHECK(view.body.front().text ==
+        "control-plane000001 was rescued on /dev/vdb (serial vol0a1b2c3d4e5f6a7bb).");
   CHECK(std::ranges::any_of(view.body, [](const Line& line) {
     return line.style == Style::kCommand && line.text == "constellation recover";
   }));
@@ -59,6 +60,8 @@ TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
   CHECK(FocusedChoice(story.model).starts_with("Yes: power off"));
   CHECK(ExitCodeOf(story.model) == 0);
   story.Choose("No: recover control-plane000001");
+  CHECK(Says(story.model, "Are control-plane000000 and control-plane000002 switched off"));
+  story.Choose("Yes: recover");
   CHECK(Says(story.model, "on /dev/vdc"));
   CHECK_FALSE(Says(story.model, "Lost"));
 }
@@ -76,7 +79,7 @@ TEST_CASE("ADiskWhoseMarkWasClearedIsMentionedBeforeTheWriteAndKeptAfterIt") {
   CHECK(Says(story.model, "/dev/vdc was not compared"));
   Confirm(story);
   story.Work();
-  CHECK(Show(story.model).body.front().text.starts_with("Keep the other disks"));
+  CHECK(Says(story.model, "First take snapshots of the other disks"));
 }
 
 TEST_CASE("ADiskThatIsAttachedLaterAppearsByItself") {

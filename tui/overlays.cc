@@ -18,10 +18,11 @@ void SayHelp(const Model& model, Page& page) {
       "that the newest data is kept, and at most one of them is changed. A disk that you attach "
       "now appears by itself.",
       "A Constellation disk unlocks with the master secret, as JSON or as a kms:// URI, or with "
-      "its "
-      "own key. Other disks unlock with a passphrase, or with a key of their machine. Unlocking "
-      "takes a few seconds, because key derivation is slow by design. If you show the input, it "
-      "may end up in the console's log.",
+      "its own key. Other disks take a passphrase, a key file, or a key of their machine. Each of "
+      "these can be encrypted with age, for a key that exists only until power-off. That hides it "
+      "from logs, proxies and onlookers, but not from a cloud that shows you another key. "
+      "Unlocking "
+      "takes a few seconds by design.",
       "The table lists the members that the data names. \"Behind\" and \"ahead\" count WAL "
       "entries. "
       "The wizard cannot see whether another machine runs, so it asks you: recovering one member "
@@ -38,6 +39,8 @@ void SayHelp(const Model& model, Page& page) {
       "of the WAL. Choosing one does not write anything.",
       "The values were read from the disk; change them only if you need to. Nothing is written "
       "before you have confirmed the plan.",
+      "A backup replaces the data on one disk. An emptied disk is the best place for it, because "
+      "the other disks then keep their data.",
       "The wizard searches attached disks without etcd data, and the usual backup directories of "
       "the chosen disk. The newest backup comes first. It is verified before you confirm.",
       "Undo restores every changed byte, as long as etcd has not started on the result. Starting "
@@ -73,7 +76,7 @@ void SayDetails(const Model& model, Page& page) {
         outcome.disk && outcome.disk->boot.answer == report::BootSafety::Answer::kYes;
     page.Say(FromReport(report::Details(outcome), is_safe_to_boot));
   };
-  if (model.screen == Screen::kDone) return say(model.result);
+  if (model.screen == Screen::kDone) return say(ResultToShow(model));
   if (model.screen == Screen::kConfirm) return say(model.proposal->outcome);
   if (model.screen == Screen::kDisks) {
     for (const disk::FoundDisk& disk : model.disks) page.Say(disk::Describe(disk));
@@ -91,8 +94,9 @@ void SayDetails(const Model& model, Page& page) {
 // Everything that has a function key can be chosen here too, because some consoles swallow those.
 void AddMenu(const Model& model, const View& below, Page& page) {
   page.view.title = "Menu";
-  page.Say(model.applied || model.undone ? "If you leave, the changes stay in place."
-                                         : "Nothing was changed.");
+  page.Say(model.applied || model.undone || model.is_resuming
+               ? "If you leave, the changes stay in place."
+               : "Nothing was changed.");
   page.Add(Choice{"Return to the wizard"}, CloseOverlay);
   for (const Command& command : below.commands) {
     if (FunctionKeyOf(command.action) == 0 || command.action == Action::kMenu) continue;

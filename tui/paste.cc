@@ -12,6 +12,17 @@ std::string_view KeysAtEnd(std::string_view text) {
   return text.substr(std::min(text.find_last_not_of("\n\t") + 1, text.size()));
 }
 
+// Whether the text is a host name with a number and a word that nodes are named with, as "cp-1" is.
+bool IsNodeName(std::string_view text) {
+  constexpr std::size_t kNone = std::string_view::npos;
+  constexpr std::string_view kWords[] = {"control", "cp-", "etcd", "ip-", "master", "node"};
+  const auto begins_a_word = [&](std::string_view word) {
+    return text.starts_with(word) || text.contains(fmt::format("-{}", word));
+  };
+  return text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == kNone &&
+         text.find_first_of("0123456789") != kNone && std::ranges::any_of(kWords, begins_a_word);
+}
+
 // In a field that takes text: as if it had been typed.
 std::optional<Effects> Insert(Model& model, const View& view, bool typed_keys) {
   if (!view.TypesText() || view.takes_secret) return std::nullopt;
@@ -26,7 +37,7 @@ std::optional<Effects> Insert(Model& model, const View& view, bool typed_keys) {
   const auto begins_with_value = [&](const std::string& word) { return word.starts_with(value); };
   const bool may_show = target.kind == Field::Kind::kConfirm
                             ? std::ranges::any_of(target.words, begins_with_value)
-                            : IsSurelyNoSecret(text);
+                            : MayShowPasted(model, target, text);
   if (may_show) {
     model.hidden_fields.erase({model.screen, field});
   } else {
@@ -75,10 +86,11 @@ bool LooksLikeSecret(std::string_view text) {
   return false;
 }
 
-// A name and a passphrase look alike, a number and a PIN, too. An address may hold a password.
-bool IsSurelyNoSecret(std::string_view text) {
+// A name and a passphrase look alike, and so do a number and a PIN. An address may hold a password.
+bool MayShowPasted(const Model& model, const Field& field, std::string_view text) {
   const bool is_address = text.starts_with("http://") || text.starts_with("https://");
-  return (is_address && !text.contains('@')) || text.starts_with("/");
+  if ((is_address && !text.contains('@')) || text.starts_with("/")) return true;
+  return std::ranges::contains(KnownNames(model), text) || (field.is_name && IsNodeName(text));
 }
 
 std::string HiddenText(std::string_view value) {
@@ -114,7 +126,9 @@ Effects PressInPaste(Model& model, const View& view, const Key& key) {
     model.pasting = false;
     const bool found = key.number != 0;
     if (view.takes_secret) {
-      return found && model.secret.text().ends_with('\n') ? EndSecretLine(model) : Effects{};
+      const bool has_ended =
+          IsInputTooLong(model) || (found && model.secret.text().ends_with('\n'));
+      return has_ended ? EndSecretLine(model) : Effects{};
     }
     if (auto effects = Insert(model, view, found)) return *std::move(effects);
     RefusePaste(model, found);

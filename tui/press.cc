@@ -90,16 +90,17 @@ Effects PressInSecret(Model& model, const Key& key) {
     return {};
   }
   if (model.secret.empty()) return Do(model, Action::kContinue);
-  if (model.step == SecretStep::kSecret) model.secret.Add("\n");
+  if (model.step == SecretStep::kSecret || IsInputEncrypted(model)) model.secret.Add("\n");
   return EndSecretLine(model);
 }
 
 }  // namespace
 
 Effects EndSecretLine(Model& model) {
-  // A PIN is one line.
-  if (model.step != SecretStep::kSecret) return Do(model, Action::kContinue);
-  if (!LacksClosingBrace(model.secret.text())) model.secret_ends = model.now + kQuietMilliseconds;
+  // A plain PIN is one line.
+  const bool is_plain_pin = model.step != SecretStep::kSecret && !IsInputEncrypted(model);
+  if (is_plain_pin) return Do(model, Action::kContinue);
+  if (!AwaitsMoreLines(model)) model.secret_ends = model.now + kQuietMilliseconds;
   return {};
 }
 

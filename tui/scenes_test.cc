@@ -1,6 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/live/local/this_node.h"
+#include "rescue/unlock/secret/age_testing.h"
 #include "tui/member_variants_testing.h"
 #include "tui/steps_testing.h"
 
@@ -51,6 +52,7 @@ disk::FoundDisk StateDisk(const std::string& path) {
   disk.size = 30 * kGiB;
   disk.content = disk.inside.word = "LUKS2";
   disk.luks_uuid = disk.inside.uuid = "618e513a-5339-405f-a065-722c785149f" + path.substr(7);
+  disk.serial = "vol0a1b2c3d4e5f6a7b" + path.substr(7);
   disk.is_candidate = true;
   disk.has_state_token = true;
   disk.why = "LUKS2 with Constellation's state disk token";
@@ -101,6 +103,8 @@ void DressUp(const Place& place, session::Outcome& outcome) {
 Story::Story(std::vector<std::string> attached) : attached_(std::move(attached)) {
   model.setup.appliance = true;
   model.setup.report_path = "etcd-rescue-report";
+  static const secret::AgeIdentity key = secret::testing::FixedIdentity();
+  model.setup.key = &key;
   model.now = 1000;
 }
 
@@ -123,6 +127,18 @@ void Story::Type(std::string_view text) {
   for (const char c : text) {
     Take(tui::Press(model, Key{Key::Kind::kCharacter, static_cast<char32_t>(c)}));
   }
+}
+
+void Story::Paste(std::string_view text, bool told) {
+  Take(tui::Press(model, Key{Key::Kind::kPasteBegin}));
+  for (const char c : text) {
+    if (c == '\n') {
+      Press("enter");
+    } else {
+      Type({&c, 1});
+    }
+  }
+  Take(tui::Press(model, Key{Key::Kind::kPasteEnd, 0, told ? 0 : 1}));
 }
 
 void Story::Choose(std::string_view label) {
@@ -269,6 +285,10 @@ void Story::WorkHalf() {
 void Story::Unlock(const std::string& secret) {
   Type(secret);
   Press("enter");
+  Wait();
+}
+
+void Story::Wait() {
   model.now += 1000;
   Take(Tick(model));
 }
@@ -303,7 +323,7 @@ void PlayMainScene(Recorder& recorder) {
   recorder.Keep("disks", story);
   recorder.KeepBehind("f3", "details", story);
   story.Press("enter");
-  story.Type(kSecret);
+  story.Paste(secret::testing::EncryptedFor(*story.model.setup.key, kSecret), /*told=*/true);
   recorder.Keep("secret", story);
   story.Unlock("");
   story.WorkHalf();
@@ -370,6 +390,10 @@ void PlaySeveralDisks(Recorder& recorder) {
   ToSituation(diverged);
   recorder.Keep("situation-diverged", diverged);
 
+  Story interrupted({"newer-interrupted"});
+  ToSituation(interrupted);
+  recorder.Keep("situation-interrupted", interrupted);
+
   Story clusters({"newer", "full"});
   ToSituation(clusters);
   recorder.Keep("situation-clusters", clusters);
@@ -405,6 +429,11 @@ void PlayOtherRepairs(Recorder& recorder) {
   ToSituation(strangers);
   strangers.Press("enter");
   recorder.Keep("backups-strangers", strangers);
+
+  Story targets({"newer", "emptied", "backup"});
+  ToSituation(targets);
+  targets.Choose("Restore a backup");
+  recorder.Keep("restore-target", targets);
 
   Story none({"backup"});
   ToDisks(none);

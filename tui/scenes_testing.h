@@ -23,10 +23,14 @@ class Story {
   // "enter", "esc", "tab", "down", "f3" and so on, or a single character.
   void Press(const std::string& key);
   void Type(std::string_view text);
+  // `told`: the terminal marks the paste. Otherwise only its speed shows that it is one.
+  void Paste(std::string_view text, bool told);
   // Moves down or up to the choice that begins with this text, and presses Enter.
   void Choose(std::string_view label);
   // On the Secret screen: types it, ends it, and lets the pause pass.
   void Unlock(const std::string& secret);
+  // Lets the pause after a paste pass.
+  void Wait();
   // Runs what was started and lets the model hear of it.
   void Work();
   // Lets the model hear of some stages only: the picture while it works.

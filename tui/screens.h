@@ -40,8 +40,11 @@ Page DonePage(const Model& model);
 Page OthersMayRunPage(const Model& model);
 Page OptionsPage(const Model& model);
 Page SettingsPage(const Model& model);
+Page RestoreTargetPage(const Model& model);
 Page BackupsPage(const Model& model);
 Page MorePage(const Model& model);
+// The part of SituationPage for Verdict::kStartMajority.
+void ShowMajority(const Model& model, Page& page);
 // While a task runs, whatever the screen.
 Page WorkPage(const Model& model);
 // `below` is the page that the overlay covers.
@@ -76,6 +79,12 @@ Effects Scan(Model& model);
 Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::string received = {});
 // Disks that a secret can come from and a report can go to.
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
+// The path of such a disk, and what it is.
+std::string DescribeOtherDisk(const disk::FoundDisk& disk);
+// What the operator's platform knows a disk by: its LUN and serial number, or else its UUID.
+std::string IdentifyDisk(const disk::FoundDisk& disk);
+// Its path, and of a disk also that identification. `outcome` is that of a run on it.
+std::string DescribePlace(const Place& place, const session::Outcome& outcome);
 // One line for each disk that may have etcd data and was not compared.
 std::vector<std::string> LeftOut(const Model& model);
 // The disks among those that the operator has not set aside: they are locked, unreadable or new.
@@ -89,21 +98,27 @@ std::vector<std::string> LossesBeside(const Model& model, const session::Outcome
 
 Effects AskForSecret(Model& model, Purpose purpose);
 void WipeSecret(Model& model);
-// Whether the text is JSON of which more lines are to come.
-bool LacksClosingBrace(std::string_view text);
+// Whether more lines of the input are to come, because it is unfinished JSON or age armor.
+bool AwaitsMoreLines(const Model& model);
+bool IsInputEncrypted(const Model& model);
+bool IsInputTooLong(const Model& model);
 // A line of the secret has ended, and perhaps all of it.
 Effects EndSecretLine(Model& model);
 // From kPasteBegin to kPasteEnd.
 Effects PressInPaste(Model& model, const View& view, const Key& key);
 bool LooksLikeSecret(std::string_view text);
-// An address or a path: whoever pastes one sees it at once.
-bool IsSurelyNoSecret(std::string_view text);
+// Whether text that was pasted into this field is an address, a path or a name, and may be shown.
+bool MayShowPasted(const Model& model, const Field& field, std::string_view text);
 std::string HiddenText(std::string_view value);
 
 // ---- repairs ----
 
 // Assesses the examined disks with the operator's preference, and shows the result.
 Effects ShowSituation(Model& model);
+// The names of all members that the disks, their nodes and the backups know.
+std::set<std::string> KnownNames(const Model& model);
+// Shows the backups, but first asks for the disk to restore onto if there are several.
+Effects OpenRestore(Model& model);
 // "recover cp-1 as a single-member cluster"
 std::string DescribeRepair(const Proposal& proposal);
 // Plans and rehearses model.form, and then shows the Confirm screen.
@@ -111,10 +126,10 @@ Effects StartPlanning(Model& model);
 // Shows the Confirm screen: for model.proposal, for an undo, or for sealing.
 Effects AskToConfirm(Model& model, Purpose purpose);
 Effects Undo(Model& model, std::optional<SecretFrom> secret);
-// What an undo would roll back; null if there is nothing, or etcd runs on the data.
-const edit::JournalInfo* LastRescue(const Model& model);
 // Whether the rescue that the wizard has applied can be undone.
 bool CanUndo(const Model& model);
+// The result of the last apply or undo, as the details and the saved report show it.
+session::Outcome ResultToShow(const Model& model);
 // The verdict on whether the node boots from the disk; empty if its rules are not known.
 std::vector<Line> BootLines(const session::Outcome& outcome);
 

@@ -19,6 +19,9 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome) {
   std::vector<std::string> losses;
   if (!plan.loss.none())
     losses = plan.lost.empty() ? std::vector{etcd::Describe(plan.loss)} : WithoutOptions(plan.lost);
+  if (!losses.empty() && !(plan.lost_details.empty() && plan.affected_keys.names.empty())) {
+    losses.back() += " (details: F3)";
+  }
   for (const auto& [code, worst_case] : etcd::kAcceptable) {
     if (outcome.options.accepted.contains(std::string(code))) {
       losses.push_back(fmt::format("in the worst case, {}", worst_case));
@@ -41,6 +44,24 @@ std::vector<std::string> AllLosses(const Model& model) {
   return losses;
 }
 
+// The plan knows only its own disk. Every acknowledged write has reached a quorum, so none is missed
+// unless the members that were not compared are one.
+void SayRiskAfterComparison(const Model& model, Page& page) {
+  const bool loses_nothing = LossesBeside(model, model.proposal->outcome).empty();
+  if (loses_nothing) {
+    page.Say(Labelled("Compared", "the other disks here have nothing newer", Style::kGood));
+  }
+  const auto uncompared = UncomparedVoters(model.examined, model.assessment);
+  if (uncompared.size() > model.assessment.voters / 2) {
+    page.Say(Labelled(
+        "At risk", "an unknown number of writes that reached only " + causes::NamesOf(uncompared),
+        Style::kWarn));
+  } else if (loses_nothing) {
+    page.Say(Labelled("At risk", "no acknowledged write, if these disks are not old copies",
+                      Style::kGood));
+  }
+}
+
 void SayWhatIsKept(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
   const etcd::Plan& plan = *outcome.plan;
@@ -56,18 +77,18 @@ void SayWhatIsKept(const Model& model, Page& page) {
   if (!plan.loss.none()) return;
   if (plan.at_risk.empty()) return SayAll("At risk", WithoutOptions(plan.lost), Style::kWarn, page);
   page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
-  page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
-  // The plan knows only its own disk.
-  if (model.assessment.cluster.size() > 1 && LossesBeside(model, outcome).empty()) {
-    page.Say(Labelled("Compared", "the other disks here have nothing newer", Style::kGood));
+  if (plan.is_risk_on_others && model.assessment.cluster.size() > 1) {
+    return SayRiskAfterComparison(model, page);
   }
+  page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
 }
 
 void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
   if (!plan.removed.empty()) {
-    page.Say(Labelled("Removed", causes::NamesOf(plan.removed) +
-                                     ", which must never start with the old data again"));
+    page.Say(Labelled("Removed",
+                      causes::NamesOf(causes::SortedByName(plan.removed)) +
+                          ", which must be switched off, and never start with the old data again"));
   }
   if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));
   if (plan.lists_again || plan.compaction) {
@@ -124,7 +145,7 @@ void SayWarnings(const Model& model, Page& page) {
 
 std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
   page.Say(fmt::format("{}, on {}.", Capitalized(DescribeRepair(*model.proposal)),
-                       model.chosen().place.Name()),
+                       DescribePlace(model.chosen().place, model.proposal->outcome)),
            Style::kStrong);
   page.Say("");
   // What can be lost comes first, where it is in sight on the smallest screen.
@@ -145,7 +166,9 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
 }
 
 std::vector<std::string> DescribeUndo(const Model& model, Page& page) {
-  page.Say(fmt::format("Undo the last rescue on {}.", model.chosen().place.Name()), Style::kStrong);
+  page.Say(fmt::format("Undo the last rescue on {}.",
+                       DescribePlace(model.chosen().place, model.chosen().look)),
+           Style::kStrong);
   page.Say("");
   page.Say(
       "Every changed file gets its previous content, owner, mode and modification time back. "

@@ -1,6 +1,7 @@
 // The first screen: which disks or data directories to examine.
 
 #include "rescue/repair/session/auxiliary_disk.h"
+#include "rescue/unlock/disk/tree.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -39,7 +40,7 @@ Choice DescribeCandidate(const disk::FoundDisk& disk) {
   if (disk.is_emptied) choice.details.push_back(Text(disk.why));
   std::vector<std::string> identity;
   if (!disk.luks_uuid.empty()) identity.push_back("UUID " + disk.luks_uuid);
-  if (!disk.serial.empty()) identity.push_back("serial " + disk.serial);
+  if (!disk.slot.empty() || !disk.serial.empty()) identity.push_back(IdentifyDisk(disk));
   if (!identity.empty())
     choice.details.push_back(Text(fmt::format("{}", fmt::join(identity, ", "))));
   return choice;
@@ -182,8 +183,12 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
   std::vector<Place> places = MarkedPlaces(model);
   if (!received.empty()) received += ". ";
   received += places.size() > 1 ? "Examining and comparing the data" : "Examining the data";
+  // The key from the TPM would otherwise be used again, in place of the secret that was entered.
+  const bool replaces_keys =
+      secret && model.wants_backup && std::exchange(model.is_key_restricted, false);
+  if (replaces_keys) model.unlocked.clear();
   return Start(model, TaskKind::kExamine, std::move(received),
-               ExamineTask{std::move(places), std::move(secret)});
+               ExamineTask{std::move(places), std::move(secret), replaces_keys});
 }
 
 std::vector<disk::FoundDisk> OtherDisks(const Model& model) {
@@ -195,6 +200,28 @@ std::vector<disk::FoundDisk> OtherDisks(const Model& model) {
     if (session::CanHoldFiles(disk) && !model.marks[i]) disks.push_back(disk);
   }
   return disks;
+}
+
+std::string DescribeOtherDisk(const disk::FoundDisk& disk) {
+  if (session::IsBootDisk(disk)) return disk.path + " (this image's boot disk)";
+  const std::string& label = disk.inside.label;
+  return fmt::format("{} ({}{}, {})", disk.path,
+                     label.empty() ? "" : fmt::format("\"{}\", ", Printable(label, 20)),
+                     disk.content, FormatSize(disk.size));
+}
+
+std::string IdentifyDisk(const disk::FoundDisk& disk) {
+  if (!disk.serial.empty()) {
+    return fmt::format("{}{}serial {}", disk.slot, disk.slot.empty() ? "" : ", ", disk.serial);
+  }
+  if (!disk.slot.empty()) return disk.slot;
+  const disk::FoundDisk* const encrypted = disk::LuksDiskOf(disk);
+  return "UUID " + (encrypted == nullptr ? disk : *encrypted).inside.uuid;
+}
+
+std::string DescribePlace(const Place& place, const session::Outcome& outcome) {
+  if (!outcome.disk) return place.Name();
+  return fmt::format("{} ({})", place.Name(), IdentifyDisk(outcome.disk->found));
 }
 
 std::vector<etcd::Copy> UnreadDisks(const Model& model) {

@@ -13,23 +13,40 @@ namespace rescue::tui {
 namespace {
 
 std::vector<Steps> StepsAfter(const session::Outcome& outcome) {
-  if (outcome.applied) return report::NextSteps(outcome);
-  if (outcome.former) return report::StepsOf(*outcome.former, !outcome.running.empty());
-  return {};
+  if (!outcome.applied && !outcome.former) return {};
+  return report::UpToUnsafeBoot(
+      outcome, outcome.applied ? report::NextSteps(outcome)
+                               : report::StepsOf(*outcome.former, !outcome.running.empty()));
 }
 
-// The usual steps have the operator delete the other members' disks.
-Steps KeepOtherDisks(const Model& model) {
-  if (LossesBeside(model, model.result).empty() && LeftOut(model).empty()) return {};
-  return {{.sentence = fmt::format("keep the other disks, or snapshots of them: they may have "
-                                   "writes that {} lacks",
-                                   model.chosen().place.Name())}};
+// Bringing the other members back discards their data, so that step gets a condition.
+void KeepOtherDisks(const Model& model, std::vector<Steps>& items) {
+  if (LossesBeside(model, model.result).empty() && LeftOut(model).empty()) return;
+  const auto discards_data = [](const Step& step) {
+    return step.action == rescue::Action::kReplaceMember || step.action == rescue::Action::kRejoin;
+  };
+  const Step keep = {.sentence =
+                         "first take snapshots of the other disks: they may have newer data"};
+  for (Steps& item : items) {
+    const auto step = std::ranges::find_if(item, discards_data);
+    if (step == item.end()) continue;
+    item.insert(step, keep);
+    return;
+  }
+  items.insert(items.begin(), {keep});
+}
+
+void SayWhatWasRescued(const Model& model, Page& page) {
+  const session::Outcome& result = model.result;
+  if (!result.plan) return;
+  page.Say(fmt::format("{} was rescued on {}.", causes::NameOf(result.plan->survivor),
+                       DescribePlace(model.chosen().place, result)),
+           Style::kStrong);
 }
 
 void SayNextSteps(const Model& model, Page& page) {
   const session::Outcome& result = model.result;
   std::vector<Steps> steps;
-  if (Steps keep = KeepOtherDisks(model); !keep.empty()) steps.push_back(std::move(keep));
   // Without the old encryption keys, for example, an API server would start and read no Secret.
   std::vector<std::string> warnings = WithoutOptions(result.lasting_warnings);
   if (result.built) std::ranges::copy(result.built->notes, std::back_inserter(warnings));
@@ -38,6 +55,7 @@ void SayNextSteps(const Model& model, Page& page) {
   }
   for (std::string& warning : warnings) steps.push_back({{.sentence = std::move(warning)}});
   std::ranges::move(StepsAfter(result), std::back_inserter(steps));
+  KeepOtherDisks(model, steps);
   page.Say(StepLines(steps));
   for (const session::Outcome& other : result.others) {
     if (!other.applied) continue;
@@ -71,7 +89,7 @@ Effects SaveReport(Model& model, std::optional<disk::FoundDisk> disk) {
   std::string text =
       report::Joined(model.result_status ? report::ToText(report::Answer(command, model.result))
                                          : report::ToText(model.result_status.error()));
-  text += report::Joined(report::ToText(model.result));
+  text += report::Joined(report::ToText(ResultToShow(model)));
   std::string json = JsonText(report::ToJson(command, model.result, model.result_status)) + "\n";
   return Start(model, TaskKind::kSave, "Saving the report",
                SaveTask{model.report_path, std::move(disk), std::move(text), std::move(json)});
@@ -91,7 +109,9 @@ Page DonePage(const Model& model) {
   } else if (model.undone) {
     page.view.title = "Undone";
     page.Say("Undone: every changed file is exactly as it was before the rescue.", Style::kGood);
+    page.Say("Whatever kept etcd down then, such as quorum loss, keeps it down again.");
   } else {
+    SayWhatWasRescued(model, page);
     SayNextSteps(model, page);
     SayResult(model, page);
   }
@@ -123,7 +143,7 @@ Page MorePage(const Model& model) {
     page.Add(Choice{"Save the report"}, [](Model& m) { return SaveReport(m, std::nullopt); });
   }
   for (const disk::FoundDisk& disk : disks) {
-    page.Add(Choice{fmt::format("Save the report on {} ({})", disk.path, disk.content)},
+    page.Add(Choice{"Save the report on " + DescribeOtherDisk(disk)},
              [disk](Model& m) { return SaveReport(m, disk); });
   }
   if (CanUndo(model)) {
@@ -140,6 +160,10 @@ Page MorePage(const Model& model) {
 
 bool CanUndo(const Model& model) {
   return model.applied && model.result.applied && !model.undone && model.result.leads != true;
+}
+
+session::Outcome ResultToShow(const Model& model) {
+  return model.result_status ? model.result : report::AfterFailure(model.result);
 }
 
 std::vector<Line> BootLines(const session::Outcome& outcome) {

@@ -60,6 +60,7 @@ std::string KnownText(const Model& model, const session::Option& option) {
 
 Field FieldOf(const Model& model, const session::Option& option) {
   Field field{.label = std::string(option.name), .note = option.Help()};
+  field.is_name = option.name == "name";
   const auto* const text = std::ranges::find(kSettingTexts, option.name, &SettingText::option);
   if (text != std::end(kSettingTexts)) {
     field.label = text->label;
@@ -153,31 +154,6 @@ void AddStrategies(const etcd::Advice& advice, Page& page) {
   }
 }
 
-// ---- backups ----
-
-void BeginRestore(Model& model, std::string from) {
-  model.form = {};
-  model.form.restores_backup = true;
-  session::ChangeRequest& change = model.form.request.change;
-  change.backup.from = std::move(from);
-  change.options.strategy = etcd::Strategy::kRestore;
-  // The Confirm screen states the loss, and asks for its acceptance.
-  change.options.accept_loss = true;
-}
-
-Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
-  Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
-  choice.details = {
-      Text(fmt::format("{} of {}, {}", backup.is_directory ? "snapshots, the newest" : "snapshot",
-                       FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size)))};
-  if (!names_member || backup.members.empty()) return choice;
-  const std::string member =
-      causes::NameOf(std::ranges::min(backup.members, {}, &raftlog::Member::name));
-  choice.details.push_back(is_stranger ? Text("another cluster, that of " + member, Style::kWarn)
-                                       : Text("the cluster of " + member));
-  return choice;
-}
-
 }  // namespace
 
 Effects StartPlanning(Model& model) {
@@ -205,7 +181,7 @@ Page OptionsPage(const Model& model) {
       return ShowSituation(m);
     });
   }
-  page.Add(Choice{"Restore a backup"}, [](Model& m) { return Open(m, Screen::kBackups); });
+  page.Add(Choice{"Restore a backup"}, OpenRestore);
   page.view.commands = {{Action::kDetails, "Details"}};
   return page;
 }
@@ -225,54 +201,6 @@ Page SettingsPage(const Model& model) {
              [option](Model& m, std::string_view value) { SetSetting(m, *option, value); });
   }
   page.Add(Choice{"Continue"}, PlanWithSettings);
-  return page;
-}
-
-Page BackupsPage(const Model& model) {
-  Page page = Blank(model);
-  const Examined& chosen = model.chosen();
-  std::vector<FoundBackup> backups = model.backups;
-  for (const FoundBackup& own : chosen.backups) {
-    if (!std::ranges::contains(backups, own)) backups.push_back(own);
-  }
-  const auto is_stranger = [&](const FoundBackup& backup) {
-    return session::AreStrangers(chosen.known_to_node, backup.members);
-  };
-  std::ranges::stable_sort(backups, std::greater(), &FoundBackup::made);
-  std::ranges::stable_partition(backups, std::not_fn(is_stranger));
-  const bool has_strangers = std::ranges::any_of(backups, is_stranger);
-  const bool has_no_default = has_strangers || AreOfSeveralClusters(backups);
-  page.Say(
-      fmt::format("The backup is restored onto {}. Files that are there now are kept beside it.",
-                  chosen.place.Name()));
-  if (backups.empty() && UsesDisks(model)) {
-    page.Say(
-        "No backup was found on the attached disks. If you attach a disk now, go back to the "
-        "first screen, where it appears.",
-        Style::kWarn);
-  }
-  if (has_no_default) {
-    page.Say(has_strangers ? "A backup has only members that this node does not know."
-                           : "These backups belong to different clusters.",
-             Style::kWarn);
-  }
-  page.view.question = "Which backup do you want to restore?";
-  // It comes first, so that the list is in sight however long it is.
-  if (has_no_default) AddLeave(model, page, ", and restore nothing");
-  for (const FoundBackup& backup : backups) {
-    const std::string from =
-        backup.disk == chosen.place.disk ? backup.path : backup.disk + ":" + backup.path;
-    page.Add(DescribeBackup(backup, has_no_default, is_stranger(backup)), [from](Model& m) {
-      BeginRestore(m, from);
-      return StartPlanning(m);
-    });
-  }
-  page.Add(Choice{backups.empty() ? "Type the location of a backup"
-                                  : "Type another location, or change settings"},
-           [](Model& m) {
-             if (!m.form.restores_backup) BeginRestore(m, "");
-             return Open(m, Screen::kSettings);
-           });
   return page;
 }
 

@@ -24,6 +24,12 @@ const disk::FoundDisk* OtherKindOfDisk(const Model& model) {
   return is_other ? &*disk : nullptr;
 }
 
+bool LacksClosingBrace(std::string_view text) {
+  // A passphrase may have a brace too, but does not begin like JSON.
+  return text.contains('"') ? std::ranges::count(text, '{') > std::ranges::count(text, '}')
+                            : Trimmed(text) == "{";
+}
+
 bool IsMasterSecret(std::string_view text) {
   const auto parsed = secret::ParseSecret(SecretBytes::CopyOf(AsBytes(text)));
   return parsed && std::holds_alternative<secret::MasterSecret>(*parsed);
@@ -75,27 +81,54 @@ Effects Complain(Model& model, std::string text) {
   return {};
 }
 
+// Takes the input, and decrypts it if it is encrypted. If that fails, it says why, and uses up no
+// attempt.
+std::optional<SecretBytes> TakePlainInput(Model& model) {
+  Result<SecretBytes> plain = Fail(secret::AgeError(secret::AgeFault::kOtherKey));
+  if (IsInputTooLong(model)) {
+    plain = Fail(secret::AgeError(secret::AgeFault::kTooLong));
+  } else if (!IsInputEncrypted(model)) {
+    plain = model.secret.Take();
+  } else if (model.setup.key != nullptr) {
+    plain = model.setup.key->Decrypt(AsBytes(model.secret.text()));
+  }
+  WipeSecret(model);
+  if (plain) return *std::move(plain);
+  model.notice = ErrorLines(plain.error());
+  model.notice.push_back(Text("No attempt was used."));
+  return std::nullopt;
+}
+
 Effects TakeTypedSecret(Model& model) {
   if (model.secret.empty()) return Complain(model, "Nothing has been typed yet.");
-  const std::string received = Acknowledgement(model.secret.text());
-  model.may_lack_salt = OtherKindOfDisk(model) == nullptr && !IsMasterSecret(model.secret.text());
+  std::optional<SecretBytes> plain = TakePlainInput(model);
+  if (!plain) return {};
+  if (plain->empty()) return Complain(model, "The file that was encrypted is empty.");
+  const std::string_view text = AsText(plain->Reveal());
+  const std::string received = Acknowledgement(text);
+  model.may_lack_salt = OtherKindOfDisk(model) == nullptr && !IsMasterSecret(text);
   SecretFrom from;
-  from.typed = model.secret.Take();
+  from.typed = *std::move(plain);
   return UseSecret(model, std::move(from), received);
 }
 
+Effects SkipPin(Model& model) {
+  const bool is_optional = model.step == SecretStep::kNewPin && model.setup.secure_boot;
+  if (!is_optional) return Complain(model, "Nothing has been typed yet.");
+  WipeSecret(model);
+  model.new_pin = {};
+  return AskToConfirm(model, Purpose::kSeal);
+}
+
 Effects TakePin(Model& model) {
-  model.secret.Shorten(model.secret.text().find_last_not_of('\n') + 1);
-  if (model.secret.text().contains('\n')) {
+  if (model.secret.text().find_first_not_of('\n') == std::string_view::npos) return SkipPin(model);
+  std::optional<SecretBytes> plain = TakePlainInput(model);
+  if (!plain) return {};
+  const bool has_more_lines = Trimmed(AsText(plain->Reveal())).contains('\n');
+  SecretBytes pin = secret::FirstLine(*std::move(plain));
+  if (has_more_lines || pin.empty()) {
     return Complain(model, "A PIN must be a single line. No attempt was used.");
   }
-  if (model.secret.empty()) {
-    const bool is_optional = model.step == SecretStep::kNewPin && model.setup.secure_boot;
-    if (!is_optional) return Complain(model, "Nothing has been typed yet.");
-    model.new_pin = {};
-    return AskToConfirm(model, Purpose::kSeal);
-  }
-  SecretBytes pin = model.secret.Take();
   if (model.step == SecretStep::kPin) return UseTpm(model, std::move(pin));
   if (model.step == SecretStep::kNewPin) {
     model.new_pin = std::move(pin);
@@ -150,14 +183,16 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
   }
   const bool is_sealed = model.sealed && model.sealed->has_value();
   if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
-    add_default("Use the secret in this machine's TPM", [](Model& m) {
+    // It is not the default after it was refused for a restore.
+    if (page.view.focus < 0 && !model.is_key_restricted) page.FocusNext();
+    page.Add(Choice{"Use the secret in this machine's TPM"}, [](Model& m) {
       m.spend_last_try = false;
       return UseTpm(m, SecretBytes());
     });
   }
   for (const disk::FoundDisk& disk : OtherDisks(model)) {
     const std::string usual = other_kind == nullptr ? "constellation-mastersecret.json" : "";
-    page.Add(Choice{"Read a file on " + disk.path}, [disk, usual](Model& m) {
+    page.Add(Choice{"Read a file on " + DescribeOtherDisk(disk)}, [disk, usual](Model& m) {
       m.secret_disk = disk;
       if (m.secret_path.empty()) m.secret_path = usual;
       return AskFor(m, SecretStep::kPath);
@@ -175,6 +210,37 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
   }
 }
 
+// `how` is what to do with the command on the workstation. Without a `file`, age reads what is typed.
+void OfferEncryption(const Model& model, std::string_view what, std::string_view how,
+                     std::string_view file, Page& page) {
+  if (model.setup.key == nullptr) return;
+  page.Say(
+      fmt::format("To keep {} out of the console's logs, {}, and paste the output:", what, how));
+  page.Say(Line{"", model.setup.key->CommandFor(file), Style::kCommand, 4});
+}
+
+// Says what has arrived, and what is still missing.
+void AcknowledgeInput(const Model& model, Page& page) {
+  const std::string_view text = model.secret.text();
+  const auto say = [&](std::string words, Style style) {
+    page.view.notice.push_back(Text(std::move(words), style));
+  };
+  if (IsInputTooLong(model)) return say("The input is larger than 64 KiB.", Style::kBad);
+  // Parsing the text again for each pasted character would be slow.
+  if (text.empty() || model.pasting) return;
+  const bool is_encrypted = IsInputEncrypted(model);
+  if (AwaitsMoreLines(model)) {
+    return say(is_encrypted ? "The encrypted text is cut off: its END line is missing. Paste the "
+                              "rest, or all of it again. Ctrl-U starts over."
+                            : "Input received, but not the closing brace yet.",
+               Style::kWarn);
+  }
+  if (!is_encrypted && model.step != SecretStep::kSecret) return;
+  say((is_encrypted ? "Encrypted input received" : Acknowledgement(text)) +
+          (model.secret_ends == 0 ? ". Press Enter." : "."),
+      Style::kGood);
+}
+
 void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
   std::vector<std::string> names;
   for (const Place& place : PlacesToUnlock(model)) names.push_back(place.Name());
@@ -187,9 +253,11 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
         fmt::format("{} {} encrypted.", fmt::join(names, ", "), names.size() > 1 ? "are" : "is"));
   }
   if (other_kind == nullptr) {
-    page.Say(
-        "Paste or type the content of constellation-mastersecret.json. The key of a single "
-        "disk works too, in hex or base64.");
+    OfferEncryption(model, "the master secret", "run this on your workstation",
+                    "constellation-mastersecret.json", page);
+    page.Say(model.setup.key == nullptr
+                 ? "Paste or type the content of constellation-mastersecret.json, or a disk's key."
+                 : "You can also paste the file itself, or one disk's key in hex or base64.");
     return;
   }
   if (secret::IsTalosVolume(other_kind->partition)) {
@@ -199,6 +267,10 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
   }
   const auto known = disk::CheckKeysAreKnown(*other_kind, *other_kind->inside.header);
   if (!known) page.Say(ErrorLines(known.error()));
+  OfferEncryption(
+      model, "the secret",
+      "run this on your workstation, type the secret and Ctrl-D (or add a key file's name)", "",
+      page);
 }
 
 void AskForTheSecret(const Model& model, Page& page) {
@@ -210,14 +282,7 @@ void AskForTheSecret(const Model& model, Page& page) {
   AddHiddenField(model, is_passphrase ? "Passphrase" : "Secret", page);
   AddSources(model, other_kind, page);
   page.on_enter = TakeTypedSecret;
-  const std::string_view text = model.secret.text();
-  // Parsing the text again for each pasted character would be slow.
-  if (text.empty() || (model.pasting && !LacksClosingBrace(text))) return;
-  page.view.notice.push_back(
-      LacksClosingBrace(text)
-          ? Text("Input received, but not the closing brace yet.", Style::kWarn)
-          : Text(Acknowledgement(text) + (model.secret_ends == 0 ? ". Press Enter." : "."),
-                 Style::kGood));
+  AcknowledgeInput(model, page);
 }
 
 void AskForPath(const Model& model, Page& page) {
@@ -245,7 +310,10 @@ void AskForPin(const Model& model, Page& page) {
     page.view.question =
         model.step == SecretStep::kNewPin ? "Which PIN shall protect it?" : "Repeat the PIN.";
   }
+  OfferEncryption(model, "the PIN", "run this on your workstation, type the PIN and Ctrl-D", "",
+                  page);
   AddHiddenField(model, "PIN", page);
+  AcknowledgeInput(model, page);
   page.on_enter = TakePin;
 }
 
@@ -271,10 +339,17 @@ Effects AskForSecret(Model& model, Purpose purpose) {
   return AskFor(model, SecretStep::kSecret);
 }
 
-bool LacksClosingBrace(std::string_view text) {
-  // A passphrase may have a brace too, but does not begin like JSON.
-  return text.contains('"') ? std::ranges::count(text, '{') > std::ranges::count(text, '}')
-                            : Trimmed(text) == "{";
+bool IsInputEncrypted(const Model& model) {
+  return secret::IsEncrypted(AsBytes(model.secret.text()));
+}
+
+bool IsInputTooLong(const Model& model) { return model.secret.size() > secret::kMaxAgeInput; }
+
+bool AwaitsMoreLines(const Model& model) {
+  const std::string_view text = model.secret.text();
+  if (IsInputTooLong(model)) return false;
+  if (IsInputEncrypted(model)) return secret::AwaitsMoreArmor(text);
+  return model.step == SecretStep::kSecret && LacksClosingBrace(text);
 }
 
 }  // namespace rescue::tui

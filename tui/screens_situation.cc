@@ -1,7 +1,6 @@
 // The third screen: the members, what is wrong with them, and the one question that matters.
 
-#include "rescue/advice/procedures/steps.h"
-#include "rescue/repair/report/answer.h"
+#include "rescue/advice/causes/names.h"
 #include "rescue/repair/report/next_steps.h"
 #include "tui/screens.h"
 
@@ -21,6 +20,7 @@ std::string DescribeState(const Model& model, std::size_t position) {
   const Examined& one = model.examined[position];
   const Assessment& assessment = model.assessment;
   if (one.is_locked()) return "locked";
+  if (one.is_interrupted()) return "rescue interrupted";
   if (one.is_empty()) return "no etcd data";
   if (!one.has_data()) return "cannot be read";
   if (assessment.verdict == Verdict::kSeveralClusters) {
@@ -30,7 +30,8 @@ std::string DescribeState(const Model& model, std::size_t position) {
   const char* const state = one.data.removed          ? "removed"
                             : one.data.damage.empty() ? "intact"
                                                       : "corrupt";
-  if (position == assessment.chosen || !model.chosen().has_data()) return state;
+  const bool is_comparable = model.chosen().has_data() && !model.chosen().is_interrupted();
+  if (position == assessment.chosen || !is_comparable) return state;
   const etcd::WriteCount& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
   const etcd::WriteCount& behind = WritesOnlyOn(assessment, assessment.chosen, position);
   if (ahead.none() && behind.none()) return state;
@@ -61,7 +62,10 @@ void SayMembers(const Model& model, Page& page) {
     if (i != model.assessment.chosen) add_disk(i);
   }
   const auto& silent = model.chosen().look.members.not_responding;
+  // The steps for a quorum need the room, and name the members that were not seen.
+  const bool has_steps = model.assessment.verdict == Verdict::kStartMajority;
   for (const raftlog::Member& member : model.assessment.unseen) {
+    if (has_steps && model.assessment.voters > 3) break;
     const bool is_silent = std::ranges::contains(silent, member.id, &raftlog::Member::id);
     rows.push_back({name_of(member), "not seen", "", is_silent ? "does not respond" : "unknown"});
   }
@@ -74,7 +78,7 @@ void SayMembers(const Model& model, Page& page) {
                          widths[2], row[3]),
              &row == &rows.front() ? Style::kLabel : Style::kPlain);
   }
-  page.Say("");
+  if (!has_steps) page.Say("");
 }
 
 // ---- what is wrong ----
@@ -111,6 +115,13 @@ void SayCure(const causes::Cause& cause, Page& page) {
   }
 }
 
+// A disk here may be a copy, so its member's machine may be running as well as any other.
+std::vector<raftlog::Member> MembersToSwitchOff(const Model& model) {
+  std::vector<raftlog::Member> members = causes::SortedByName(model.chosen().others);
+  std::erase_if(members, [](const raftlog::Member& member) { return member.name.empty(); });
+  return members;
+}
+
 // ---- the choices ----
 
 Effects ProposeRepair(Model& model) {
@@ -128,12 +139,10 @@ void AddRepair(const Model& model, std::string_view before, Page& page) {
   page.Add(std::move(choice), ProposeRepair);
 }
 
-void AddBackups(Page& page) {
-  page.Add(Choice{"Restore a backup"}, [](Model& m) { return Open(m, Screen::kBackups); });
-}
+void AddBackups(Page& page) { page.Add(Choice{"Restore a backup"}, OpenRestore); }
 
 void AddUndo(const Model& model, Page& page) {
-  const edit::JournalInfo* const journal = LastRescue(model);
+  const edit::JournalInfo* const journal = model.chosen().last_rescue();
   if (journal == nullptr) return;
   const bool has_ended = journal->state == edit::JournalState::kApplied;
   page.Add(Choice{has_ended ? "Undo the last rescue" : "Undo the rescue that was interrupted"},
@@ -207,56 +216,19 @@ void ShowRepair(const Model& model, Page& page) {
   const causes::ApplyPermit& permit = model.chosen().proposal->outcome.members;
   if (permit.is_member_running) page.Say(Capitalized(permit.warning) + ".", Style::kWarn);
   if (!permit.caution.empty()) page.Say(Capitalized(permit.caution) + ".", Style::kWarn);
-  std::vector<raftlog::Member> unseen = model.assessment.unseen;
-  std::erase_if(unseen, [](const raftlog::Member& member) { return member.name.empty(); });
-  if (unseen.empty()) {
+  const std::vector<raftlog::Member> removed = MembersToSwitchOff(model);
+  if (removed.empty()) {
     page.view.question = "What do you want to do?";
     AddRepair(model, "", page);
   } else {
     page.view.question = fmt::format("{} {} switched off, or lost for good?",
-                                     unseen.size() > 1 ? "Are" : "Is", causes::NamesOf(unseen));
+                                     removed.size() > 1 ? "Are" : "Is", causes::NamesOf(removed));
     AddRepair(model, "Yes: ", page);
     page.Add(Choice{"No, or I am not sure"},
              [](Model& m) { return Open(m, Screen::kOthersMayRun); });
   }
   AddBackups(page);
   AddUndo(model, page);
-}
-
-void ShowMajority(const Model& model, Page& page) {
-  const Assessment& assessment = model.assessment;
-  const std::size_t count = assessment.majority.size();
-  const bool loses_nothing = assessment.lost.empty() && UnreadDisks(model).empty();
-  page.Say(fmt::format("No rescue is needed: {} intact members of {} are a quorum.{}", count,
-                       assessment.voters, loses_nothing ? " Starting them loses nothing." : ""),
-           Style::kGood);
-  for (const std::string& lost : assessment.lost) page.Say(Labelled("Lost", lost, Style::kBad));
-  const Examined& chosen = model.chosen();
-  if (chosen.proposal && chosen.proposal->outcome.plan->compaction) {
-    page.Say("The database is full. Compact it once etcd has a leader.", Style::kWarn);
-  }
-  const std::vector<std::string>& diverged = assessment.diverged;
-  if (!diverged.empty()) {
-    page.Say(fmt::format("Never start {} with that data again.", fmt::join(diverged, " or ")),
-             Style::kWarn);
-  }
-  if (chosen.place.is_disk()) {
-    page.Say(diverged.empty() ? "Give each intact disk back to its node."
-                              : "Give the other intact disks back to their nodes.");
-    page.Say(StepLines({procedures::StartNodeStep(*chosen.look.kind, chosen.member.name)}));
-  }
-  std::vector<Line> boot;
-  for (const std::size_t i : assessment.majority) {
-    const std::vector<Line> lines = BootLines(model.examined[i].look);
-    if (boot.empty() || (!lines.empty() && lines.front().style == Style::kBad)) boot = lines;
-  }
-  std::ranges::move(boot, std::back_inserter(page.view.notice));
-  page.view.question =
-      count == 2 ? "Can both members be started?" : "Can these members be started?";
-  AddLeave(model, page, ", and start them");
-  std::string& label = page.view.choices.back().label;
-  label = "Yes: " + LowerCase(label);
-  if (chosen.proposal) AddRepair(model, "No: ", page);
 }
 
 void ShowNothingToDo(const Model& model, Page& page) {
@@ -313,13 +285,23 @@ void ShowNoRepair(const Model& model, Page& page) {
     page.Say(ErrorLines(chosen.status.error()));
   }
   page.view.question = "What do you want to do?";
-  const bool is_interrupted = chosen.status.error().kind == ErrorKind::kUnfinishedJournal;
-  if (is_interrupted) AddUndo(model, page);
   AddLeave(model, page);
-  if (!is_interrupted) AddUndo(model, page);
+  AddUndo(model, page);
   if (serves) return;
   AddWayPastRefusal(chosen.status.error(), page);
   AddBackups(page);
+}
+
+void ShowInterrupted(const Model& model, Page& page) {
+  page.Say(fmt::format("A rescue was interrupted while it was writing to {}.",
+                       model.chosen().place.Name()),
+           Style::kStrong);
+  page.Say(
+      "Do not start etcd on this data. Undo restores it, and the wizard then goes on to the "
+      "rescue.");
+  page.view.question = "What do you want to do?";
+  AddUndo(model, page);
+  AddLeave(model, page);
 }
 
 void ShowNoData(const Model& model, Page& page) {
@@ -329,7 +311,7 @@ void ShowNoData(const Model& model, Page& page) {
       cause != nullptr ? cause->summary : fmt::format("{} has no etcd data.", chosen.place.Name()),
       Style::kStrong);
   if (cause != nullptr) SayCure(*cause, page);
-  page.Say("Another member's disk has newer data than any backup. Attach one if you can.");
+  page.Say("Another member's disk would have newer data than a backup. Attach one if you can.");
   page.view.question = "What do you want to do?";
   const bool has_backups = !model.backups.empty() || !chosen.backups.empty();
   if (has_backups) AddBackups(page);
@@ -369,8 +351,8 @@ void ShowEachLoses(const Model& model, Page& page) {
 
 Page SituationPage(const Model& model) {
   constexpr void (*kShow[])(const Model&, Page&) = {
-      ShowRepair,   ShowMajority, ShowNothingToDo,     ShowOtherCure,
-      ShowNoRepair, ShowNoData,   ShowSeveralClusters, ShowEachLoses};
+      ShowRepair, ShowMajority,        ShowNothingToDo, ShowOtherCure,  ShowNoRepair,
+      ShowNoData, ShowSeveralClusters, ShowEachLoses,   ShowInterrupted};
   static_assert(std::size(kShow) == CountOf<Verdict>());
   Page page = Blank(model);
   const Verdict verdict = model.assessment.verdict;
@@ -405,7 +387,7 @@ Page OthersMayRunPage(const Model& model) {
          .command = RescueCommand("diagnose")}},
        {{.sentence = fmt::format("otherwise switch off {}; if you can, attach their disks to this "
                                  "machine too, so that the newest data is kept",
-                                 causes::NamesOf(model.assessment.unseen))}}}));
+                                 causes::NamesOf(MembersToSwitchOff(model)))}}}));
   page.view.question = "What do you want to do?";
   AddLeave(model, page);
   page.Add(Choice{"Go back: they are switched off now"}, GoBack);
@@ -418,11 +400,6 @@ Effects ShowSituation(Model& model) {
   model.form = {};
   Jump(model, Screen::kSituation, {Screen::kDisks});
   return {};
-}
-
-const edit::JournalInfo* LastRescue(const Model& model) {
-  const session::Outcome& look = model.chosen().look;
-  return look.running.empty() ? report::NewestToUndo(look.journals) : nullptr;
 }
 
 }  // namespace rescue::tui

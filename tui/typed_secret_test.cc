@@ -13,6 +13,7 @@ using testing::ToConfirm;
 using testing::ToDisks;
 using testing::ToSecret;
 using testing::ToSettings;
+using testing::ToSituation;
 
 TEST_CASE("ThreeWrongSecretsLeadBackToTheDisks") {
   Story story;
@@ -83,23 +84,11 @@ TEST_CASE("AKeyWithoutItsSaltIsPointedOut") {
   CHECK(Says(story.model, "both its key and its salt"));
 }
 
-void Paste(Story& story, std::string_view text, bool told) {
-  (void)Press(story.model, Key{Key::Kind::kPasteBegin});
-  for (const char c : text) {
-    if (c == '\n') {
-      story.Press("enter");
-    } else {
-      story.Type({&c, 1});
-    }
-  }
-  (void)Press(story.model, Key{Key::Kind::kPasteEnd, 0, told ? 0 : 1});
-}
-
 TEST_CASE("APasteFiresNoKeys") {
   for (const bool told : {true, false}) {
     Story story;
     ToDisks(story);
-    Paste(story, "qy\nlhq\n", told);
+    story.Paste("qy\nlhq\n", told);
     // What comes right behind it belongs to it, where nobody told its end.
     if (!told) CHECK(BelongsToRefused(story.model, Key{Key::Kind::kCharacter, U'q'}));
     story.model.now += 1000;
@@ -115,7 +104,7 @@ TEST_CASE("APasteFiresNoKeys") {
 // The program may not have been running when the rest of a paste came.
 TEST_CASE("WhatWasReadBeginsThePauseAgain") {
   Story story;
-  Paste(story, "qy\nlhq\n", false);
+  story.Paste("qy\nlhq\n", false);
   story.model.now += 1000;
   BeginPauseAgain(story.model);
   (void)Tick(story.model);
@@ -130,7 +119,7 @@ TEST_CASE("ASecretIsTakenAsSoonAsItIsPasted") {
   Story story;
   story.model.setup.tpm = true;
   ToSecret(story);
-  Paste(story, "{\"key\":\n\"a2V5\"}\n", false);
+  story.Paste("{\"key\":\n\"a2V5\"}\n", false);
   CHECK(Says(story.model, "Input received"));
   story.model.now += 1000;
   const Effects effects = Tick(story.model);
@@ -143,9 +132,9 @@ TEST_CASE("ATextFieldTakesAnAddressThatIsPastedButNoSecret") {
   Story story;
   ToSettings(story);
   story.Press("ctrl-u");
-  Paste(story, "https://10.9.8.7:2380", true);
+  story.Paste("https://10.9.8.7:2380", true);
   CHECK(story.model.form.typed["peer-url"] == "https://10.9.8.7:2380");
-  Paste(story, "kV5aBc9QmX2nLp7RtY4wZx8NvB3mK6jH1gFd5sA0+/M=", true);
+  story.Paste("kV5aBc9QmX2nLp7RtY4wZx8NvB3mK6jH1gFd5sA0+/M=", true);
   CHECK(story.model.form.typed["peer-url"] == "https://10.9.8.7:2380");
   CHECK(story.model.secret.empty());
 }
@@ -154,7 +143,7 @@ TEST_CASE("ANameThatIsPastedIsTakenButNotShownBecauseAPassphraseLooksLikeIt") {
   Story story;
   ToSettings(story);
   story.Press("ctrl-u");
-  Paste(story, "hunter-two", true);
+  story.Paste("hunter-two", true);
   View view = Show(story.model);
   const auto field = static_cast<std::size_t>(view.focus);
   REQUIRE(view.fields[field].hidden);
@@ -169,6 +158,24 @@ TEST_CASE("ANameThatIsPastedIsTakenButNotShownBecauseAPassphraseLooksLikeIt") {
   view = Show(story.model);
   CHECK_FALSE(view.fields[field].hidden);
   CHECK(view.fields[field].value == "n");
+}
+
+TEST_CASE("APastedMemberNameIsShown") {
+  Story story;
+  ToSituation(story);
+  story.Choose("Other repairs");
+  story.Choose("Use new IDs");
+  const std::map<std::string, bool> is_shown = {{"constell-f2332c74-control-plane000002", true},
+                                                {"prod-etcd-7", true},
+                                                {"hunter2-and-tiger", false},
+                                                {"4c4c4544-0038-5a10-8057-c4c04f4e3533", false}};
+  for (const auto& [text, shown] : is_shown) {
+    story.Press("ctrl-u");
+    story.Paste(text, true);
+    const View view = Show(story.model);
+    REQUIRE(view.focused_field()->label == "Member name");
+    CHECK(view.focused_field()->hidden == !shown);
+  }
 }
 
 TEST_CASE("AWrongConfirmationIsShownAsTyped") {
@@ -188,12 +195,12 @@ TEST_CASE("AWrongConfirmationIsShownAsTyped") {
 TEST_CASE("APastedConfirmationIsShownOnlyIfItIsRight") {
   Story story;
   ToConfirm(story);
-  Paste(story, "hunter-two", true);
+  story.Paste("hunter-two", true);
   CHECK(Show(story.model).fields.front().hidden);
   story.Press("enter");
   CHECK(story.model.screen == Screen::kConfirm);
   CHECK_FALSE(Show(story.model).fields.front().hidden);
-  Paste(story, "rescue", true);
+  story.Paste("rescue", true);
   CHECK_FALSE(Show(story.model).fields.front().hidden);
   story.Press("enter");
   CHECK(story.model.work.writes());
@@ -204,7 +211,7 @@ TEST_CASE("APinOfSeveralLinesSpendsNoTry") {
   story.model.setup.tpm = true;
   ToSecret(story);
   story.model.step = SecretStep::kPin;
-  Paste(story, "{\n\"key\"\n}\n", false);
+  story.Paste("{\n\"key\"\n}\n", false);
   CHECK(story.started == 1);
   CHECK(Says(story.model, "A PIN must be a single line"));
 }

@@ -51,6 +51,7 @@ struct Field {
   std::string note = {};                // what it is for
   std::string error = {};               // what is wrong with the value
   std::vector<std::string> words = {};  // of kConfirm: any of them
+  bool is_name = false;                 // it asks for the name of a member
 };
 
 struct Gauge {

@@ -22,8 +22,8 @@ constexpr std::int64_t kScreenMilliseconds = 250;   // between two pictures with
 constexpr std::int64_t kSerialMilliseconds = 1000;  // the same on a serial line
 constexpr std::int64_t kReopenMilliseconds = 1000;
 constexpr std::int64_t kClockMilliseconds = 1000;
-// A terminal that is attached late has missed what was drawn. So the screen is repeated until a
-// console is in charge, and a key that follows a pause redraws all of it.
+// A terminal that is attached late, or reconnects, has missed what was drawn. So an idle screen is
+// repeated, and a key that follows a pause redraws all of it.
 constexpr std::int64_t kRepeatMilliseconds = 5000;
 constexpr std::int64_t kPauseMilliseconds = 2000;
 
@@ -305,9 +305,10 @@ class Wizard {
       } else if (slot.console->CheckSize()) {
         slot.console->FitFace();
         Redraw(slot);
-      } else if (!owner_ && !is_scanning && !slot.changed &&
+      } else if (!is_scanning && !slot.changed &&
                  model_.now >= slot.shown_at + kRepeatMilliseconds) {
-        GreetNewcomer(slot, /*asks_size=*/true);
+        // The terminal's answer must not get between the characters of a secret.
+        GreetNewcomer(slot, /*asks_size=*/!owner_);
       }
     }
   }

@@ -132,8 +132,9 @@ def disk_mib(tree: str) -> int:
 
 
 def make_disk(image: str, secret: str, tree: str, log: str) -> str:
-    """Returns the LUKS UUID."""
-    return run([os.path.join(ROOT, "tests/uml/make-state-disk"), "--out", image, "--size", str(disk_mib(tree)),
+    """Returns the LUKS UUID. The disk has room for etcd's next WAL segment, as a real node's has."""
+    size = disk_mib(tree) + 64
+    return run([os.path.join(ROOT, "tests/uml/make-state-disk"), "--out", image, "--size", str(size),
                 "--secret", secret, "--tree", tree, "--log", log]).split()[-1]
 
 

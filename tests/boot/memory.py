@@ -1,15 +1,18 @@
-"""What a machine's memory holds of a state disk's secrets: while the volume is open, at the job's last line, after power-off."""
+"""What a machine's memory holds of a state disk's secrets: while the volume is open, at the job's last line, after power-off.
+The agent's one-time key is searched for too."""
 import base64
 import json
 import os
 
 import disaster
-from etcdlab import check
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+from etcdlab import age, check
 
 from cases import BOOT_PATIENCE, OFF_PATIENCE, result_of
 
 PAGE = 4096
 MOMENTS_AFTER = ("result", "off")
+PRIVATE_KEY = "private key"
 
 
 def volume_key(bench, image, secret_file, uuid):
@@ -40,6 +43,17 @@ class Needles:
         for start in range(0, len(key), 32):
             self.disk[f"volume key, bytes {start} to {start + 31}"] = key[start:start + 32]
         self.all |= self.disk
+
+    def add_private_key(self, running, bench, recipient):
+        """The key never leaves the machine, so it is taken from the running one: it fills the start of a page of its own."""
+        content, rest = memory_of(running, bench), bytes(PAGE - 32)
+        starts = (content[at:at + 32] for at in range(0, len(content), PAGE) if content[at + 32:at + PAGE] == rest)
+        public = age.public_key(recipient)
+        keys = [key for key in starts if X25519PrivateKey.from_private_bytes(key).public_key().public_bytes_raw() == public]
+        check(keys, "the search does not find the private key in the running machine")
+        # X25519 changes the first and the last byte of its copies.
+        self.all |= {PRIVATE_KEY: keys[0][1:-1], PRIVATE_KEY + ", hex": keys[0].hex().encode(),
+                     PRIVATE_KEY + ", base64": base64.b64encode(keys[0]).rstrip(b"="), PRIVATE_KEY + ", as age writes it": b"AGE-SECRET-KEY-1"}
 
     def within(self, content):
         return [name for name, needle in self.all.items() if needle in content]
@@ -78,5 +92,7 @@ def watched(running, bench, needles):
 
 
 def nothing_left(found):
+    """The one-time key lives as long as the agent, which may still run at the job's last line."""
     for moment in MOMENTS_AFTER:
-        check(not found[moment], f"memory still holds, at {moment}: {found[moment]}")
+        left = [name for name in found[moment] if (moment, name) != ("result", PRIVATE_KEY)]
+        check(not left, f"memory still holds, at {moment}: {left}")

@@ -141,6 +141,7 @@ def the_demonstration_passes(bench):
         lines = log.read().strip().splitlines()
     verdict = lines[-1] if lines else "no output"
     check(status == 0 and verdict.startswith("VERDICT: rescued: "), "\n".join(lines[-60:]))
+    check(not any("free up space" in line for line in lines), "the demonstration's disk is too small")
     return verdict
 
 

@@ -12,6 +12,7 @@ import bench as disk_bench
 import better_copy_cases
 import command_cases
 import compact_cases
+import encrypted_cases
 import enter_cases
 import in_guest
 import script_cases
@@ -319,7 +320,7 @@ def line_mode_by_size_and_back(bench):
 
 
 def a_late_console_shows_everything(bench):
-    """A terminal that has missed all output gets the whole screen: by itself at first, and later after any key."""
+    """A terminal that has missed all output gets the whole screen: by itself, or at once after any key."""
     name = bench.path("ttyS0")
     with Pty(link=name, size=None) as line, Pty(link=bench.path("ttyS1")) as other:
         def attach_anew():
@@ -334,7 +335,7 @@ def a_late_console_shows_everything(bench):
                 line.wait_until(lambda shown: shown == first, "the first screen again")
                 line.send("\r")
                 situation = line.wait_picture(SITUATION, "Enter Continue", "> Yes", "+-")
-                for key in ("x", "\x1b[A"):
+                for key in ("", "x", "\x1b[A"):
                     attach_anew()
                     line.send(key)
                     line.wait_until(lambda shown: shown.split() == situation.split(), "the same screen again")
@@ -564,6 +565,7 @@ ALL = {
     "keys-work-during-a-task": keys_work_during_a_task,
     **command_cases.ALL,
     **compact_cases.ALL,
+    **encrypted_cases.ALL,
     **enter_cases.ALL,
     **script_cases.ALL,
     **secret_cases.ALL,

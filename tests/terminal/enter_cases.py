@@ -30,6 +30,7 @@ SCENES = {
     "over the quota": Scene(["full"], ["full"], "and compact it"),
     "already rescued": Scene(["newer:rescued"], ["newer"], "nothing to repair", is_written=False),
     "the wrong one was rescued": Scene(["older:rescued", "newer"], ["newer"], "recover control-plane000001"),
+    "killed during the write": Scene(["newer:interrupted"], ["newer"], "rescue interrupted.*has to be repeated.*was rescued"),
     "two clusters": Scene(["newer", "full"], ["newer"], "different clusters"),
 }
 
@@ -43,6 +44,8 @@ def attach(bench, data, entry):
         os.remove(os.path.join(path, "member/snap/db"))
     elif fault == "rescued":
         check(bench.run("apply", path, "--yes").returncode == 0, "the first rescue failed")
+    elif fault == "interrupted":
+        wizard_scenes.interrupt_rescue(bench.program, path)
     elif fault:
         shutil.rmtree(os.path.join(path, "member" if fault == "member" else "member/wal"))
     return name, path

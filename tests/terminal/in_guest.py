@@ -7,6 +7,7 @@ import os
 import keys
 import node_disks
 from bench import check, header_bytes, sha256
+from other_disks import empty_image, kubeadm_tree
 
 BEHIND_RECORDS = 3
 STICK_MIB = 16
@@ -101,6 +102,17 @@ def passphrases(bench):
     return said.out.strip().splitlines()[-1]
 
 
+def encrypted_key_file(bench):
+    """A key file of 4096 bytes, with line breaks and zeros in it, crosses the terminal encrypted."""
+    image, key_file = empty_image(bench, "disk.img", 160), keys.write(bench.path("disk.key"), bytes(range(256)) * 16)
+    said = bench.guest(keys.FORMAT + """
+format /dev/ubda 0 < "$KEY_FILE" && opened /dev/ubda < "$KEY_FILE" || exit 1
+mkfs.ext4 -q /dev/mapper/opened && fill /dev/mapper/opened && cryptsetup close opened || exit 1
+step play python3 "$TERMINAL/play" encrypted-key-file
+""", image, environment=("TERMINAL=" + HERE, "TREE=" + kubeadm_tree(bench), "KEY_FILE=" + key_file), seconds=PLAY_SECONDS)
+    return said["play"].expect(0, "written and verified").out.strip().splitlines()[-1]
+
+
 def stick(bench, name):
     path = bench.path(name)
     with open(path, "wb") as file:
@@ -142,5 +154,6 @@ ALL = {
     "disk-two-survivors": two_survivors,
     "disk-two-etcds": two_etcds,
     "disk-passphrases": passphrases,
+    "disk-encrypted-key-file": encrypted_key_file,
     "disk-secret-and-report-on-sticks": secret_and_report_on_sticks,
 }

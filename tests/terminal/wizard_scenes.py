@@ -1,13 +1,15 @@
 """The wizard's scenes: data of real etcd clusters with Constellation's names, an operator who only
 presses Enter, and real etcd as the judge. The boot tests use them too."""
 
+import itertools
 import json
 import os
 import re
 import shutil
+import subprocess
 from typing import NamedTuple
 
-from etcdlab import check, folder, process, versions
+from etcdlab import check, folder, process, syscalls, versions
 from etcdlab.client import EtcdClient, EtcdError
 from terminals import word_of
 
@@ -16,7 +18,7 @@ CLUSTERS = {"main": ("f2332c74", 23800), "full": ("9a01be55", 23810)}
 # For each data directory: its cluster, and its member's number.
 MEMBERS = {"older": ("main", 0), "newer": ("main", 1), "newer-copy": ("main", 1), "full": ("full", 1)}
 IN_BACKUP, ON_OLDER, ON_NEWER = 200, 250, 330  # keys
-MOST_SCREENS = 8
+MOST_SCREENS = 9
 
 
 def name_of(cluster, number):
@@ -92,6 +94,8 @@ def _make_full(out, work):
             break
         written[key] = value
     members[1].wait_ready(120, lambda _: client.alarms())
+    with open(os.path.join(out, "other-cluster.db"), "wb") as file:
+        file.write(client.snapshot())
     for member in members:
         member.kill()
     folder.copy_folder(directories[1], os.path.join(out, "full"))
@@ -99,13 +103,26 @@ def _make_full(out, work):
 
 
 def make_data(out):
-    """Creates the directories of MEMBERS, etcd-snapshot.db, and keys.json with the acknowledged writes on each."""
+    """Creates the directories of MEMBERS, a snapshot of each cluster, and keys.json with the acknowledged writes on each."""
     work = os.path.join(out, "work")
     os.makedirs(work)
     keys = {**_make_main(out, work), **_make_full(out, work)}
     shutil.rmtree(work)
     with open(os.path.join(out, "keys.json"), "w", encoding="utf-8") as file:
         json.dump(keys, file)
+
+
+def interrupt_rescue(program, path):
+    """Leaves a data directory half written: apply is killed at the first write that follows one to the data."""
+    before = folder.fingerprint(path)
+    for number in itertools.count(1):
+        shutil.rmtree(path + ".etcd-rescue", ignore_errors=True)
+        status, _, _ = syscalls.fail_at([program, "apply", path, "--yes"], syscalls.Point("pwrite64", number, "signal=KILL:when={}"))
+        check(status < 0, "apply was not interrupted")
+        if folder.differences(before, folder.fingerprint(path), ignore=("mtime", "ctime")):
+            break
+    planned = subprocess.run([program, "plan", path], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    check(planned.returncode == 9, "the rescue does not count as interrupted after %d writes:\n%s" % (number, planned.stdout))
 
 
 def count_missing(data, sources, directories):
@@ -141,7 +158,7 @@ class Walk(NamedTuple):
 
 def press_only_enter(next_screen, send, enter_secret=None):
     """Takes every default, up to the one that leaves the wizard. next_screen(last) returns the next screen that
-    waits for input."""
+    waits for input, and enter_secret() enters the next secret."""
     screens, keys = [""], 0
     while not re.search(r"> (Power off|Quit|Yes: power off|Yes: quit)", screens[-1]):
         screen = next_screen(screens[-1])

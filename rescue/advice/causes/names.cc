@@ -19,6 +19,13 @@ std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_vie
   return names.empty() ? "the other members" : names;
 }
 
+std::vector<raftlog::Member> SortedByName(std::vector<raftlog::Member> members) {
+  std::ranges::stable_sort(members, {}, [](const raftlog::Member& member) {
+    return std::pair(member.name.empty(), std::string_view(member.name));
+  });
+  return members;
+}
+
 std::string ClientUrlOf(const raftlog::Member& member) {
   const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
   for (const std::string& url : member.client_urls) {

@@ -10,44 +10,43 @@ namespace {
 // The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
 std::vector<NodeKind> MakeKinds() {
   return {
-      With(
-          PodFamily(),
-          {.name = "constellation",
-           .signs = {"/run/state/constellation", "/run/state/kubernetes"},
-           // A volume with etc/ is the root file system of some other node.
-           .others_signs = {"/run/state/etc"},
-           // /root is on the read-only root file system.
-           .supervisor = Supervisor::kKubelet,
-           .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
-           .stopped_manifests = "/etc/kubernetes",
-           .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
-           .unlock =
-               {Sentence("the node waits for its disk key until you run constellation recover"),
-                Explained(
-                    "when the node's serial console shows \"Starting RecoveryServer\", run this on "
-                    "your workstation, in the directory with constellation-mastersecret.json, "
-                    "constellation-conf.yaml and constellation-state.yaml",
-                    "constellation recover")},
-           .shell = "log in over emergency SSH (see constellation ssh --help)",
-           .restart =
-               {At("in the cloud", Sentence("reboot the worker VMs, one at a time")),
-                Explained(
-                    "run these commands only if this node was not rebooted, using emergency SSH",
-                    "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
-           .others = {Heading("only after kubectl works again"),
-                      At("in the cloud", Sentence("delete the VM and the state disk of NAME")),
-                      Command("kubectl delete node NAME"),
-                      At("in the cloud",
-                         Sentence("add one control-plane VM; it joins automatically"))},
-           .manager = {.name = "Constellation",
-                       .replace = {At("in the cloud",
-                                      Sentence("delete the VM and the state disk of NAME")),
-                                   Command("kubectl delete node NAME"),
-                                   At("in the cloud",
-                                      Sentence(
-                                          "add one control-plane VM; it joins automatically"))}},
-           .places = kStateDisk,
-           .checks_disk = true}),
+      With(PodFamily(),
+           {.name = "constellation",
+            .signs = {"/run/state/constellation", "/run/state/kubernetes"},
+            // A volume with etc/ is the root file system of some other node.
+            .others_signs = {"/run/state/etc"},
+            // /root is on the read-only root file system.
+            .supervisor = Supervisor::kKubelet,
+            .stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
+            .stopped_manifests = "/etc/kubernetes",
+            .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
+            .unlock =
+                {Sentence("it waits for its disk key"),
+                 Explained(
+                     "when the node's console shows \"Starting RecoveryServer\", run this on your "
+                     "workstation, in the directory with constellation-mastersecret.json, "
+                     "constellation-conf.yaml and constellation-state.yaml",
+                     "constellation recover")},
+            .shell = "log in over emergency SSH (see constellation ssh --help)",
+            .restart =
+                {At("in the cloud", Sentence("reboot the worker VMs, one at a time")),
+                 Explained(
+                     "run these commands only if this node was not rebooted, using emergency SSH",
+                     "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
+            .others = {Heading("only after kubectl works again"),
+                       At("in the cloud", Sentence("delete the VM and the state disk of NAME")),
+                       Command("kubectl delete node NAME"),
+                       At("in the cloud",
+                          Sentence("add one control-plane VM; it joins automatically"))},
+            .manager = {.name = "Constellation",
+                        .replace = {At("in the cloud",
+                                       Sentence("delete the VM and the state disk of NAME")),
+                                    Command("kubectl delete node NAME"),
+                                    At("in the cloud",
+                                       Sentence(
+                                           "add one control-plane VM; it joins automatically"))}},
+            .places = kStateDisk,
+            .checks_disk = true}),
       {.name = "talos",
        .data_directory = "/var/lib/etcd",
        .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},

@@ -164,6 +164,15 @@ Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name) {
   return {StartCommand("start the node with this disk, then start etcd on it", kind, member_name)};
 }
 
+Steps AfterNodesStart(const node::NodeKind& kind, std::string_view member_name) {
+  if (kind.unlock.empty() && !kind.is_restarted) {
+    return {StartCommand("start etcd on each node", kind, member_name)};
+  }
+  Steps steps = WithAction(Action::kStart, kind.unlock);
+  std::erase_if(steps, [](const Step& step) { return step.command.empty(); });
+  return steps;
+}
+
 Steps StopStep(const node::NodeKind& kind) {
   Step step = {.sentence = "stop etcd", .action = Action::kStop};
   if (kind.supervisor == node::Supervisor::kTalos) {

@@ -45,6 +45,8 @@ std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Memb
 Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name);
 // For a disk that goes back to its node.
 Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name);
+// What follows the start of several nodes with their own disks; empty if etcd starts by itself.
+Steps AfterNodesStart(const node::NodeKind& kind, std::string_view member_name);
 Steps StopStep(const node::NodeKind& kind);
 Steps RestartStep(const node::NodeKind& kind);
 

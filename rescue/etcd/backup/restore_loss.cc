@@ -186,6 +186,7 @@ Status ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
   etcd::Plan& plan = restore.plan;
   if (plan.loss.none()) plan.lost.clear();
   plan.at_risk.clear();
+  plan.is_risk_on_others = false;
   plan.loss.entries = std::max(plan.loss.entries, entries);
   plan.loss.revisions = std::max(plan.loss.revisions, entries);
   // The newest pages of the database may be among the corrupt ones.

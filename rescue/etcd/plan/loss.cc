@@ -143,17 +143,17 @@ void WarnOfValues(const Findings& findings, Plan& plan) {
       corrupt.push_back(Printable(key, 200));
   }
   if (const std::uint64_t count = plan.affected_keys.Count(Harm::kCorrupt); count > 0) {
-    plan.AddLastingWarning(fmt::format(
+    plan.AddLastingWarning(Offer(
         "restore or delete the corrupt {} of {}{}. An API server cannot list a resource that has a "
         "corrupt object",
-        count == 1 ? "value" : "values", fmt::join(corrupt, ", "),
-        count > kMaxNamed ? fmt::format(" and {} more (-v lists them)", count - kMaxNamed) : ""));
+        count == 1 ? "value" : "values", fmt::format("{}", fmt::join(corrupt, ", ")),
+        count > kMaxNamed ? Offer(" and {} more[ (-v lists them)]", count - kMaxNamed) : Prose()));
   }
   if (const std::uint64_t count = plan.affected_keys.Count(Harm::kUnverified); count > 0) {
     plan.warnings.push_back(
-        fmt::format("{} cannot be verified and may be corrupt, because neither the WAL nor another "
-                    "page has a copy (-v lists the keys)",
-                    Counted(count, "large value")));
+        Offer("{} cannot be verified and may be corrupt, because neither the WAL nor another "
+              "page has a copy[ (-v lists the keys)]",
+              Counted(count, "large value")));
   } else if (findings.recovery.method == Recovery::Method::kPreviousCommit &&
              !findings.full_replay) {
     plan.warnings.emplace_back(

@@ -192,7 +192,8 @@ struct Plan {
   std::vector<Prose> lost_details;  // if `lost` is a summary
   std::vector<Prose> warnings;
   std::vector<Prose> lasting_warnings;  // those of them that still apply after the change
-  std::string at_risk;  // What may be lost although `loss` is none, for the main screen.
+  std::string at_risk;             // What may be lost although `loss` is none, for the main screen.
+  bool is_risk_on_others = false;  // `at_risk` is only about writes that other members may have
 
   void AddLastingWarning(const Prose& text) {
     warnings.push_back(text);

@@ -39,6 +39,7 @@ std::optional<std::vector<raftlog::Member>> OthersThatCouldGoOn(const Findings& 
     others.push_back(member == state->store.members.end() ? raftlog::Member() : member->second);
   }
   if (others.empty()) others.emplace_back();
+  std::ranges::stable_sort(others, {}, &raftlog::Member::name);
   return others;
 }
 
@@ -210,6 +211,7 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
     const auto others = OthersThatCouldGoOn(findings);
     const std::string names = others ? NamesOf(*others) : "other members";
     plan.at_risk = fmt::format("an unknown number of writes that reached only {}", names);
+    plan.is_risk_on_others = true;
     lost = fmt::format(
         "nothing on this disk is lost, but writes that reached only {} are at risk; their number "
         "cannot "

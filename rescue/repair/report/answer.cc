@@ -85,7 +85,8 @@ void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   if (steps.empty()) return;
   lines.push_back({"rescued", FormatTime(outcome.former->written_at)});
   if (!next.report.empty()) lines.push_back({"report", next.report, true});
-  SayNumberedSteps(steps, lines);
+  if (outcome.disk && outcome.disk->boot.answer == BootSafety::Answer::kNo) SayBoot(outcome, lines);
+  SayNumberedSteps(UpToUnsafeBoot(outcome, steps), lines);
 }
 
 // Says what apply does with the etcd that is running.
@@ -219,7 +220,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   SayBoot(outcome, lines);
   // What etcd has written since is not taken back.
   if (!next.undo.empty() && outcome.leads != true) lines.push_back({"undo", next.undo, true});
-  SayNumberedSteps(NextSteps(outcome), lines);
+  SayNumberedSteps(UpToUnsafeBoot(outcome, NextSteps(outcome)), lines);
   // Of a disk, the node that gets it back may not have this program.
   if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
   if (outcome.closed && !outcome.closed->used_by.empty()) {

@@ -133,12 +133,27 @@ std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here
       origin->name, origin->data_directory);
 }
 
+std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> items) {
+  if (!outcome.disk || outcome.disk->boot.answer != BootSafety::Answer::kNo) return items;
+  auto start = std::ranges::find_if(items, [](const Steps& item) {
+    return std::ranges::contains(item, Action::kStart, &Step::action);
+  });
+  // The step before that of a node that is unlocked from outside refers to it.
+  if (start == items.end() || !outcome.kind->unlock.empty()) start = items.begin();
+  items.erase(start, items.end());
+  items.push_back({{.sentence = "do not boot from this disk, and delete no other disk"}});
+  items.push_back({{.sentence = "fix the cause that the warning names, then open the disk again "
+                                "to see the remaining steps"}});
+  return items;
+}
+
 std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;
   std::erase_if(before,
                 [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
-  const std::vector<Member> lost = procedures::ToBringBack(plan.removed, before);
+  const std::vector<Member> lost =
+      causes::SortedByName(procedures::ToBringBack(plan.removed, before));
   const node::NodeKind& kind = *outcome.kind;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {

@@ -9,6 +9,10 @@ namespace rescue::report {
 // and "there" is the node that comes back.
 std::vector<Steps> NextSteps(const Outcome& outcome);
 
+// Returns the items as they are, unless the disk is not safe to boot. They then end before the node
+// is started, with a step that says so.
+std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> items);
+
 // Of a backup that comes from another kind of node than it is restored to; "" of any other.
 std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here);
 // The alarm NOSPACE is set, or is cleared with this plan: what it was set for is still there.

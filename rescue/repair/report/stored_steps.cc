@@ -16,11 +16,20 @@ json ArrayAt(const json& document, const char* place) {
   return is_array ? document.at(pointer) : json::array();
 }
 
+Action StoredAction(const json& stored) {
+  const std::string name = rescue::TextAt(stored, "/action");
+  for (std::size_t i = 0; i < CountOf<Action>(); ++i) {
+    if (const auto action = static_cast<Action>(i); Name(action) == name) return action;
+  }
+  return Action::kOther;
+}
+
 // "steps" has neither the kind of a step's place nor its layout. Those are the ones with which the
 // step renders as the next lines of `text`, which are then removed.
 std::optional<Step> RestoreStep(const json& stored, std::string_view& text) {
   Step step = {.sentence = rescue::TextAt(stored, "/sentence"),
-               .command = rescue::TextAt(stored, "/command")};
+               .command = rescue::TextAt(stored, "/command"),
+               .action = StoredAction(stored)};
   const std::string place = rescue::TextAt(stored, "/place");
   for (const StepPlace& candidate : {StepPlace(), StepPlace::Here(), StepPlace::There(),
                                      StepPlace::On(place), StepPlace::Other(place)}) {
@@ -59,8 +68,7 @@ Steps RestoreItem(const std::vector<json>& stored, std::string_view text) {
 bool IsStart(const std::vector<json>& stored, std::string_view text) {
   if (!stored.empty()) {
     return std::ranges::any_of(stored, [](const json& step) {
-      const std::string action = rescue::TextAt(step, "/action");
-      return action == Name(Action::kStart) || action == Name(Action::kWait);
+      return StoredAction(step) == Action::kStart || StoredAction(step) == Action::kWait;
     });
   }
   // The wording of earlier releases can no longer change.

@@ -78,6 +78,23 @@ std::string SerialPage(const fs::path& path) {
   return DriveText(text);
 }
 
+// Azure tells disks apart by their LUN. The namespaces of an NVMe controller share its serial number.
+std::string SlotOf(const fs::path& drive) {
+  const std::string nvme_namespace = Attribute(drive / "nsid");
+  if (!nvme_namespace.empty()) return nvme_namespace == "1" ? "" : "namespace " + nvme_namespace;
+  // A SCSI device is named HOST:CHANNEL:TARGET:LUN. A SATA drive appears as one, always with LUN 0.
+  std::error_code error;
+  const std::string address = fs::read_symlink(drive / "device", error).filename();
+  const bool is_scsi = std::ranges::count(address, ':') == 3 &&
+                       address.find_first_not_of("0123456789:") == std::string::npos;
+  if (!is_scsi || Attribute(drive / "device/vendor") == "ATA") return {};
+  const std::size_t lun = address.rfind(':');
+  const std::size_t target = address.rfind(':', lun - 1) + 1;
+  const std::string target_number = address.substr(target, lun - target);
+  return fmt::format("LUN {}{}", address.substr(lun + 1),
+                     target_number == "0" ? "" : " of target " + target_number);
+}
+
 }  // namespace
 
 Devices::Devices(const SystemPaths& system) {
@@ -179,6 +196,7 @@ DriveNames NamesOfDrive(const Devices& devices, const Device& device, const Syst
   DriveNames drive;
   const fs::path sys = fs::path(system.class_block) / devices.Under(device).back()->name;
   drive.model = Attribute(sys / "device/model");
+  drive.slot = SlotOf(sys);
   for (std::string name : {Attribute(sys / "serial"), Attribute(sys / "device/serial"),
                            SerialPage(sys / "device/vpd_pg80"), Attribute(sys / "wwid"),
                            Attribute(sys / "device/wwid")}) {

@@ -48,9 +48,10 @@ class Devices {
 // Whether it may be a disk that somebody attached, or something that was made from one.
 bool IsDisk(const Device& device);
 
-// Reads what identifies the drive: model, serial number, WWID.
+// Reads what identifies the drive: model, slot, serial number, WWID.
 struct DriveNames {
   std::string model;
+  std::string slot;  // as FoundDisk::slot
   std::vector<std::string> names;
 };
 DriveNames NamesOfDrive(const Devices& devices, const Device& device, const SystemPaths& system);

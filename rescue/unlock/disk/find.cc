@@ -145,6 +145,7 @@ std::vector<FoundDisk> ExamineAll(const Devices& devices, const SystemPaths& sys
     if (!examined[i]) return;
     DriveNames drive = NamesOfDrive(devices, *shown[i], system);
     examined[i]->model = std::move(drive.model);
+    examined[i]->slot = std::move(drive.slot);
     if (!drive.names.empty()) examined[i]->serial = drive.names.front();
     examined[i]->names = std::move(drive.names);
   });

@@ -21,6 +21,7 @@ struct FoundDisk {
   std::uint64_t size = 0;  // bytes
   std::string model;       // as the drive says, may be empty
   std::string serial;
+  std::string slot;                // where it is attached, such as "LUN 2"; may be empty
   std::vector<std::string> names;  // the serial and whatever else identifies the drive (WWID)
   bool read_only = false;          // the device, or the image file, cannot be written
   bool is_image_file = false;      // a regular file, opened through a loop device

@@ -259,6 +259,28 @@ TEST_CASE("A partition that begins where its disk does is no second disk", "[dis
   CHECK(ChooseDisk(*disks));
 }
 
+TEST_CASE("ADriveHasTheSlotByWhichItsPlatformKnowsIt") {
+  const Machine machine;
+  const fs::path block = machine.system.class_block;
+  const auto add_scsi = [&](const std::string& name, const std::string& address) {
+    machine.Add(name, StateDisk());
+    fs::rename(block / name / "device", machine.directory.path() / address);
+    fs::create_directory_symlink(machine.directory.path() / address, block / name / "device");
+  };
+  add_scsi("sda", "1:0:0:12");
+  add_scsi("sdb", "0:0:2:0");
+  add_scsi("sdc", "3:0:0:0");
+  machine.Set("sdc/device/vendor", "ATA     \n");
+  machine.Add("nvme0n3", StateDisk());
+  machine.Set("nvme0n3/nsid", "3\n");
+  machine.Add("vda", StateDisk());
+  const auto disks = FindDisks(machine.system);
+  REQUIRE(disks);
+  std::vector<std::string> slots;
+  for (const FoundDisk& disk : *disks) slots.push_back(disk.slot);
+  CHECK(slots == std::vector<std::string>{"namespace 3", "LUN 12", "LUN 0 of target 2", "", ""});
+}
+
 TEST_CASE("DrivesOfEveryKindAreFoundByTheirNames") {
   const Machine machine;
   // NVMe, SCSI (as Hyper-V and VMware show it), Xen, virtio.

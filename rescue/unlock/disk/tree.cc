@@ -60,6 +60,7 @@ FoundDisk OnTopOf(std::string path, std::vector<FoundDisk> below) {
   disk.path = std::move(path);
   disk.model = below.front().model;
   disk.serial = below.front().serial;
+  disk.slot = below.front().slot;
   for (FoundDisk& one : below) {
     disk.read_only = disk.read_only || one.read_only;
     if (one.in_use) disk.why = one.why;

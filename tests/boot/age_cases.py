@@ -1,0 +1,132 @@
+"""The master secret reaches the booted image encrypted with the real age: in the wizard, at a job's prompt, and by JSON-RPC.
+
+Every byte that crosses the line or port, in either direction, is searched for the secret and the keys. So is the machine's
+memory after power-off, and real etcd judges the disk."""
+import base64
+import contextlib
+import re
+import select
+import socket
+import threading
+
+from etcdlab import age, check
+
+import disaster
+import memory
+import vm
+from cases import BOOT_PATIENCE, OFF_PATIENCE
+from rescue_cases import PROMPT
+from rpc import client, ended
+from scene_cases import luks_uuid, prepare, read_data_directory
+from wizard_cases import SerialLine, from_situation_to_done
+
+import wizard_scenes  # wizard_cases has put its directory on the path
+
+
+class Rescue:
+    """One survivor's disk, and what has crossed the machine's lines."""
+
+    def __init__(self, bench):
+        self.bench, self.crossed = bench, []
+        self.data, self.secret, images = prepare(bench, ["newer"])
+        self.image = images["newer"]
+        self.consent = {"luks-uuid": luks_uuid(self.image)}
+        self.needles = memory.Needles(bench, self.image, self.secret, self.consent["luks-uuid"])
+
+    @contextlib.contextmanager
+    def booted(self, **parts):
+        """The machine has to power off by the end of the block."""
+        with vm.Vm(self.bench.machine(disks=[self.image], direct=True, stay=True, **parts)) as running:
+            send = running.type
+
+            def record_and_send(text):
+                self.crossed.append(text)
+                send(text)
+
+            running.type = record_and_send
+            yield running
+            check(running.wait_shut_down(OFF_PATIENCE), "the machine did not shut down")
+            left = self.needles.within(memory.memory_of(running, self.bench))
+            check(not left, f"memory still holds, after power-off: {left}")
+
+    def judge(self):
+        with open(self.bench.path("console.log"), "rb") as file:
+            record = b"".join(self.crossed) + file.read()
+        # A JSON-RPC call has its secret in base64, and a paste may have line breaks anywhere.
+        calls = b"".join(base64.b64decode(value) for value in re.findall(rb'"secret":"([^"]+)"', record))
+        check(b"BEGIN AGE ENCRYPTED FILE" in record + calls, "the input was not recorded")
+        check(memory.PRIVATE_KEY in self.needles.all, "the private key was not searched for")
+        seen = self.needles.within(record + calls + b"".join(record.split()))
+        check(not seen, f"the line has carried: {seen}")
+        directory = read_data_directory(self.bench, self.secret, "newer")
+        missing = wizard_scenes.count_missing(self.data, ["newer"], {"newer": directory})
+        check(missing == 0, f"etcd lacks {missing} acknowledged writes")
+        return f"{len(record)} bytes crossed without a secret or key; none is in memory; etcd has every write"
+
+
+def in_the_wizard(bench):
+    rescue = Rescue(bench)
+    with rescue.booted() as running:
+        line = SerialLine(running, bench.path("console.log"))
+        line.wait("Which disks", "> Continue", patience=BOOT_PATIENCE)
+        line.enter()
+        shown = line.wait("What is the secret?")
+        rescue.needles.add_private_key(running, bench, age.RECIPIENT.search(shown)[0])
+        line.type(age.encrypt_for_an_earlier_boot(rescue.secret))
+        line.wait("earlier boot", "No attempt was used")
+        line.type(age.encrypt_as_shown(shown, rescue.secret).replace("\n", "\r\n"))
+        from_situation_to_done(line)
+        line.enter()
+    return rescue.judge()
+
+
+def at_a_jobs_prompt(bench):
+    """The first secret is a wrong one."""
+    rescue = Rescue(bench)
+    disaster.new_secret(bench.path("wrong.json"))
+    with rescue.booted(credentials={vm.JOB_CREDENTIAL: bench.job(consent=rescue.consent, secret={"from": "prompt"})}) as running:
+        running.wait_for(PROMPT, BOOT_PATIENCE)
+        shown = running.console.decode(errors="replace")
+        rescue.needles.add_private_key(running, bench, age.RECIPIENT.search(shown)[0])
+        running.type(age.encrypt_as_shown(shown, bench.path("wrong.json")).encode())
+        running.wait_for(rb"attempt 2 of 3[\s\S]*" + PROMPT, BOOT_PATIENCE)
+        running.type(age.encrypt_as_shown(shown, rescue.secret).replace("\n", "\r\n").encode())
+        memory.nothing_left(memory.watched(running, bench, rescue.needles)[1])
+    return rescue.judge()
+
+
+@contextlib.contextmanager
+def recording_relay(address, port, record):
+    """Passes one client at `address` on to the machine's port, and appends the bytes of both directions to `record`."""
+    def relay():
+        with listener.accept()[0] as near, socket.socket(socket.AF_UNIX) as far:
+            far.connect(port)
+            while True:
+                source = select.select([near, far], [], [])[0][0]
+                try:
+                    data = source.recv(65536)
+                    (far if source is near else near).sendall(data)
+                except ConnectionError:
+                    return
+                if not data:
+                    return
+                record.append(data)
+
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(address)
+        listener.listen()
+        threading.Thread(target=relay, daemon=True).start()
+        yield address
+
+
+def by_json_rpc(bench):
+    rescue = Rescue(bench)
+    with rescue.booted(rpc=True) as running:
+        port = running.socket("rpc")
+        rescue.needles.add_private_key(running, bench, ended(running, client(port, "call", "status"), 0)["recipient"])
+        with recording_relay(port + ".relay", port, rescue.crossed) as address:
+            ended(running, client(address, "job", bench.job(consent=rescue.consent), "--secret", rescue.secret, "--power-off"), 0, "rescued")
+    return rescue.judge()
+
+
+GROUPS = [{"encrypted-in-the-wizard": in_the_wizard, "encrypted-at-a-jobs-prompt": at_a_jobs_prompt, "encrypted-by-json-rpc": by_json_rpc}]
