@@ -1,16 +1,18 @@
 """Checks what a machine can check about guides: guides.py FOLDER...
 
-Links lead somewhere; indented blocks are commands that bash can read and that begin with a word we know, or JSON, or a
+Links lead somewhere; indented blocks are commands that bash and zsh read alike and that begin with a word we know, or JSON, or a
 drawing; variables that commands use were exported before, in the same file, and what else they need stands there, too; libvirt's domains
 fit its schema. The tables below hold what the guides must say for a rescue to end with a running node."""
 import glob
+import itertools
 import json
 import os
 import re
 import subprocess
 import sys
+import tempfile
 
-COMMANDS = {"aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc",
+COMMANDS = {"age", "aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc",
             "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh", "virt-fw-vars"}
 # {a command: what must come before it}
 NEEDS = {"aws ec2 stop-instances": "aws autoscaling suspend-processes",
@@ -25,7 +27,8 @@ OPTIONS = {"az vm create": ("--security-type ConfidentialVM", "--enable-vtpm tru
            "aws ec2 run-instances": ("AmdSevSnp=enabled",),
            "aws ec2 register-image": ("--boot-mode uefi", "--tpm-support v2.0")}
 # {a pattern: why no command may match it}
-FORBIDDEN = {"abandon-instances": "the load balancer reaches only members of the instance group",
+FORBIDDEN = {"DEVICE=/dev/sdb": "AWS would report that name with its prefix, and Constellation waits for the plain sdb",
+             "abandon-instances": "the load balancer reaches only members of the instance group",
              "^az vmss update-instances (?!.*--instance-ids [$]ID$)": "it deletes the state disk of every instance that it names"}
 # These guides can end with a Constellation node that waits for its disk key.
 RECOVER_GUIDES = {"aws.md", "azure.md", "constellation.md", "gcp.md", "libvirt.md", "openstack.md"}
@@ -79,6 +82,18 @@ def check_commands(where, lines, exported):
     return problems
 
 
+def check_in_zsh(path: str, commands: list[str]) -> list[str]:
+    """zsh, the shell of macOS, must pass the same arguments as bash. No program is run: each shell only prints its calls."""
+    stub = "() { printf '[%s]' \"$@\" >&2; echo >&2; echo output; }\n"
+    script = "PATH=/nonexistent\ncommand_not_found_handle" + stub + "command_not_found_handler" + stub + "\n".join(commands)
+    with tempfile.TemporaryDirectory() as empty:
+        bash, zsh = (subprocess.run([*shell, "-c", script], cwd=empty, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                                    stderr=subprocess.PIPE, text=True, check=False).stderr.splitlines()
+                     for shell in (["bash"], ["zsh", "-f"]))
+    problems = [f"{path}: zsh runs {other}, and bash {one}" for one, other in itertools.zip_longest(bash, zsh) if one != other]
+    return problems + [f"{path}: an interactive zsh knows no comments: {line}" for line in commands if " #" in line]
+
+
 def check_statements(path: str, text: str) -> list[str]:
     """Returns what the guide fails to say."""
     name, words = os.path.basename(path), " ".join(text.split())
@@ -92,7 +107,7 @@ def check_statements(path: str, text: str) -> list[str]:
 def check_guide(path):
     with open(path, encoding="utf-8") as file:
         text = file.read()
-    problems, exported = check_statements(path, text), set()
+    problems, exported, commands = check_statements(path, text), set(), []
     for target in LINK.findall(text):
         if "://" not in target and not os.path.exists(os.path.join(os.path.dirname(path), target)):
             problems.append(f"{path}: the link to {target} leads nowhere")
@@ -108,7 +123,8 @@ def check_guide(path):
             json.loads("\n".join(lines))
             continue
         problems += check_commands(where, lines, exported)
-    return problems
+        commands += lines
+    return problems + check_in_zsh(path, commands)
 
 
 def main():
