@@ -227,7 +227,7 @@ void AcknowledgeInput(const Model& model, Page& page) {
   };
   if (IsInputTooLong(model)) return say("The input is larger than 64 KiB.", Style::kBad);
   // Parsing the text again for each pasted character would be slow.
-  if (text.empty() || model.pasting) return;
+  if (text.empty() || (model.pasting && !LacksClosingBrace(text))) return;
   const bool is_encrypted = IsInputEncrypted(model);
   if (AwaitsMoreLines(model)) {
     return say(is_encrypted ? "The encrypted text is cut off: its END line is missing. Paste the "
