@@ -81,10 +81,10 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 // The path of such a disk, and what it is.
 std::string DescribeOtherDisk(const disk::FoundDisk& disk);
-// What the operator's platform knows a disk by: its LUN and serial number, or else its UUID.
-std::string IdentifyDisk(const disk::FoundDisk& disk);
-// Its path, and of a disk also that identification. `outcome` is that of a run on it.
-std::string DescribePlace(const Place& place, const session::Outcome& outcome);
+// Appends the disk's LUN and serial number to `name`, or else its UUID. A directory has none.
+std::string WithIdentity(const Model& model, const std::string& name, const Place& place);
+// The same for its path.
+std::string DescribePlace(const Model& model, const Place& place);
 // One line for each disk that may have etcd data and was not compared.
 std::vector<std::string> LeftOut(const Model& model);
 // The disks among those that the operator has not set aside: they are locked, unreadable or new.

@@ -42,9 +42,7 @@ std::vector<std::size_t> RestoreTargets(const Model& model) {
 }
 
 Choice DescribeTarget(const Model& model, const Examined& target) {
-  const auto disk = std::ranges::find(model.disks, target.place.disk, &disk::FoundDisk::path);
-  Choice choice{target.place.Name()};
-  if (disk != model.disks.end()) choice.label += fmt::format(" ({})", IdentifyDisk(*disk));
+  Choice choice{DescribePlace(model, target.place)};
   choice.details = {target.is_empty() ? Text("has no etcd data")
                                       : Text(fmt::format("the backup replaces the data of {}",
                                                          target.member.name.empty()

@@ -145,7 +145,7 @@ void SayWarnings(const Model& model, Page& page) {
 
 std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
   page.Say(fmt::format("{}, on {}.", Capitalized(DescribeRepair(*model.proposal)),
-                       DescribePlace(model.chosen().place, model.proposal->outcome)),
+                       DescribePlace(model, model.chosen().place)),
            Style::kStrong);
   page.Say("");
   // What can be lost comes first, where it is in sight on the smallest screen.
@@ -166,8 +166,7 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
 }
 
 std::vector<std::string> DescribeUndo(const Model& model, Page& page) {
-  page.Say(fmt::format("Undo the last rescue on {}.",
-                       DescribePlace(model.chosen().place, model.chosen().look)),
+  page.Say(fmt::format("Undo the last rescue on {}.", DescribePlace(model, model.chosen().place)),
            Style::kStrong);
   page.Say("");
   page.Say(

@@ -1,7 +1,6 @@
 // The first screen: which disks or data directories to examine.
 
 #include "rescue/repair/session/auxiliary_disk.h"
-#include "rescue/unlock/disk/tree.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -27,6 +26,14 @@ std::string Headline(const disk::FoundDisk& disk) {
   std::string text = fmt::format("{}  {}", disk.path, FormatSize(disk.size));
   if (!disk.inside.label.empty()) text += fmt::format("  \"{}\"", Printable(disk.inside.label, 20));
   return text;
+}
+
+// What the operator's platform knows a disk by: its LUN and serial number, or else its UUID.
+std::string IdentifyDisk(const disk::FoundDisk& disk) {
+  if (!disk.serial.empty()) {
+    return fmt::format("{}{}serial {}", disk.slot, disk.slot.empty() ? "" : ", ", disk.serial);
+  }
+  return disk.slot.empty() ? "UUID " + disk.inside.uuid : disk.slot;
 }
 
 Choice DescribeCandidate(const disk::FoundDisk& disk) {
@@ -205,23 +212,17 @@ std::vector<disk::FoundDisk> OtherDisks(const Model& model) {
 std::string DescribeOtherDisk(const disk::FoundDisk& disk) {
   if (session::IsBootDisk(disk)) return disk.path + " (this image's boot disk)";
   const std::string& label = disk.inside.label;
-  return fmt::format("{} ({}{}, {})", disk.path,
-                     label.empty() ? "" : fmt::format("\"{}\", ", Printable(label, 20)),
-                     disk.content, FormatSize(disk.size));
+  return fmt::format("{} ({}){}", disk.path, disk.content,
+                     label.empty() ? "" : fmt::format(" \"{}\"", Printable(label, 20)));
 }
 
-std::string IdentifyDisk(const disk::FoundDisk& disk) {
-  if (!disk.serial.empty()) {
-    return fmt::format("{}{}serial {}", disk.slot, disk.slot.empty() ? "" : ", ", disk.serial);
-  }
-  if (!disk.slot.empty()) return disk.slot;
-  const disk::FoundDisk* const encrypted = disk::LuksDiskOf(disk);
-  return "UUID " + (encrypted == nullptr ? disk : *encrypted).inside.uuid;
+std::string WithIdentity(const Model& model, const std::string& name, const Place& place) {
+  const auto disk = std::ranges::find(model.disks, place.disk, &disk::FoundDisk::path);
+  return disk == model.disks.end() ? name : fmt::format("{} ({})", name, IdentifyDisk(*disk));
 }
 
-std::string DescribePlace(const Place& place, const session::Outcome& outcome) {
-  if (!outcome.disk) return place.Name();
-  return fmt::format("{} ({})", place.Name(), IdentifyDisk(outcome.disk->found));
+std::string DescribePlace(const Model& model, const Place& place) {
+  return WithIdentity(model, place.Name(), place);
 }
 
 std::vector<etcd::Copy> UnreadDisks(const Model& model) {

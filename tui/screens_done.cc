@@ -40,7 +40,7 @@ void SayWhatWasRescued(const Model& model, Page& page) {
   const session::Outcome& result = model.result;
   if (!result.plan) return;
   page.Say(fmt::format("{} was rescued on {}.", causes::NameOf(result.plan->survivor),
-                       DescribePlace(model.chosen().place, result)),
+                       DescribePlace(model, model.chosen().place)),
            Style::kStrong);
 }
 

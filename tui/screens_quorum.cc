@@ -11,9 +11,7 @@ std::string NodesToStart(const Model& model) {
   std::vector<std::string> nodes;
   for (const std::size_t i : model.assessment.majority) {
     const Examined& one = model.examined[i];
-    const std::string name = causes::NameOf(one.member);
-    nodes.push_back(one.look.disk ? fmt::format("{} ({})", name, IdentifyDisk(one.look.disk->found))
-                                  : name);
+    nodes.push_back(WithIdentity(model, causes::NameOf(one.member), one.place));
   }
   std::ranges::sort(nodes);
   const std::string last = std::move(nodes.back());

@@ -125,16 +125,15 @@ def make_tree(survivor: str, expected: Expected, tree: str) -> None:
 
 
 def disk_mib(tree: str) -> int:
-    """Room for the tree, LUKS2's header, integrity tags and journal, and ext4's own."""
+    """Room for the tree, etcd's next WAL segment, LUKS2's header, integrity tags and journal, and ext4's own."""
     size = sum(os.lstat(os.path.join(folder, name)).st_size
                for folder, _, files in os.walk(tree) for name in files)
-    return max(192, int(size / (1 << 20) * 1.15) + 96)
+    return max(256, int(size / (1 << 20) * 1.15) + 160)
 
 
 def make_disk(image: str, secret: str, tree: str, log: str) -> str:
-    """Returns the LUKS UUID. The disk has room for etcd's next WAL segment, as a real node's has."""
-    size = disk_mib(tree) + 64
-    return run([os.path.join(ROOT, "tests/uml/make-state-disk"), "--out", image, "--size", str(size),
+    """Returns the LUKS UUID."""
+    return run([os.path.join(ROOT, "tests/uml/make-state-disk"), "--out", image, "--size", str(disk_mib(tree)),
                 "--secret", secret, "--tree", tree, "--log", log]).split()[-1]
 
 

@@ -63,7 +63,7 @@ def make_disk(bench, data, secret, name, image):
             shutil.rmtree(os.path.join(work, "var/lib/etcd/member"))
         if name == "interrupted":
             wizard_scenes.interrupt_rescue(bench.program, os.path.join(work, "var/lib/etcd"))
-        disaster.run([os.path.join(REPOSITORY, "tests/uml/make-state-disk"), "--out", image, "--size", str(size + 128), "--secret",
+        disaster.run([os.path.join(REPOSITORY, "tests/uml/make-state-disk"), "--out", image, "--size", str(size + 64), "--secret",
                       secret, "--tree", work, "--argon2-memory", "1024", "--no-integrity"])
     shutil.rmtree(work)
 

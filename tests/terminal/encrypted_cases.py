@@ -54,6 +54,22 @@ def in_the_wizard(bench):
     return "decrypted on %d terminals" % len(KINDS)
 
 
+def in_a_file(bench):
+    """For a console that cannot paste, the encrypted text is saved where the wizard can read it."""
+    path = bench.path("secret.age")
+    with Pty(bench.wizard("--disk", bench.locked_disk(), "--secret", path), environment=environment("xterm-256color")) as line:
+        line.wait_picture("Which disks")
+        line.send("\r")
+        shown = line.wait_picture("> Read the file")
+        for armor, words in ((age.encrypt_for_an_earlier_boot(bench.other_secret), "another key"),
+                             (age.encrypt_as_shown(shown, bench.other_secret), "attempt 2 of 3")):
+            with open(path, "w") as file:
+                file.write(armor)
+            line.send("\r")
+            line.wait_picture(words, "> Read the file")
+    return "decrypted from a file"
+
+
 def in_line_mode(bench):
     """With CRLF, on a terminal that knows nothing about pasting."""
     with Pty(bench.wizard("--ui", "line", "--disk", bench.locked_disk()), environment=environment("dumb")) as line:
@@ -135,6 +151,7 @@ def by_the_client(bench):
 
 ALL = {
     "encrypted-in-the-wizard": in_the_wizard,
+    "encrypted-in-a-file": in_a_file,
     "encrypted-in-line-mode": in_line_mode,
     "encrypted-at-a-prompt": at_a_prompt,
     "encrypted-in-a-job": in_a_job,

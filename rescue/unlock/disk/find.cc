@@ -44,6 +44,12 @@ Result<FoundDisk> Examine(const std::string& path, const Device* device, const D
   ASSIGN_OR_RETURN(FoundDisk disk, ExaminePath(path, system));
   const std::string& image = device == nullptr ? path : devices.Under(*device).back()->file;
   if (!image.empty()) RefuseOlderImage(image, disk);
+  if (device == nullptr) return disk;
+  DriveNames drive = NamesOfDrive(devices, *device, system);
+  disk.model = std::move(drive.model);
+  disk.slot = std::move(drive.slot);
+  if (!drive.names.empty()) disk.serial = drive.names.front();
+  disk.names = std::move(drive.names);
   return disk;
 }
 
@@ -122,6 +128,8 @@ void UseActiveVolumes(const Devices& devices, const SystemPaths& system,
     auto examined = ExaminePath(active->path, system);
     if (!examined) return false;
     examined->uuids = std::move(disk.uuids);
+    examined->serial = std::move(disk.serial);
+    examined->slot = std::move(disk.slot);
     disk = *std::move(examined);
     return false;
   });
@@ -142,12 +150,6 @@ std::vector<FoundDisk> ExamineAll(const Devices& devices, const SystemPaths& sys
   std::vector<Result<FoundDisk>> examined(shown.size());
   SideBySide(shown.size(), [&](std::size_t i) {
     examined[i] = Examine(shown[i]->path, shown[i], devices, system);
-    if (!examined[i]) return;
-    DriveNames drive = NamesOfDrive(devices, *shown[i], system);
-    examined[i]->model = std::move(drive.model);
-    examined[i]->slot = std::move(drive.slot);
-    if (!drive.names.empty()) examined[i]->serial = drive.names.front();
-    examined[i]->names = std::move(drive.names);
   });
   std::set<std::string> of_arrays;
   std::vector<FoundDisk> found;

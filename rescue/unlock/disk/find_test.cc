@@ -279,6 +279,7 @@ TEST_CASE("ADriveHasTheSlotByWhichItsPlatformKnowsIt") {
   std::vector<std::string> slots;
   for (const FoundDisk& disk : *disks) slots.push_back(disk.slot);
   CHECK(slots == std::vector<std::string>{"namespace 3", "LUN 12", "LUN 0 of target 2", "", ""});
+  CHECK(ExamineDisk(fs::path(machine.system.dev) / "sda", machine.system)->slot == "LUN 12");
 }
 
 TEST_CASE("DrivesOfEveryKindAreFoundByTheirNames") {
