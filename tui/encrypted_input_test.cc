@@ -15,6 +15,17 @@ void PasteAndWait(Story& story, std::string_view text) {
   story.Wait();
 }
 
+// As a script does through a pipe, which waits after each line.
+void TypeLines(Story& story, LineMode& lines, std::string_view text) {
+  std::string echo;
+  for (const char letter : text) {
+    const Key key = letter == '\n' ? Key{Key::Kind::kEnter}
+                                   : Key{Key::Kind::kCharacter, static_cast<char32_t>(letter)};
+    REQUIRE(lines.Press(story.model, key, echo).empty());
+    if (letter == '\n') story.Wait();
+  }
+}
+
 std::string_view SecretOfTask(const Story& story) {
   return AsText(std::get<ExamineTask>(story.task()).secret->typed.Reveal());
 }
@@ -58,6 +69,19 @@ TEST_CASE("TextThatCannotBeDecryptedSaysWhyAndUsesNoAttempt") {
   CHECK(story.model.tries == 0);
 }
 
+TEST_CASE("TheRestOfATextThatIsTooLongIsNoFurtherAnswerInLineMode") {
+  Story story;
+  ToSecret(story);
+  const std::string full_line = std::string(64, 'A') + "\n";
+  story.model.secret.Add("-----BEGIN AGE ENCRYPTED FILE-----\n" + std::string(65500, 'A'));
+  LineMode lines;
+  TypeLines(story, lines, full_line + full_line + "AA==\n-----END AGE ENCRYPTED FILE-----\n");
+  CHECK(Says(story.model, "larger than 64 KiB"));
+  CHECK(story.started == 1);
+  TypeLines(story, lines, full_line);
+  CHECK(SecretOfTask(story) == full_line);
+}
+
 TEST_CASE("APasteThatWasCutOffCanBeRepeated") {
   Story story;
   ToSecret(story);
@@ -78,13 +102,7 @@ TEST_CASE("APinMayBeEncryptedAlsoLineByLine") {
   CHECK(story.started == 1);
   const std::string armor = EncryptedFor(*story.model.setup.key, "4815\r\n");
   LineMode lines;
-  std::string echo;
-  for (const char letter : armor) {
-    const Key key = letter == '\n' ? Key{Key::Kind::kEnter}
-                                   : Key{Key::Kind::kCharacter, static_cast<char32_t>(letter)};
-    REQUIRE(lines.Press(story.model, key, echo).empty());
-  }
-  story.Wait();
+  TypeLines(story, lines, armor);
   CHECK(AsText(std::get<ExamineTask>(story.task()).secret->pin.Reveal()) == "4815");
 }
 

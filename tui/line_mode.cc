@@ -1,5 +1,6 @@
 #include "tui/line_mode.h"
 
+#include <cctype>
 #include <charconv>
 
 #include "tui/screens.h"
@@ -89,6 +90,13 @@ std::vector<std::size_t> Numbers(std::string_view text) {
     text.remove_prefix(std::min(next, text.size()));
   }
   return numbers;
+}
+
+bool IsBase64Line(std::string_view line) {
+  const auto is_base64 = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '=';
+  };
+  return !Trimmed(line).empty() && std::ranges::all_of(Trimmed(line), is_base64);
 }
 
 constexpr std::string_view kToScreen = "screen";
@@ -331,6 +339,10 @@ bool LineMode::WantsSecret(const Model& model) {
 }
 
 Effects LineMode::AnswerSecret(Model& model, std::string_view line) {
+  if (skips_armor_) {
+    skips_armor_ = IsBase64Line(line);
+    if (skips_armor_ || line.contains("-----END")) return {};
+  }
   const View view = Show(model);
   if (const auto action = line.starts_with('/') ? CommandFor(view, line) : std::nullopt) {
     return *action == Action::kLines ? With(UseScreen{}) : Do(model, *action);
@@ -344,6 +356,7 @@ Effects LineMode::AnswerSecret(Model& model, std::string_view line) {
     model.spots[Screen::kSecret].focus = 0;
   }
   model.secret.Add(line);
+  skips_armor_ = IsInputTooLong(model) && IsInputEncrypted(model) && IsBase64Line(line);
   return tui::Press(model, Key{Key::Kind::kEnter});
 }
 

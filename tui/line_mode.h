@@ -26,7 +26,7 @@ class LineMode {
  private:
   // The next line is (part of) a secret.
   static bool WantsSecret(const Model& model);
-  static Effects AnswerSecret(Model& model, std::string_view line);
+  Effects AnswerSecret(Model& model, std::string_view line);
   Effects Answer(Model& model, std::string_view line, std::string& text);
   Effects AnswerField(Model& model, const View& view, std::string_view line, std::string& text);
   Effects AnswerChoices(Model& model, const View& view, std::string_view line, std::string& text);
@@ -53,6 +53,8 @@ class LineMode {
   bool pasting_ = false;
   bool hidden_ = false;       // the line was pasted, and might be a secret
   bool typed_ahead_ = false;  // the line was started while a task was running
+  bool skips_armor_ =
+      false;  // encrypted text was refused as too long, and its end is still to come
 };
 
 // "y" and the like. Nothing for anything else.
