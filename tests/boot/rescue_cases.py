@@ -30,6 +30,14 @@ def exported(bench, name):
     return copy_disk(os.path.join(image_cases.exports(bench), name), bench.path(name))
 
 
+def backup_disk(bench, secret):
+    """A disk with /snapshot.db, a snapshot of the shared state disk's member."""
+    os.mkdir(bench.path("backup"))
+    shutil.copy(os.path.join(os.path.dirname(secret), "snapshot.db"), bench.path("backup/snapshot.db"))
+    disaster.make_backup_disk(bench.path("backup.img"), bench.path("backup"))
+    return bench.path("backup.img")
+
+
 def with_secure_boot_from_a_vhd(bench):
     """Azure's disk format, Secure Boot that knows our key alone, the state disk behind NVMe; the secret comes from the TPM, into which
     an earlier boot has sealed it, and nothing of it stays in memory."""
@@ -87,10 +95,7 @@ def a_backup_on_a_second_disk_is_restored(bench):
     """The job comes by fw_cfg; somebody types the secret, which is neither shown nor left in memory."""
     image, secret, uuid = bench.state_disk()
     needles = memory.Needles(bench, image, secret, uuid)
-    backup = bench.path("backup.img")
-    os.mkdir(bench.path("backup"))
-    shutil.copy(os.path.join(os.path.dirname(secret), "snapshot.db"), bench.path("backup/snapshot.db"))
-    disaster.make_backup_disk(backup, bench.path("backup"))
+    backup = backup_disk(bench, secret)
     before = digest(backup)
     job = bench.job(strategy="restore", consent={"luks-uuid": uuid}, disk={"luks-uuid": uuid}, secret={"from": "prompt"},
                     backup={"from": "LABEL=BACKUP:/snapshot.db"})

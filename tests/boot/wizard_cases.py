@@ -18,7 +18,7 @@ import vm  # noqa: E402
 from cases import BOOT_PATIENCE, OFF_PATIENCE  # noqa: E402
 from picture import Picture  # noqa: E402
 from refusal_cases import STAYS_UP_SECONDS  # noqa: E402
-from rescue_cases import exported  # noqa: E402
+from rescue_cases import backup_disk, exported  # noqa: E402
 from terminals import SITUATION, word_of  # noqa: E402
 
 STEP_PATIENCE = 300   # to the next picture: nothing is lost by waiting, and a busy machine takes its time
@@ -179,6 +179,33 @@ def the_wizard_seals(bench):
     return "sealed with a PIN, and rescued after a reboot"
 
 
+def a_restore_needs_more_than_the_sealed_secret(bench):
+    """The secret was sealed without a PIN, so the wizard asks for the master secret. Opened again, the disk shows the same steps."""
+    image, secret, _ = bench.state_disk()
+    with open(secret, encoding="utf-8") as file:
+        document = file.read()
+    with vm.Vm(bench.machine(disks=[image, backup_disk(bench, secret)], secure_boot=sealing.certificate(),
+                             tpm_state=sealing.sealed(bench, secret, "tpm"))) as running:
+        line = SerialLine(running, bench.path("console.log"))
+
+        def answer(*dialogue):
+            for question, text in dialogue:
+                line.wait(question, patience=BOOT_PATIENCE)
+                line.type(text + "\r")
+
+        answer(("> Continue", DOWN), ("> Use the secret in this machine's TPM", ""), ("> /snapshot.db", ""),
+               ("> Enter the master secret", ""), ("(this image's boot disk)", document), ("> /snapshot.db", ""))
+        answer((" to write", word_of(line.wait(" to write"))))
+        done = line.wait("What to do next", "written and verified")
+        answer(("> Power off", DOWN), ("Start over", DOWN * 3), ("> Continue", ""), ("What is the secret?", document),
+               ("nothing to repair", DOWN))
+        again = line.wait("What to do next", "safe to boot: yes")
+    steps, steps_again = (re.sub(r"[\s|]+", " ", screen[screen.index("was rescued"):screen.index("Then do the same")])
+                          for screen in (done, again))
+    check(steps == steps_again, f"the steps have changed:\n{done}\n{again}")
+    return "restored with the master secret; the same steps when the disk is opened again"
+
+
 def the_wizard_on_the_screen(bench):
     """And on the serial line, with no login and no shell: the second console watches and takes over, and a lost key does no harm."""
     image, secret, uuid = bench.state_disk()
@@ -238,6 +265,7 @@ def no_key_gets_past_the_wizard(bench):
 
 
 GROUPS = [
-    {"wizard-on-serial-line": the_wizard_on_a_serial_line, "wizard-seals": the_wizard_seals},
+    {"wizard-on-serial-line": the_wizard_on_a_serial_line, "wizard-seals": the_wizard_seals,
+     "wizard-restores-beside-a-sealed-secret": a_restore_needs_more_than_the_sealed_secret},
     {"no-shell-and-power-button-qcow2": no_key_gets_past_the_wizard},
 ]
