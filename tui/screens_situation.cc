@@ -69,6 +69,9 @@ void SayMembers(const Model& model, Page& page) {
     const bool is_silent = std::ranges::contains(silent, member.id, &raftlog::Member::id);
     rows.push_back({name_of(member), "not seen", "", is_silent ? "does not respond" : "unknown"});
   }
+  // After the heading and the chosen disk, the members come in the order of the later screens.
+  std::ranges::stable_sort(std::span(rows).subspan(2), {},
+                           [](const TableRow& row) { return std::string_view(row.front()); });
   std::array<std::size_t, 3> widths{};
   for (const TableRow& row : rows) {
     for (std::size_t i = 0; i < widths.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
