@@ -3,7 +3,7 @@ signature, run out of memory. The disk stays as it is."""
 import json
 import re
 
-from etcdlab import check
+from etcdlab import age, check
 
 import disaster
 import sealing
@@ -92,15 +92,17 @@ def an_addon_on_the_esp_cannot_unseal(bench):
 
 
 def a_new_pin_is_typed_twice(bench):
-    """By a job that seals; nothing of it is shown."""
+    """By a job that seals; nothing of it is shown. The second time it is encrypted, and must still match."""
     job = bench.path("seal.json")
     disaster.write(job, json.dumps({"version": 1, "seal": {"to": "nv", "pin": True}, "secret": {"from": "credential"}}))
     secret = bench.path("secret.json")
     disaster.new_secret(secret)
     with vm.Vm(bench.machine(tpm=True, credentials={vm.JOB_CREDENTIAL: job, vm.SECRET_CREDENTIAL: secret})) as running:
-        for question in (rb"New PIN: ", rb"Repeat the PIN: "):
-            running.wait_for(question, BOOT_PATIENCE)
-            running.type(sealing.PIN.encode() + b"\r")
+        running.wait_for(rb"New PIN: ", BOOT_PATIENCE)
+        running.type(sealing.PIN.encode() + b"\r")
+        running.wait_for(rb"Repeat the PIN: ", BOOT_PATIENCE)
+        disaster.write(bench.path("pin"), sealing.PIN + "\r\n")
+        running.type(age.encrypt_as_shown(running.console.decode(errors="replace"), bench.path("pin")).encode())
         words = done(running)
     check(sealing.PIN.encode() not in running.console, "the console shows the PIN")
     return words

@@ -222,6 +222,11 @@ def the_wizard_on_the_screen(bench):
         screen.type("y")
         line.wait("in use on tty1")
         screen.wait("Which disk", uuid)
+        # Leaving the screen clears the note about the first paste, so that the next one marks the end of the second.
+        screen.enter()
+        screen.wait("What is the secret?")
+        running.press("esc")
+        check("not a valid answer" not in screen.wait("Which disk", uuid), "the note about the first paste has stayed")
         screen.paste(document)
         shown = screen.wait("Which disk", "not a valid answer")
         check(not any(text[:8] in shown for text in json.loads(document).values()), "a pasted secret is on the screen:\n" + shown)
