@@ -125,7 +125,7 @@ def make_tree(survivor: str, expected: Expected, tree: str) -> None:
 
 
 def disk_mib(tree: str) -> int:
-    """Room for the tree, etcd's next WAL segment, LUKS2's header, integrity tags and journal, and ext4's own."""
+    """A size with space for the tree, etcd's next WAL segment, LUKS2's header, integrity tags and journal, and ext4's own."""
     size = sum(os.lstat(os.path.join(folder, name)).st_size
                for folder, _, files in os.walk(tree) for name in files)
     return max(256, int(size / (1 << 20) * 1.15) + 160)
