@@ -40,7 +40,9 @@ std::vector<Steps> StepsToQuorum(const Model& model) {
   const bool is_disk = chosen.place.is_disk();
   std::vector<Steps> items = {
       {{.sentence = (is_disk ? "return the disks, and start " : "start ") + NodesToStart(model)}},
-      is_disk ? procedures::AfterNodesStart(*chosen.look.kind, chosen.member.name) : Steps(),
+      is_disk ? procedures::AfterNodesStart(
+                    *chosen.look.kind, chosen.look.supervision.starts_at_boot, chosen.member.name)
+              : Steps(),
       RemoveMissingMembers(model)};
   std::erase(items, Steps());
   return items;

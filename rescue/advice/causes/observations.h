@@ -209,15 +209,15 @@ struct Commands {
   Steps shut_down;  // the machine, where etcd cannot be stopped alone
   Steps restart;
   std::vector<CommandOption> access;  // with which this run has reached the cluster
-  std::string launcher;               // as NodeKind::launcher, if this program was started that way
-  bool has_etcdctl = true;            // otherwise the next two are talosctl, which has other verbs
-  std::string etcdctl;                // up to the verb
-  std::string etcdctl_of_others;      // the same for a member that has a leader
-  std::string etcdctl_of_leader;      // the same for another member that is a leader; may be empty
-  bool is_etcdctl_portable = true;    // that command works on the other member's node
-  Steps get_etcdctl;                  // if the node has none installed
-  Steps renew;                        // the certificates
-  Steps rejoin;                       // replaces this member in a cluster that has a leader
+  std::string launcher;     // as KindProcedures::launcher, if this program was started that way
+  bool has_etcdctl = true;  // otherwise the next two are talosctl, which has other verbs
+  std::string etcdctl;      // up to the verb
+  std::string etcdctl_of_others;    // the same for a member that has a leader
+  std::string etcdctl_of_leader;    // the same for another member that is a leader; may be empty
+  bool is_etcdctl_portable = true;  // that command works on the other member's node
+  Steps get_etcdctl;                // if the node has none installed
+  Steps renew;                      // the certificates
+  Steps rejoin;                     // replaces this member in a cluster that has a leader
   Steps free_disk;
   Steps free_quota;  // for a cluster that has a leader
 };

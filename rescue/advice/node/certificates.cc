@@ -141,7 +141,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
     }
     if (missing.empty()) continue;
     Step cure = {.sentence = "issue a certificate that includes this address"};
-    if (layout.kind->has_kubeadm_certificates) {
+    if (layout.kind->procedures.has_kubeadm_certificates) {
       // `kubeadm certs renew` would copy the old addresses.
       cure = {.sentence = "move the certificate and its key away, then run",
               .command = fmt::format("kubeadm init phase certs etcd-{}", use.role)};
@@ -167,8 +167,8 @@ std::string Describe(const AddressFault& fault) {
 std::string RestartCommand(const NodeKind& kind) {
   if (IsStaticPod(kind)) return "crictl stop $(crictl ps -q --name '^etcd$')";
   // Other ways to stop and start etcd are advice, or affect all members at once.
-  const bool is_service = !kind.unit.empty() && !kind.stop.empty();
-  return is_service ? fmt::format("{}; {}", kind.stop, kind.start) : "";
+  const bool is_service = !kind.unit.empty() && !kind.procedures.stop.empty();
+  return is_service ? fmt::format("{}; {}", kind.procedures.stop, kind.procedures.start) : "";
 }
 
 Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
@@ -177,7 +177,7 @@ Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
              .command = "date -s 'YYYY-MM-DD HH:MM'",
              .is_one_line = true}};
   }
-  Steps renew = kind.renew;
+  Steps renew = kind.procedures.renew;
   if (renew.empty()) {
     renew = {
         {.sentence = "renew the certificates on every member, with the tool that issued them"}};

@@ -143,7 +143,6 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
     return;
   }
   said.path = files.Find(unit->path).value_or("");
-  said.stays_stopped = unit->stays_stopped;
   said.manifest = std::move(manifest);
 }
 
@@ -163,13 +162,13 @@ void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
     const std::string node_path = fmt::format("{}/{}", other, LastName(kind.manifest));
     auto manifest = ReadNodeFile(files, node_path, kind.form);
     if (!manifest) continue;
-    said.stays_stopped = true;
+    said.is_manifest_moved = true;
     said.path = files.Find(node_path).value_or("");
     said.manifest = *std::move(manifest);
   }
   if (said.path.empty()) {
     ReadRenamed(files, kind, said);
-    said.stays_stopped = !said.path.empty();
+    said.is_manifest_moved = !said.path.empty();
   }
   if (said.path.empty()) ReadSettings(files, said);
   // A control plane whose etcd is a service beside it.
@@ -233,7 +232,7 @@ class Containers {
         ReadJson(path, [&](const Json& docker) {
           if (!all && !docker.value(Json::json_pointer("/State/Running"), false)) return;
           Take("docker", LastName(docker.at("Name").get<std::string>()), path,
-               AsPodman(docker, root, id));
+               AsPodman(docker, root, id), ReadRestartPolicy(ParentPath(path)));
         });
       }
     }
@@ -251,7 +250,8 @@ class Containers {
         if (name.empty() || IsKubelets(name)) continue;
         const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
                                              container.at("id").get<std::string>());
-        ReadJson(path, [&](const Json& podman) { Take("podman", name, path, podman); });
+        // Podman keeps the restart policy in its database.
+        ReadJson(path, [&](const Json& podman) { Take("podman", name, path, podman, {}); });
       }
     });
   }
@@ -304,6 +304,19 @@ class Containers {
         {"mounts", mounts}};
   }
 
+  Supervision ReadRestartPolicy(const std::string& directory) const {
+    const auto settings = ParseJson(files_.Text(directory + "/hostconfig.json").value_or(""));
+    const Json::json_pointer retries("/RestartPolicy/MaximumRetryCount");
+    if (!settings || !settings->is_object()) return {};
+    const std::string policy = TextAt(*settings, "/RestartPolicy/Name");
+    if (policy == "always") return {Fact::Yes(), Fact::Yes()};
+    // After a boot, it depends on how the container has ended.
+    if (policy == "unless-stopped") return {.restarts = Fact::Yes()};
+    if (policy != "on-failure") return {Fact::No(), Fact::No()};
+    const bool is_limited = settings->contains(retries) && settings->at(retries) != 0;
+    return {.restarts = is_limited ? Fact::Unknown() : Fact::Yes()};
+  }
+
   // A volume may stand for a directory elsewhere, which is seen in it only while it is in use.
   std::string PlaceOf(const std::string& volume) const {
     const std::string device = SettingIn(files_, volume + "/opts.json", "--MountDevice");
@@ -311,7 +324,7 @@ class Containers {
   }
 
   void Take(std::string_view program, const std::string& name, const std::string& path,
-            const Json& container) {
+            const Json& container, const Supervision& supervision) {
     if (IsKubelets(name) || (!named_.empty() && name != named_)) return;
     const Json& process = container.at("process");
     auto command = process.at("args").get<std::vector<std::string>>();
@@ -327,6 +340,7 @@ class Containers {
     if (!ArgumentsOfEtcd(WithoutShell(command, variables).command)) return;
     Said said;
     said.path = files_.Find(path).value_or("");
+    said.supervision = supervision;
     said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
     Manifest& etcd = said.manifest.emplace(
         ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
@@ -375,6 +389,14 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Prog
   manifest.where["initial-advertise-peer-urls"] = {"node-ip"};
 }
 
+// A container that was found has its own restart policy.
+Supervision FindSupervision(const NodeFiles& files, const NodeKind& kind, const Said& said) {
+  if (said.is_manifest_moved) return {Fact::No(), Fact::No()};
+  if (IsStaticPod(kind) && said.manifest) return {Fact::Yes(), Fact::Yes()};
+  const auto unit = ReadUnit(files, kind.unit.empty() ? kind.log.journal : kind.unit);
+  return unit ? unit->supervision : said.supervision;
+}
+
 // The value is left out, because a datastore's address may contain its password.
 std::string FindSettingWithoutEtcd(const ProgramSettings& told, const NodeKind& kind) {
   for (const std::string_view flag : kind.without_etcd.settings) {
@@ -421,6 +443,7 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   } else if (!said.manifest) {
     TakeFile(files, manifest_path, kind, said);
   }
+  said.supervision = FindSupervision(files, said.kind != nullptr ? *said.kind : kind, said);
   if (!said.manifest) return said;
   const Variables& addresses = said.manifest->addresses;
   if (const auto named = addresses.find(std::string(kind.members.variable));

@@ -13,7 +13,8 @@ struct Said {
   std::vector<std::string> candidates;  // the same, where files name different ones
   std::vector<std::string> warnings;
   const NodeKind* kind = nullptr;  // where it is another one than was asked about
-  bool stays_stopped = false;      // as in Layout
+  Supervision supervision;
+  bool is_manifest_moved = false;  // out of kubelet's directory
   bool is_started_first = false;   // a container's own files that are there only while it runs
   // As in Layout.
   std::string without_etcd;

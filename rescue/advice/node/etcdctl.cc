@@ -31,18 +31,19 @@ std::string LocalUrl(const std::vector<std::string>& urls) {
 const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const Variables& files) {
   const auto& urls = etcd.listen_client_urls;
   // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (kind.told == Told::kByRow || (urls.empty() && !etcd.tls.contains("cert-file"))) return kind;
+  if (kind.procedures.told == Told::kByRow || (urls.empty() && !etcd.tls.contains("cert-file")))
+    return kind;
   const auto option = [&](std::string_view name, const char* flag) -> std::string {
     const auto inside = etcd.tls.find(flag);
     if (inside == etcd.tls.end()) return {};
     std::string path = inside->second;
-    if (kind.told == Told::kOnHost) {
+    if (kind.procedures.told == Told::kOnHost) {
       const auto seen = files.find(flag);
       path = seen != files.end() ? "/" + seen->second : HostPath(etcd, path).value_or(path);
     }
     return fmt::format(" --{}={}", name, ShellWord(path));
   };
-  Etcdctl etcdctl = kind.etcdctl;
+  Etcdctl etcdctl = kind.procedures.etcdctl;
   if (etcdctl.program.empty()) etcdctl.program = "etcdctl";
   const std::string local = LocalUrl(urls);
   etcdctl.uses_member_url = local.empty();
@@ -60,9 +61,9 @@ const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const 
 }
 
 Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url) {
-  Etcdctl etcdctl = kind.etcdctl;
+  Etcdctl etcdctl = kind.procedures.etcdctl;
   const bool is_unknown = etcdctl.program.empty();
-  if (!kind.compacts) {
+  if (!kind.procedures.compacts) {
     const std::string host = Printable(HostOfUrl(client_url), 100);
     const StandIn address[] = {{"ADDRESS", host}};
     etcdctl.program = FillIn(etcdctl.program, address);

@@ -18,27 +18,15 @@ std::map<std::string, std::string> TlsIn(std::string_view directory, TlsNames cl
   return files;
 }
 
-NodeKind With(const NodeKind& family, NodeKind row) {
+namespace {
+
+void Inherit(const KindLayout& family, KindLayout& row) {
   if (row.supervisor == Supervisor::kUnknown) row.supervisor = family.supervisor;
-  if (row.start.empty()) row.start_note = family.start_note;
-  if (row.renew.empty()) row.has_kubeadm_certificates = family.has_kubeadm_certificates;
-  if (row.hold_back.empty()) row.has_cluster_object = family.has_cluster_object;
-  if (row.manager.name.empty()) row.manager = family.manager;
-  if (row.etcdctl.program.empty()) {
-    row.etcdctl = family.etcdctl;
-    row.told = family.told;
-  }
-  for (const auto text :
-       {&NodeKind::data_directory, &NodeKind::manifest, &NodeKind::unit, &NodeKind::stop,
-        &NodeKind::stopped_manifests, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::undone_by,
-        &NodeKind::hold_back, &NodeKind::tombstone, &NodeKind::no_etcdctl, &NodeKind::name_file,
-        &NodeKind::sqlite, &NodeKind::annotation, &NodeKind::edited_in,
-        &NodeKind::keys_read_first}) {
+  if (row.supervision == Supervision()) row.supervision = family.supervision;
+  for (const auto text : {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::unit,
+                          &KindLayout::tombstone, &KindLayout::name_file, &KindLayout::sqlite,
+                          &KindLayout::annotation, &KindLayout::keys_read_first}) {
     if ((row.*text).empty()) row.*text = family.*text;
-  }
-  for (const auto steps :
-       {&NodeKind::first_start, &NodeKind::restart, &NodeKind::renew, &NodeKind::others}) {
-    if ((row.*steps).empty()) row.*steps = family.*steps;
   }
   if (row.form == ManifestForm::kPod) row.form = family.form;
   if (row.home.usual.empty()) row.home = family.home;
@@ -49,180 +37,211 @@ NodeKind With(const NodeKind& family, NodeKind row) {
   if (row.tls.empty()) row.tls = family.tls;
   if (row.log.file.empty() && row.log.journal.empty()) row.log = family.log;
   row.checks_own_address = row.checks_own_address || family.checks_own_address;
+}
+
+void Inherit(const KindProcedures& family, KindProcedures& row) {
+  if (row.start.empty()) row.start_note = family.start_note;
+  if (row.renew.empty()) row.has_kubeadm_certificates = family.has_kubeadm_certificates;
+  if (row.hold_back.empty()) row.has_cluster_object = family.has_cluster_object;
+  if (row.manager.name.empty()) row.manager = family.manager;
+  if (row.etcdctl.program.empty()) {
+    row.etcdctl = family.etcdctl;
+    row.told = family.told;
+  }
+  for (const auto text :
+       {&KindProcedures::stop, &KindProcedures::stopped_manifests, &KindProcedures::is_stopped,
+        &KindProcedures::start, &KindProcedures::undone_by, &KindProcedures::hold_back,
+        &KindProcedures::no_etcdctl, &KindProcedures::edited_in}) {
+    if ((row.*text).empty()) row.*text = family.*text;
+  }
+  for (const auto steps : {&KindProcedures::first_start, &KindProcedures::restart,
+                           &KindProcedures::renew, &KindProcedures::others}) {
+    if ((row.*steps).empty()) row.*steps = family.*steps;
+  }
+}
+
+}  // namespace
+
+NodeKind With(const NodeKind& family, NodeKind row) {
+  Inherit(family, row);
+  Inherit(family.procedures, row.procedures);
   return row;
 }
 
 // A static pod, as kubeadm makes it.
 NodeKind PodFamily() {
-  return {.data_directory = "/var/lib/etcd",
-          .manifest = kPodManifest,
-          .supervisor = Supervisor::kKubelet,
-          .stop = "mv /etc/kubernetes/manifests/etcd.yaml /root/",
-          .stopped_manifests = "/root",
-          .is_stopped = kPodIsStopped,
-          .start = "mv /root/etcd.yaml /etc/kubernetes/manifests/",
-          .restart = {Here("crictl stop $(crictl ps -q --name '^kube-')"),
-                      InLine("then on every node", "systemctl restart kubelet")},
-          .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
-          .has_kubeadm_certificates = true,
-          .etcdctl = {.exec = "crictl exec",
-                      .program = "$(crictl ps -q --name '^etcd$') etcdctl",
-                      .endpoint = "https://127.0.0.1:2379",
-                      .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
-                             "--cert=/etc/kubernetes/pki/etcd/server.crt "
-                             "--key=/etc/kubernetes/pki/etcd/server.key"},
-          .told = Told::kInContainer};
+  return {{.data_directory = "/var/lib/etcd",
+           .manifest = kPodManifest,
+           .supervisor = Supervisor::kKubelet},
+          {.stop = "mv /etc/kubernetes/manifests/etcd.yaml /root/",
+           .stopped_manifests = "/root",
+           .is_stopped = kPodIsStopped,
+           .start = "mv /root/etcd.yaml /etc/kubernetes/manifests/",
+           .restart = {Here("crictl stop $(crictl ps -q --name '^kube-')"),
+                       InLine("then on every node", "systemctl restart kubelet")},
+           .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
+           .has_kubeadm_certificates = true,
+           .etcdctl = {.exec = "crictl exec",
+                       .program = "$(crictl ps -q --name '^etcd$') etcdctl",
+                       .endpoint = "https://127.0.0.1:2379",
+                       .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
+                              "--cert=/etc/kubernetes/pki/etcd/server.crt "
+                              "--key=/etc/kubernetes/pki/etcd/server.key"},
+           .told = Told::kInContainer}};
 }
 
 NodeKind UnitFamily() {
-  return {.data_directory = "/var/lib/etcd",
-          .form = ManifestForm::kVariables,
-          .unit = "etcd",
-          .supervisor = Supervisor::kSystemd,
-          .stop = "systemctl stop etcd",
-          .is_stopped = "systemctl is-active etcd prints inactive",
-          .start = "systemctl start etcd"};
+  return {{.data_directory = "/var/lib/etcd",
+           .form = ManifestForm::kVariables,
+           .unit = "etcd",
+           .supervisor = Supervisor::kSystemd},
+          {.stop = "systemctl stop etcd",
+           .is_stopped = "systemctl is-active etcd prints inactive",
+           .start = "systemctl start etcd"}};
 }
 
 NodeKind ClusterApiFamily() {
-  return {// A paused cluster deletes nothing yet.
-          .others = {At("in the management cluster",
-                        Sentence("kubectl -n NAMESPACE delete machine --wait=false, naming the "
-                                 "Machines of all lost nodes in one command")),
-                     InLine("then",
-                            "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER "
-                            "--type=merge -p '{\"spec\":{\"paused\":false}}'"),
-                     Sentence("Cluster API then creates new machines, one at a time")},
-          .manager = {.name = "Cluster API",
-                      .replace = {At("in the management cluster",
-                                     Command("kubectl -n NAMESPACE delete machine MACHINE"))}},
-          .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
-          .hold_back =
-              "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-              "'{\"spec\":{\"paused\":true}}'",
-          .has_cluster_object = true};
+  return {
+      {},
+      {// A paused cluster deletes nothing yet.
+       .others = {At("in the management cluster",
+                     Sentence("kubectl -n NAMESPACE delete machine --wait=false, naming the "
+                              "Machines of all lost nodes in one command")),
+                  InLine("then",
+                         "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER "
+                         "--type=merge -p '{\"spec\":{\"paused\":false}}'"),
+                  Sentence("Cluster API then creates new machines, one at a time")},
+       .manager = {.name = "Cluster API",
+                   .replace = {At("in the management cluster",
+                                  Command("kubectl -n NAMESPACE delete machine MACHINE"))}},
+       .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
+       .hold_back = "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
+                    "'{\"spec\":{\"paused\":true}}'",
+       .has_cluster_object = true}};
 }
 
 NodeKind RancherFamily() {
   return {
-      .others =
-          {At("in the Rancher management cluster",
-              Sentence(
-                  "repeat the kubectl patch that paused the cluster, with paused set to false")),
-           At("in Rancher",
-              Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
-      .manager = {.name = "Rancher",
-                  .replace = {At(
-                      "in Rancher",
-                      Sentence("delete the machine of NODE; Rancher creates a new one"))}},
-      .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
-      .hold_back =
-          "kubectl -n fleet-default patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-          "'{\"spec\":{\"paused\":true}}'",
-      .has_cluster_object = true};
+      {},
+      {.others =
+           {At("in the Rancher management cluster",
+               Sentence(
+                   "repeat the kubectl patch that paused the cluster, with paused set to false")),
+            At("in Rancher",
+               Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
+       .manager = {.name = "Rancher",
+                   .replace = {At(
+                       "in Rancher",
+                       Sentence("delete the machine of NODE; Rancher creates a new one"))}},
+       .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
+       .hold_back =
+           "kubectl -n fleet-default patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
+           "'{\"spec\":{\"paused\":true}}'",
+       .has_cluster_object = true}};
 }
 
 NodeKind K3sFamily() {
   return {
-      .data_directory = "/var/lib/rancher/k3s/server/db/etcd",
-      .manifest = "/var/lib/rancher/k3s/server/db/etcd/config",
-      .form = ManifestForm::kYaml,
-      .unit = "k3s",
-      .home = {"/var/lib/rancher/k3s", "--data-dir", "-d", "K3S_DATA_DIR",
-               "/etc/rancher/k3s/config.yaml"},
-      .program = "k3s-server",
-      .supervisor = Supervisor::kSystemd,
-      .stop = "systemctl stop k3s",
-      .is_stopped = "systemctl is-active k3s prints inactive",
-      .start = "systemctl start k3s",
-      .first_start = {Heading("start K3s with the old cluster's token, which decrypts the "
-                              "certificates stored in the data"),
-                      At("in /etc/rancher/k3s/config.yaml",
-                         Sentence("set `token` to the content of /var/lib/rancher/k3s/server/token "
-                                  "on the old server")),
-                      Here("systemctl start k3s")},
-      .renew = {At("on each server", Command("systemctl restart k3s"))},
-      // A server that still runs would join by itself as soon as its node is deleted.
-      .others = {There(
-                     "systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-                 Here("k3s kubectl delete node NODE --ignore-not-found"),
-                 Here("cat /var/lib/rancher/k3s/server/token"),
-                 There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
-                                "above and `server` to https://HERE:6443 (and take --server and "
-                                "--cluster-init out of the unit)")),
-                 There("systemctl start k3s")},
-      // It promotes and evicts learners, and checks the member's name at each start (pkg/etcd/etcd.go).
-      .manager = {.name = "K3s", .continues_with_others = true},
-      .etcdctl = {.program = "etcdctl",
-                  .tls = "--cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
-                         "--cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt "
-                         "--key=/var/lib/rancher/k3s/server/tls/etcd/client.key"},
-      .told = Told::kByRow,
-      .no_etcdctl = kBringEtcdctl,
-      .tombstone = "tombstone",
-      .name_file = "name",
-      .sqlite = "/var/lib/rancher/k3s/server/db/state.db",
-      .annotation = "k3s.io/node-args",
-      .without_etcd = {{"--datastore-endpoint", "--disable-etcd"}},
-      .members = {"--server", "-s", "K3S_URL"},
-      .tls = TlsIn("/var/lib/rancher/k3s/server/tls/etcd", {"server-ca", "server-client"},
-                   {"peer-ca", "peer-server-client"}),
-      .log = {.format = LogFormat::kShared, .file = "/var/log/k3s.log", .flag = "--log"},
-      .edited_in = "/etc/rancher/k3s/config.yaml",
-      .checks_own_address = true,
-      .keys_read_first = "/bootstrap/"};
+      {.data_directory = "/var/lib/rancher/k3s/server/db/etcd",
+       .manifest = "/var/lib/rancher/k3s/server/db/etcd/config",
+       .form = ManifestForm::kYaml,
+       .unit = "k3s",
+       .home = {"/var/lib/rancher/k3s", "--data-dir", "-d", "K3S_DATA_DIR",
+                "/etc/rancher/k3s/config.yaml"},
+       .program = "k3s-server",
+       .supervisor = Supervisor::kSystemd,
+       .tombstone = "tombstone",
+       .name_file = "name",
+       .sqlite = "/var/lib/rancher/k3s/server/db/state.db",
+       .annotation = "k3s.io/node-args",
+       .without_etcd = {{"--datastore-endpoint", "--disable-etcd"}},
+       .members = {"--server", "-s", "K3S_URL"},
+       .tls = TlsIn("/var/lib/rancher/k3s/server/tls/etcd", {"server-ca", "server-client"},
+                    {"peer-ca", "peer-server-client"}),
+       .log = {.format = LogFormat::kShared, .file = "/var/log/k3s.log", .flag = "--log"},
+       .checks_own_address = true,
+       .keys_read_first = "/bootstrap/"},
+      {.stop = "systemctl stop k3s",
+       .is_stopped = "systemctl is-active k3s prints inactive",
+       .start = "systemctl start k3s",
+       .first_start = {Heading("start K3s with the old cluster's token, which decrypts the "
+                               "certificates stored in the data"),
+                       At("in /etc/rancher/k3s/config.yaml",
+                          Sentence(
+                              "set `token` to the content of /var/lib/rancher/k3s/server/token "
+                              "on the old server")),
+                       Here("systemctl start k3s")},
+       .renew = {At("on each server", Command("systemctl restart k3s"))},
+       // A server that still runs would join by itself as soon as its node is deleted.
+       .others =
+           {There("systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
+            Here("k3s kubectl delete node NODE --ignore-not-found"),
+            Here("cat /var/lib/rancher/k3s/server/token"),
+            There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
+                           "above and `server` to https://HERE:6443 (and take --server and "
+                           "--cluster-init out of the unit)")),
+            There("systemctl start k3s")},
+       // It promotes and evicts learners, and checks the member's name at each start (pkg/etcd/etcd.go).
+       .manager = {.name = "K3s", .continues_with_others = true},
+       .etcdctl = {.program = "etcdctl",
+                   .tls = "--cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
+                          "--cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt "
+                          "--key=/var/lib/rancher/k3s/server/tls/etcd/client.key"},
+       .told = Told::kByRow,
+       .no_etcdctl = kBringEtcdctl,
+       .edited_in = "/etc/rancher/k3s/config.yaml"}};
 }
 
 NodeKind Rke2Family() {
   return {
-      .data_directory = "/var/lib/rancher/rke2/server/db/etcd",
-      .manifest = "/var/lib/rancher/rke2/server/db/etcd/config",
-      .form = ManifestForm::kYaml,
-      .unit = "rke2-server",
-      .home = {"/var/lib/rancher/rke2", "--data-dir", "-d", "RKE2_DATA_DIR",
-               "/etc/rancher/rke2/config.yaml"},
-      .supervisor = Supervisor::kSystemd,
-      .stop = "systemctl stop rke2-server; rke2-killall.sh",
-      .is_stopped = "pgrep -x etcd prints nothing",
-      .start = "systemctl start rke2-server",
-      .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
-                              "certificates stored in the data"),
-                      At("in /etc/rancher/rke2/config.yaml",
-                         Sentence("set `token` to the content of "
-                                  "/var/lib/rancher/rke2/server/token on the old server")),
-                      Here("systemctl start rke2-server")},
-      .renew = {At("on each server", Command("systemctl restart rke2-server"))},
-      .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
-                       "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
-                 Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
-                      "delete node NODE --ignore-not-found"),
-                 Here("cat /var/lib/rancher/rke2/server/token"),
-                 There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
-                                "printed above and `server` to https://HERE:9345 (and take "
-                                "--server and --cluster-init out of the unit)")),
-                 There("systemctl start rke2-server")},
-      .manager = {.name = "RKE2", .continues_with_others = true},
-      .etcdctl = {.exec = "/var/lib/rancher/rke2/bin/crictl -c "
-                          "/var/lib/rancher/rke2/agent/etc/crictl.yaml exec",
-                  .program =
-                      "$(/var/lib/rancher/rke2/bin/crictl -c "
-                      "/var/lib/rancher/rke2/agent/etc/crictl.yaml ps -q --name '^etcd$') etcdctl",
-                  .tls = "--cacert=/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt "
-                         "--cert=/var/lib/rancher/rke2/server/tls/etcd/server-client.crt "
-                         "--key=/var/lib/rancher/rke2/server/tls/etcd/server-client.key"},
-      .told = Told::kByRow,
-      .tombstone = "tombstone",
-      .name_file = "name",
-      .annotation = "rke2.io/node-args",
-      .without_etcd = {{"--datastore-endpoint", "--disable-etcd"},
-                       "/var/lib/rancher/rke2/agent",
-                       "/var/lib/rancher/rke2/server"},
-      .members = {"--server", "-s", "RKE2_URL"},
-      .tls = TlsIn("/var/lib/rancher/rke2/server/tls/etcd", {"server-ca", "server-client"},
-                   {"peer-ca", "peer-server-client"}),
-      .edited_in = "/etc/rancher/rke2/config.yaml",
-      .checks_own_address = true,
-      .keys_read_first = "/bootstrap/"};
+      {.data_directory = "/var/lib/rancher/rke2/server/db/etcd",
+       .manifest = "/var/lib/rancher/rke2/server/db/etcd/config",
+       .form = ManifestForm::kYaml,
+       .unit = "rke2-server",
+       .home = {"/var/lib/rancher/rke2", "--data-dir", "-d", "RKE2_DATA_DIR",
+                "/etc/rancher/rke2/config.yaml"},
+       .supervisor = Supervisor::kSystemd,
+       .tombstone = "tombstone",
+       .name_file = "name",
+       .annotation = "rke2.io/node-args",
+       .without_etcd = {{"--datastore-endpoint", "--disable-etcd"},
+                        "/var/lib/rancher/rke2/agent",
+                        "/var/lib/rancher/rke2/server"},
+       .members = {"--server", "-s", "RKE2_URL"},
+       .tls = TlsIn("/var/lib/rancher/rke2/server/tls/etcd", {"server-ca", "server-client"},
+                    {"peer-ca", "peer-server-client"}),
+       .checks_own_address = true,
+       .keys_read_first = "/bootstrap/"},
+      {.stop = "systemctl stop rke2-server; rke2-killall.sh",
+       .is_stopped = "pgrep -x etcd prints nothing",
+       .start = "systemctl start rke2-server",
+       .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
+                               "certificates stored in the data"),
+                       At("in /etc/rancher/rke2/config.yaml",
+                          Sentence("set `token` to the content of "
+                                   "/var/lib/rancher/rke2/server/token on the old server")),
+                       Here("systemctl start rke2-server")},
+       .renew = {At("on each server", Command("systemctl restart rke2-server"))},
+       .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
+                        "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
+                  Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
+                       "delete node NODE --ignore-not-found"),
+                  Here("cat /var/lib/rancher/rke2/server/token"),
+                  There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
+                                 "printed above and `server` to https://HERE:9345 (and take "
+                                 "--server and --cluster-init out of the unit)")),
+                  There("systemctl start rke2-server")},
+       .manager = {.name = "RKE2", .continues_with_others = true},
+       .etcdctl = {.exec = "/var/lib/rancher/rke2/bin/crictl -c "
+                           "/var/lib/rancher/rke2/agent/etc/crictl.yaml exec",
+                   .program =
+                       "$(/var/lib/rancher/rke2/bin/crictl -c "
+                       "/var/lib/rancher/rke2/agent/etc/crictl.yaml ps -q --name '^etcd$') etcdctl",
+                   .tls = "--cacert=/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt "
+                          "--cert=/var/lib/rancher/rke2/server/tls/etcd/server-client.crt "
+                          "--key=/var/lib/rancher/rke2/server/tls/etcd/server-client.key"},
+       .told = Told::kByRow,
+       .edited_in = "/etc/rancher/rke2/config.yaml"}};
 }
 
 NodeKind K0sFamily() {
@@ -238,80 +257,79 @@ NodeKind K0sFamily() {
     return steps;
   };
   return {
-      .data_directory = "/var/lib/k0s/etcd",
-      .manifest = "/etc/k0s/k0s.yaml",
-      .form = ManifestForm::kK0s,
-      .unit = "k0scontroller",
-      .home = {"/var/lib/k0s", "--data-dir", "", "", ""},
-      .supervisor = Supervisor::kSystemd,
-      .stop = "systemctl stop k0scontroller",
-      .is_stopped = "systemctl is-active k0scontroller prints inactive",
-      .start = "systemctl start k0scontroller",
-      .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
-      .others = then_join({reset}),
-      .manager = {.name = "k0s",
-                  .replace = then_join(
-                      {reset, Here("k0s etcd leave --peer-address ADDRESS"),
-                       Here(Sentence("if it reports that the peer is not found, the member has "
-                                     "already been removed"))})},
-      .etcdctl =
-          {.program = "etcdctl",
-           .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "
-                  "--key=/var/lib/k0s/pki/etcd/server.key"},
-      .told = Told::kByRow,
-      .no_etcdctl = kBringEtcdctl,
-      .sqlite = "/var/lib/k0s/db/state.db",
-      .annotation = "k0sproject.io/",
-      .members = {.variable = "externalAddress"},
-      .tls = TlsIn("/var/lib/k0s/pki/etcd", {"ca", "server"}, {"ca", "peer"}),
-      .log = {.format = LogFormat::kShared}};
+      {.data_directory = "/var/lib/k0s/etcd",
+       .manifest = "/etc/k0s/k0s.yaml",
+       .form = ManifestForm::kK0s,
+       .unit = "k0scontroller",
+       .home = {"/var/lib/k0s", "--data-dir", "", "", ""},
+       .supervisor = Supervisor::kSystemd,
+       .sqlite = "/var/lib/k0s/db/state.db",
+       .annotation = "k0sproject.io/",
+       .members = {.variable = "externalAddress"},
+       .tls = TlsIn("/var/lib/k0s/pki/etcd", {"ca", "server"}, {"ca", "peer"}),
+       .log = {.format = LogFormat::kShared}},
+      {.stop = "systemctl stop k0scontroller",
+       .is_stopped = "systemctl is-active k0scontroller prints inactive",
+       .start = "systemctl start k0scontroller",
+       .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
+       .others = then_join({reset}),
+       .manager = {.name = "k0s",
+                   .replace = then_join(
+                       {reset, Here("k0s etcd leave --peer-address ADDRESS"),
+                        Here(Sentence("if it reports that the peer is not found, the member has "
+                                      "already been removed"))})},
+       .etcdctl =
+           {.program = "etcdctl",
+            .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "
+                   "--key=/var/lib/k0s/pki/etcd/server.key"},
+       .told = Told::kByRow,
+       .no_etcdctl = kBringEtcdctl}};
 }
 
 // etcd in a StatefulSet. Scaling starts number 0, whichever the survivor is.
 NodeKind SetFamily() {
-  return {.supervisor = Supervisor::kStatefulSet,
-          .stop = "kubectl scale statefulset etcd --replicas=0",
-          .is_stopped = "kubectl get pods lists no etcd-N",
-          .start_note = "run only the survivor's pod (ordinal N)",
-          .start =
-              "kubectl patch statefulset etcd --type=merge -p "
-              "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-          .others = {Command("kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL"),
-                     Command("kubectl delete pvc data-NAME"),
-                     Sentence("then patch `replicas` and `ordinals.start` again so that the new "
-                              "member's pod also runs, with --initial-cluster-state=existing")},
-          .places = kRoot};
+  return {{.supervisor = Supervisor::kStatefulSet, .supervision = kRestartedPod, .places = kRoot},
+          {.stop = "kubectl scale statefulset etcd --replicas=0",
+           .is_stopped = "kubectl get pods lists no etcd-N",
+           .start_note = "run only the survivor's pod (ordinal N)",
+           .start = "kubectl patch statefulset etcd --type=merge -p "
+                    "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
+           .others = {Command("kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL"),
+                      Command("kubectl delete pvc data-NAME"),
+                      Sentence("then patch `replicas` and `ordinals.start` again so that the new "
+                               "member's pod also runs, with --initial-cluster-state=existing")}}};
 }
 
 // Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.
 NodeKind KopsFamily() {
-  return {.name = "kops",
-          .data_directory = "/mnt/*/data/*",
-          .signs = {"/mnt/*/state"},
-          .supervisor = Supervisor::kKubelet,
-          .stop = "mv /etc/kubernetes/manifests/etcd-*.manifest /root/",
-          .stopped_manifests = "/root",
-          .is_stopped = "pgrep -x etcd prints nothing",
-          .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
-          .others = {There(
-              Sentence("start the machine with new, empty etcd volumes; it joins automatically"))},
-          .manager = {.name = "the etcd-manager of kOps",
-                      .replace = {At("in the cloud",
-                                     Sentence("replace this machine and its etcd volumes with "
-                                              "empty ones; the new machine joins automatically"))}},
-          .undone_by =
-              "if the volumes of an old control plane node are attached again, that node can "
-              "revert the "
-              "rescue: first delete the etcd volumes of all lost nodes in the cloud",
-          .etcdctl = {.program = "etcdctl",
-                      .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
-                             "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
-                             "--key=/srv/kubernetes/kube-apiserver/etcd-client.key",
-                      .uses_member_url = true},
-          .told = Told::kByRow,
-          .no_etcdctl = kBringEtcdctl,
-          .places = kKopsVolume,
-          .names_current = "/mnt/*/state"};
+  return {
+      {.name = "kops",
+       .data_directory = "/mnt/*/data/*",
+       .signs = {"/mnt/*/state"},
+       .supervisor = Supervisor::kKubelet,
+       .supervision = kAlwaysRunning,
+       .places = kKopsVolume,
+       .names_current = "/mnt/*/state"},
+      {.stop = "mv /etc/kubernetes/manifests/etcd-*.manifest /root/",
+       .stopped_manifests = "/root",
+       .is_stopped = "pgrep -x etcd prints nothing",
+       .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
+       .others = {There(
+           Sentence("start the machine with new, empty etcd volumes; it joins automatically"))},
+       .manager = {.name = "the etcd-manager of kOps",
+                   .replace = {At("in the cloud",
+                                  Sentence("replace this machine and its etcd volumes with "
+                                           "empty ones; the new machine joins automatically"))}},
+       .undone_by = "if the volumes of an old control plane node are attached again, that node can "
+                    "revert the "
+                    "rescue: first delete the etcd volumes of all lost nodes in the cloud",
+       .etcdctl = {.program = "etcdctl",
+                   .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
+                          "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
+                          "--key=/srv/kubernetes/kube-apiserver/etcd-client.key",
+                   .uses_member_url = true},
+       .told = Told::kByRow,
+       .no_etcdctl = kBringEtcdctl}};
 }
 
 }  // namespace rescue::node::table

@@ -15,6 +15,11 @@ inline constexpr std::string_view kBringEtcdctl =
 inline constexpr std::string_view kRecoverPlaybook =
     "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
 
+// The pods of a StatefulSet have no other restart policy than Always.
+inline constexpr Supervision kRestartedPod = {.restarts = Fact::Yes()};
+// The distribution's own supervisor runs etcd, and has no setting for that.
+inline constexpr Supervision kAlwaysRunning = {Fact::Yes(), Fact::Yes()};
+
 // Where a volume's files are on the running node.
 // Constellation, image/base/mkosi.skeleton/etc/fstab: the state disk is /run/state.
 inline constexpr Place kStateDisk[] = {

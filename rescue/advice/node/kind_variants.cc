@@ -12,17 +12,18 @@ struct Variant {
   std::list<std::string> texts;  // owns the texts that differ from the row's
   NodeKind kind;
 
-  void Set(std::string_view NodeKind::* column, std::string text) {
-    kind.*column = texts.emplace_back(std::move(text));
+  void Set(std::string_view KindProcedures::* column, std::string text) {
+    kind.procedures.*column = texts.emplace_back(std::move(text));
   }
-  void ReplaceInPath(std::string_view NodeKind::* column, const StandIn& word) {
+  void ReplaceInPath(std::string_view KindLayout::* column, const StandIn& word) {
     std::string path(kind.*column);
     const std::size_t at = path.find(word.word);
-    if (at != std::string::npos) Set(column, path.replace(at, word.word.size(), word.value));
+    if (at == std::string::npos) return;
+    kind.*column = texts.emplace_back(path.replace(at, word.word.size(), word.value));
   }
   // The value may come from an untrusted disk, so it is quoted.
-  void ReplaceInCommand(std::string_view NodeKind::* column, const StandIn& word) {
-    Set(column, FillIn(kind.*column, {&word, 1}));
+  void ReplaceInCommand(std::string_view KindProcedures::* column, const StandIn& word) {
+    Set(column, FillIn(kind.procedures.*column, {&word, 1}));
   }
 };
 
@@ -47,18 +48,20 @@ const NodeKind& Keep(const NodeKind& kind, std::string_view usual, std::string_v
 const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path) {
   const StandIn words[] = {{usual, path}};
   return Keep(kind, usual, path, [&](Variant& variant) {
-    for (const auto column : {&NodeKind::data_directory, &NodeKind::manifest, &NodeKind::sqlite}) {
+    for (const auto column : {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::sqlite}) {
       variant.ReplaceInPath(column, words[0]);
     }
-    for (const auto column :
-         {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
+    for (const auto column : {&KindProcedures::stop, &KindProcedures::is_stopped,
+                              &KindProcedures::start, &KindProcedures::hold_back}) {
       variant.ReplaceInCommand(column, words[0]);
     }
     NodeKind& row = variant.kind;
-    for (Steps* const steps : {&row.first_start, &row.others, &row.manager.replace}) {
+    for (Steps* const steps :
+         {&row.procedures.first_start, &row.procedures.others, &row.procedures.manager.replace}) {
       *steps = FillIn(*steps, words);
     }
-    for (std::string* const part : {&row.etcdctl.exec, &row.etcdctl.program, &row.etcdctl.tls}) {
+    for (std::string* const part : {&row.procedures.etcdctl.exec, &row.procedures.etcdctl.program,
+                                    &row.procedures.etcdctl.tls}) {
       *part = FillIn(*part, words);
     }
     for (auto& [flag, file] : row.tls) {
@@ -70,11 +73,13 @@ const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::stri
 const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
   const StandIn words[] = {{kind.unit, unit}};
   return Keep(kind, kind.unit, unit, [&](Variant& variant) {
-    variant.ReplaceInPath(&NodeKind::unit, words[0]);
-    for (const auto column : {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start}) {
+    variant.ReplaceInPath(&KindLayout::unit, words[0]);
+    for (const auto column :
+         {&KindProcedures::stop, &KindProcedures::is_stopped, &KindProcedures::start}) {
       variant.ReplaceInCommand(column, words[0]);
     }
-    for (Steps* const steps : {&variant.kind.first_start, &variant.kind.renew}) {
+    for (Steps* const steps :
+         {&variant.kind.procedures.first_start, &variant.kind.procedures.renew}) {
       for (Step& step : *steps) step.command.shell = FillIn(step.command.shell, words);
     }
   });
@@ -82,11 +87,12 @@ const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
 
 const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl) {
   // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (etcdctl == kind.etcdctl) return kind;
+  if (etcdctl == kind.procedures.etcdctl) return kind;
   const std::string key = fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", etcdctl.exec, etcdctl.program,
                                       etcdctl.endpoint, etcdctl.tls, etcdctl.user,
                                       etcdctl.uses_member_url, etcdctl.has_endpoint_variable);
-  return Keep(kind, "etcdctl", key, [&](Variant& variant) { variant.kind.etcdctl = etcdctl; });
+  return Keep(kind, "etcdctl", key,
+              [&](Variant& variant) { variant.kind.procedures.etcdctl = etcdctl; });
 }
 
 const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
@@ -104,11 +110,12 @@ const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
     return text;
   };
   return Keep(kind, "set", fmt::format("{}/{}", name_space, name), [&](Variant& variant) {
-    for (const auto column :
-         {&NodeKind::stop, &NodeKind::is_stopped, &NodeKind::start, &NodeKind::hold_back}) {
-      variant.Set(column, adapt(std::string(kind.*column)));
+    for (const auto column : {&KindProcedures::stop, &KindProcedures::is_stopped,
+                              &KindProcedures::start, &KindProcedures::hold_back}) {
+      variant.Set(column, adapt(std::string(kind.procedures.*column)));
     }
-    for (Step& step : variant.kind.others) step.command.shell = adapt(step.command.shell);
+    for (Step& step : variant.kind.procedures.others)
+      step.command.shell = adapt(step.command.shell);
   });
 }
 
@@ -117,25 +124,28 @@ const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid) {
     const std::string containers =
         "crictl ps -q --label " + ShellWord(fmt::format("io.kubernetes.pod.uid={}", pod_uid));
     variant.kind.supervisor = Supervisor::kWorker;
-    variant.Set(&NodeKind::stop,
+    variant.Set(&KindProcedures::stop,
                 fmt::format("systemctl stop kubelet; crictl stop $({})", containers));
-    variant.Set(&NodeKind::is_stopped, containers + " prints nothing");
-    variant.kind.etcdctl.exec = "crictl exec";
-    variant.kind.etcdctl.program = fmt::format("$({} --name '^etcd$') etcdctl", containers);
-    variant.kind.start_note = {};
-    variant.kind.start = "systemctl restart kubelet";
+    variant.Set(&KindProcedures::is_stopped, containers + " prints nothing");
+    variant.kind.procedures.etcdctl.exec = "crictl exec";
+    variant.kind.procedures.etcdctl.program =
+        fmt::format("$({} --name '^etcd$') etcdctl", containers);
+    variant.kind.procedures.start_note = {};
+    variant.kind.procedures.start = "systemctl restart kubelet";
   });
 }
 
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
                                  const std::string& start_note, const std::string& start) {
   // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (stop == kind.stop && start_note == kind.start_note && start == kind.start) return kind;
+  if (stop == kind.procedures.stop && start_note == kind.procedures.start_note &&
+      start == kind.procedures.start)
+    return kind;
   const std::string key = fmt::format("{}\n{}\n{}", stop, start_note, start);
   return Keep(kind, "stop and start", key, [&](Variant& variant) {
-    variant.Set(&NodeKind::stop, stop);
-    variant.Set(&NodeKind::start_note, start_note);
-    variant.Set(&NodeKind::start, start);
+    variant.Set(&KindProcedures::stop, stop);
+    variant.Set(&KindProcedures::start_note, start_note);
+    variant.Set(&KindProcedures::start, start);
   });
 }
 

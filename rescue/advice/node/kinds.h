@@ -1,9 +1,11 @@
-// What runs on a node: one row of a table for each kind. Everything that differs between
-// distributions stands there: where the data lies, whose it is, how etcd is stopped and started,
-// how the other members come back.
+// What runs on a node: one row of a table for each kind. A row has two parts. Its layout tells how
+// the kind is recognized and where its files are, and its procedures (kind_procedures.h) tell the
+// operator what to type. A field that a row leaves out claims nothing.
 #pragma once
 
+#include "rescue/advice/node/kind_procedures.h"
 #include "rescue/common/base/base.h"
+#include "rescue/common/base/fact.h"
 
 namespace rescue::node {
 
@@ -23,10 +25,6 @@ enum class ManifestForm {
   kApiServer,  // a static pod, too: kube-apiserver's
 };
 
-// What etcdctl is told of its etcd: what that one's own arguments say, with files as the host has
-// them, or as etcd's container does; or only what the row says.
-enum class Told { kOnHost, kInContainer, kByRow };
-
 // What starts and stops etcd.
 enum class Supervisor {
   kUnknown,
@@ -41,25 +39,12 @@ enum class Supervisor {
   kTalos,  // it has no command that stops etcd, so `stop` is a sentence
 };
 
-// The parts of an etcdctl command line before the verb. EtcdctlFor (etcdctl.h) joins them.
-struct Etcdctl {
-  std::string exec = {};      // runs `program` in a container, and accepts -i and -t
-  std::string program = {};   // empty: nothing is known about this etcd
-  std::string endpoint = {};  // empty: the default of `program`
-  std::string tls = {};       // options, quoted for a shell
-  std::string user = {};
-  bool uses_member_url = false;        // the endpoint is the member's own client URL
-  bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+// What makes etcd run without the operator. Each fact is unknown until a file of the node shows it.
+struct Supervision {
+  Fact restarts = {};  // after etcd was killed
+  Fact starts_at_boot = {};
 
-  bool operator==(const Etcdctl&) const = default;
-};
-
-// Something that adds and removes members itself, and would work against `etcd-rescue rejoin`.
-struct Manager {
-  std::string_view name = {};  // empty: there is none
-  // How to replace a broken member. "Here" is a healthy member, and "there" is the broken one.
-  Steps replace = {};
-  bool continues_with_others = false;  // NodeKind::others follows `replace`
+  bool operator==(const Supervision&) const = default;
 };
 
 // A directory of the distribution's that the operator may have moved, with all that lies in it.
@@ -99,9 +84,8 @@ struct LogSource {
   std::string_view journal = {};  // a systemd unit, if that is not NodeKind::unit
 };
 
-// Paths are those of the running node; '*' stands for any one name in them. `stop`, `start` and
-// `others` are what the operator types, in this order.
-struct NodeKind {
+// Paths are those of the running node; '*' stands for any one name in them.
+struct KindLayout {
   std::string_view name = {};            // stable: for reports and JSON
   std::string_view data_directory = {};  // "" for the last row: anywhere
   // One of them is there on this kind only: a path, a path with a word that its file has behind a
@@ -118,40 +102,8 @@ struct NodeKind {
   std::string_view program = "etcd";  // the process that etcd runs in
   Supervisor supervisor = Supervisor::kUnknown;
   std::string_view container = {};  // the name of etcd's container, if it is always the same
-  std::string_view stop = {};       // a command
-  std::string_view stopped_manifests = {};  // the directory to which `stop` moves a static pod
-  std::string_view is_stopped = {};         // how to see it
-  std::string_view start_note = {};         // a sentence before `start`, or in its place
-  std::string_view start = {};              // a command; in a StatefulSet, N is the pod's ordinal
-  bool is_restarted = true;                 // whenever it ends, and when the node starts
-  // Set if the node does not boot from its disk without the operator: what it waits for, and
-  // how to provide that.
-  Steps unlock = {};
-  // Set if the node has no login: how to get a shell for the commands that are typed on it.
-  std::string_view shell = {};
-  // On a machine that was no node yet, with data that came from a backup.
-  Steps first_start = {};
-  // Restarts Kubernetes' own programs.
-  Steps restart = {};
-  // Renews etcd's expired certificates.
-  Steps renew = {};
-  bool has_kubeadm_certificates = false;
-  // How another member comes back. "Here" is the survivor, and "there" is that member's node;
-  // NAME and URL stand for that member's (base/command.h fills them in).
-  Steps others = {};
-  Manager manager = {};
-  // What would undo the rescue, in a sentence, and the command that holds it back until all members
-  // are there again ("": none is needed).
-  std::string_view undone_by = {};
-  std::string_view hold_back = {};
-  bool has_cluster_object = false;  // of Cluster API, for which NAMESPACE and CLUSTER stand
-  // Why nothing is to be rescued here, and what to do instead.
-  std::string_view refused = {};
-  // How etcdctl is called (etcdctl.h), with the usual endpoint and certificates, if it needs any.
-  Etcdctl etcdctl = {};
-  Told told = Told::kOnHost;
-  std::string_view no_etcdctl = {};  // how it comes to a node that has none
-  bool compacts = true;  // false for talosctl, which has other verbs; ADDRESS stands for its node
+  // What holds for every node of this kind, although no file shows it.
+  Supervision supervision = {};
   // Of a volume that is no root file system: where it is mounted.
   std::span<const Place> places = {};
   bool checks_disk = false;  // the node looks at the disk before it uses it (report/boot_safety.h)
@@ -174,24 +126,22 @@ struct NodeKind {
   LogSource log = {};
   // Variables that `manifest` may use, with their values.
   std::map<std::string, std::string> variables = {};
-  // Set if etcd's flags are generated at each start: where the operator changes them.
-  std::string_view edited_in = {};
   // etcd listens on the node's current address, and Kubernetes starts only if the member list has it.
   bool checks_own_address = false;
   // Set if the distribution reads keys from the database file before it starts etcd, which therefore
   // cannot be left to replay them from the WAL.
   std::string_view keys_read_first = {};
-  // Runs this program on a node without a shell. ADDRESS stands for the node's address, and the
-  // arguments follow, separated by commas.
-  std::string_view launcher = {};
-  // Switches off a node whose etcd cannot be stopped alone. ADDRESS stands for the node's address.
-  std::string_view shut_down = {};
   // For a chart: how the name of its headless service ends.
   std::string_view service_suffix = {};
+};
 
-  // Whether `etcdctl` also works on the other nodes: it names no pod, and needs no installation.
+struct NodeKind : KindLayout {
+  KindProcedures procedures = {};
+
+  // Whether etcdctl's command also works on the other nodes: it names no pod, and needs no
+  // installation.
   bool is_etcdctl_portable() const {
-    return supervisor != Supervisor::kWorker && no_etcdctl.empty();
+    return supervisor != Supervisor::kWorker && procedures.no_etcdctl.empty();
   }
 };
 

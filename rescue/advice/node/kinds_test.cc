@@ -46,28 +46,28 @@ TEST_CASE("EveryKindOfNodeNamesWhereItsStepsComeFrom") {
 TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
   struct Expected {
     std::string_view kind;
-    Steps NodeKind::* where;
+    Steps KindProcedures::* where;
     std::string_view says;
   };
   constexpr Expected kSteps[] = {
-      {"kubeadm", &NodeKind::first_start, "kubeadm init --config FILE "},
+      {"kubeadm", &KindProcedures::first_start, "kubeadm init --config FILE "},
       // Nothing is deleted while the Cluster is paused.
-      {"cluster-api", &NodeKind::others, "delete machine --wait=false"},
-      {"minikube", &NodeKind::others, "minikube node add --control-plane"},
-      {"canonical-kubernetes", &NodeKind::others, "--classic --channel=TRACKING"},
-      {"statefulset", &NodeKind::others, "HyperShift: steps 2 to 9"},
+      {"cluster-api", &KindProcedures::others, "delete machine --wait=false"},
+      {"minikube", &KindProcedures::others, "minikube node add --control-plane"},
+      {"canonical-kubernetes", &KindProcedures::others, "--classic --channel=TRACKING"},
+      {"statefulset", &KindProcedures::others, "HyperShift: steps 2 to 9"},
       // etcd's container outlives the service.
-      {"rke2", &NodeKind::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
-      {"talos", &NodeKind::others, "use ETCD instead of EPHEMERAL"},
-      {"k0s", &NodeKind::others, "before k0s 1.35.5 a new member votes at once"}};
+      {"rke2", &KindProcedures::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
+      {"talos", &KindProcedures::others, "use ETCD instead of EPHEMERAL"},
+      {"k0s", &KindProcedures::others, "before k0s 1.35.5 a new member votes at once"}};
   for (const Expected& step : kSteps) {
     INFO(step.kind << ": " << step.says);
-    CHECK(TextOf(KindOf(step.kind).*step.where).contains(step.says));
+    CHECK(TextOf(KindOf(step.kind).procedures.*step.where).contains(step.says));
   }
-  CHECK(KindOf("kops").no_etcdctl.contains("install it"));
-  CHECK(KindOf("canonical-kubernetes").no_etcdctl.contains("install it"));
-  CHECK(KindOf("gardener").no_etcdctl.contains("kubectl debug -it SURVIVOR"));
-  CHECK(KindOf("eks-anywhere").etcdctl.program.contains("ctr -n k8s.io t exec"));
+  CHECK(KindOf("kops").procedures.no_etcdctl.contains("install it"));
+  CHECK(KindOf("canonical-kubernetes").procedures.no_etcdctl.contains("install it"));
+  CHECK(KindOf("gardener").procedures.no_etcdctl.contains("kubectl debug -it SURVIVOR"));
+  CHECK(KindOf("eks-anywhere").procedures.etcdctl.program.contains("ctr -n k8s.io t exec"));
 }
 
 // Somebody will type it on the wrong machine: what happens then has been thought of.
@@ -85,9 +85,10 @@ TEST_CASE("EveryCommandThatStopsOrDeletesSomethingIsListed") {
                                          "reset ", "wipe", "restart", "--replicas", "purge"};
   for (const NodeKind& kind : NodeKinds()) {
     for (const std::string& steps :
-         {fmt::format("{}\n{}\n{}\n{}", kind.stop, kind.start_note, kind.start, kind.hold_back),
-          TextOf(kind.first_start), TextOf(kind.restart), TextOf(kind.renew),
-          TextOf(kind.others)}) {
+         {fmt::format("{}\n{}\n{}\n{}", kind.procedures.stop, kind.procedures.start_note,
+                      kind.procedures.start, kind.procedures.hold_back),
+          TextOf(kind.procedures.first_start), TextOf(kind.procedures.restart),
+          TextOf(kind.procedures.renew), TextOf(kind.procedures.others)}) {
       for (const auto part : std::views::split(steps, '\n')) {
         const std::string_view line(part);
         const auto is_in = [&](std::string_view word) { return line.contains(word); };

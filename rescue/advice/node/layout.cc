@@ -52,11 +52,6 @@ std::vector<std::string_view> NodeRoots(const FileView& root) {
   return {""};
 }
 
-bool IsEnabled(const NodeFiles& files, std::string_view unit) {
-  return std::ranges::contains(files.Names("/etc/systemd/system/multi-user.target.wants"),
-                               fmt::format("{}.service", unit));
-}
-
 // A part of a view as a whole one: a node's volume that is mounted on this machine.
 class Below final : public FileView {
  public:
@@ -302,7 +297,8 @@ class Search {
     layout.manifest = found.path;
     layout.etcd = found.manifest;
     layout.unread = found.warnings;
-    layout.stays_stopped = found.stays_stopped;
+    layout.supervision = found.supervision;
+    layout.is_manifest_moved = found.is_manifest_moved;
     const auto sqlite = kind.sqlite.empty() ? std::nullopt : files.Find(kind.sqlite);
     if (sqlite) layout.sqlite = files.Shown(*sqlite);
     layout.member_hosts = found.member_hosts;
@@ -386,7 +382,7 @@ class Search {
               found.is_started_first
                   ? fmt::format(
                         "; files inside a container are visible only while it is running: {}",
-                        kind.start)
+                        kind.procedures.start)
               : mount != nullptr
                   ? fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at)
               : path ? ""
@@ -604,7 +600,8 @@ std::vector<std::string> FindEmptiedDirectories(const FileView& root) {
     for (const Layout& layout : Search(root, std::string(above)).empty) {
       const NodeKind& kind = *layout.kind;
       const NodeFiles files(root, kind, std::string(above));
-      const bool is_on = IsStaticPod(kind) ? !layout.stays_stopped : IsEnabled(files, kind.unit);
+      const bool is_on =
+          IsStaticPod(kind) ? !layout.is_manifest_moved : IsEnabled(files, kind.unit);
       const std::string path = "/" + layout.data_directory;
       if (is_on && layout.etcd && !std::ranges::contains(found, path)) found.push_back(path);
     }
@@ -710,8 +707,13 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   return layout;
 }
 
-std::vector<Fact> FactsOf(const Layout& layout) {
-  std::vector<Fact> facts;
+Supervision SupervisionOf(const NodeKind& kind, const Layout* layout) {
+  return layout != nullptr && layout->supervision != Supervision() ? layout->supervision
+                                                                   : kind.supervision;
+}
+
+std::vector<Setting> FactsOf(const Layout& layout) {
+  std::vector<Setting> facts;
   if (!layout.etcd) return facts;
   const Manifest& etcd = *layout.etcd;
   const auto add = [&](std::string_view name, std::string value, const char* flag) {

@@ -25,8 +25,8 @@ struct Layout {
   std::string log_directory;
   Variables tls;            // where the files of Manifest::tls are, by the same flags
   bool is_mounted = false;  // on another node's volume, which is mounted on this machine
-  // Nothing restarts a killed etcd: its unit lacks Restart=, or its manifest was moved away.
-  bool stays_stopped = false;
+  Supervision supervision;
+  bool is_manifest_moved = false;  // out of kubelet's directory
   // Where the static pod's manifest is now, on the node, if it was moved out of kubelet's directory.
   std::string moved_manifest;
   // The node's etcd uses this data directory, and not the one that was asked for.
@@ -95,15 +95,18 @@ std::vector<std::string> FindEmptiedDirectories(const FileView& root);
 Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
                        std::span<const Running> running = {});
 
+// Returns what the node's files show, or else what holds for its kind. `layout` may be null.
+Supervision SupervisionOf(const NodeKind& kind, const Layout* layout);
+
 // What the plan shows of the node's etcd, and where each of it was read.
-struct Fact {
+struct Setting {
   std::string_view name;
   std::string value;
   std::string where;
 
-  bool operator==(const Fact&) const = default;
+  bool operator==(const Setting&) const = default;
 };
-std::vector<Fact> FactsOf(const Layout& layout);
+std::vector<Setting> FactsOf(const Layout& layout);
 
 // Constellation's node_state.json: without it a perfect etcd does not help, because the node's
 // disk mapper stops the boot before Kubernetes starts.

@@ -132,8 +132,8 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
     // A container's own file has to say it: said_test.cc.
     if (kind.data_directory.empty() || kind.name == "container" || kind.name == "plain") continue;
     INFO(kind.name);
-    CHECK_FALSE((kind.stop.empty() || kind.is_stopped.empty() ||
-                 (kind.start.empty() && kind.start_note.empty())));
+    CHECK_FALSE((kind.procedures.stop.empty() || kind.procedures.is_stopped.empty() ||
+                 (kind.procedures.start.empty() && kind.procedures.start_note.empty())));
     CHECK(kind.supervisor != Supervisor::kUnknown);
     const auto named = [](std::string_view path) {
       path = path.substr(0, path.find(' '));

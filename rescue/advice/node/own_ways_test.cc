@@ -219,9 +219,9 @@ TEST_CASE("A service of another name is stopped and started by it") {
   volume.AddMember("data/e3");
   volume.Add("etc/systemd/system/etcd3.service", Service("/usr/bin/etcd --data-dir /data/e3"));
   const Layout layout = volume.Find();
-  CHECK(layout.kind->stop == "systemctl stop etcd3");
-  CHECK(layout.kind->is_stopped == "systemctl is-active etcd3 prints inactive");
-  CHECK(layout.kind->start == "systemctl start etcd3");
+  CHECK(layout.kind->procedures.stop == "systemctl stop etcd3");
+  CHECK(layout.kind->procedures.is_stopped == "systemctl is-active etcd3 prints inactive");
+  CHECK(layout.kind->procedures.start == "systemctl start etcd3");
 }
 
 TEST_CASE("A container is stopped and started by its name, as one word") {
@@ -230,9 +230,9 @@ TEST_CASE("A container is stopped and started by its name, as one word") {
     volume.AddMember("data/etcd");
     volume.Add(std::string(kDocker), Docker(name, true));
     const Layout layout = volume.Find();
-    CHECK(layout.kind->stop == fmt::format("docker stop {}", word));
-    CHECK(layout.kind->is_stopped == fmt::format("docker ps does not list {}", word));
-    CHECK(layout.kind->start == fmt::format("docker start {}", word));
+    CHECK(layout.kind->procedures.stop == fmt::format("docker stop {}", word));
+    CHECK(layout.kind->procedures.is_stopped == fmt::format("docker ps does not list {}", word));
+    CHECK(layout.kind->procedures.start == fmt::format("docker start {}", word));
     CHECK(layout.etcd->name == "a");
   }
 }
@@ -249,7 +249,7 @@ TEST_CASE("What a container has in no volume is found in its own layer") {
                R"({"process":{"args":["etcd"],"env":[],"cwd":"/x"},"mounts":[],
                "root":{"path":"/var/lib/containers/storage/overlay/2c/merged"}})");
     CHECK(volume.Find().data_directory.ends_with(layer + "/x/default.etcd"));
-    CHECK(volume.Find().kind->stop == "podman stop e");
+    CHECK(volume.Find().kind->procedures.stop == "podman stop e");
   }
 }
 
@@ -373,7 +373,7 @@ TEST_CASE("A new machine's service says who the member is before there is any da
   const Layout layout = LayoutOnMachine(*volume.View(), "/var/lib/etcd");
   REQUIRE(layout.etcd);
   CHECK(layout.etcd->name == "cp-9");
-  CHECK(layout.kind->start == "systemctl start etcd");
+  CHECK(layout.kind->procedures.start == "systemctl start etcd");
 }
 
 }  // namespace rescue::node

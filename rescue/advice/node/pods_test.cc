@@ -33,8 +33,8 @@ TEST_CASE("APodsHostNameTellsItsStatefulSet") {
   const auto address = ParseSetAddress("kv-etcd-12.kv-etcd-headless.shop.svc.cluster.local");
   REQUIRE(address);
   const NodeKind& chart = WithStatefulSet(KindOf("bitnami"), address->set, address->name_space);
-  CHECK(chart.stop == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
-  CHECK(TextOf(chart.others)
+  CHECK(chart.procedures.stop == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
+  CHECK(TextOf(chart.procedures.others)
             .contains("set env statefulset/kv-etcd ETCD_INITIAL_CLUSTER_STATE=existing"));
   CHECK(ParseSetAddress("etcd-0.example.com").value().name_space.empty());
   for (const char* const other : {"etcd-0", "etcd.svc", "10.0.0.5", "$(x)-0.a.b.svc", "-0.a"}) {

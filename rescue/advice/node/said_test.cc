@@ -257,7 +257,7 @@ TEST_CASE("Where a distribution was moved, its etcd and its commands are there")
     CHECK(layout.log_directory == "fast/wal");
     CHECK(layout.etcd->initial_advertise_peer_urls ==
           std::vector<std::string>{"https://10.0.0.9:2380"});
-    CHECK(layout.kind->etcdctl.tls.contains("/srv/x/"));
+    CHECK(layout.kind->procedures.etcdctl.tls.contains("/srv/x/"));
     CHECK(FindDataDirectories(*volume.View()) == std::vector<std::string>{"/srv/x/" + below});
   }
 }
@@ -305,8 +305,8 @@ TEST_CASE("kubelet's folder may be another one, and the file have any name") {
   volume.Add("etc/kubelet.d/10-database.json", WithDataDir("/inside", "/srv/etcd"));
   const Layout layout = volume.Find();
   CHECK(layout.data_directory == "srv/etcd");
-  CHECK(layout.kind->stop == "mv /etc/kubelet.d/10-database.json /root/");
-  CHECK(layout.kind->start == "mv /root/10-database.json /etc/kubelet.d/");
+  CHECK(layout.kind->procedures.stop == "mv /etc/kubelet.d/10-database.json /root/");
+  CHECK(layout.kind->procedures.start == "mv /root/10-database.json /etc/kubelet.d/");
 }
 
 TEST_CASE("A moved directory is found where a system keeps what is not its own") {

@@ -79,7 +79,10 @@ class Reader {
     if (unit_.log_file.empty()) unit_.log_file = output_file_;
     // Files of variables win over Environment=, wherever they stand.
     for (const std::string& file : variable_files_) TakeFiles(file);
-    if (!image_.empty()) start_ = fmt::format("podman run{} {} {}", volumes_, image_, start_);
+    if (!image_.empty()) {
+      if (container_.empty()) container_ = fmt::format("systemd-{}", service_);
+      start_ = fmt::format("podman run --name {}{} {} {}", container_, volumes_, image_, start_);
+    }
     const std::string_view start =
         std::string_view(start_).substr(std::min(start_.find_first_not_of("@-:+!"), start_.size()));
     if (auto commands = SplitCommands(start, unit_.environment); !commands.empty()) {
@@ -91,6 +94,12 @@ class Reader {
     }
     for (const std::string& file : ContainerOptions(unit_.command, "", "--env-file")) {
       TakeFiles(file);
+    }
+    const auto names = ContainerOptions(unit_.command, "", "--name");
+    // etcd has an option of the same name, which comes after the runtime's.
+    const auto flags = ArgumentsOfEtcd(unit_.command).value_or(std::vector<std::string>());
+    if (names.size() > (ParseFlags(flags).contains("name") ? 1U : 0U)) {
+      unit_.container = names.front();
     }
     return std::move(unit_);
   }
@@ -142,7 +151,9 @@ class Reader {
       (key == "StandardError" ? unit_.log_file : output_file_) =
           path == std::string::npos ? "" : value.substr(path + 1);
     } else if (key == "Restart") {
-      unit_.stays_stopped = !std::ranges::contains(kRestartsAfterKill, value);
+      unit_.supervision.restarts = Fact::Observed(std::ranges::contains(kRestartsAfterKill, value));
+    } else if (key == "ContainerName") {
+      container_ = value;
     } else if (key == "StateDirectory") {
       unit_.environment["STATE_DIRECTORY"] =
           "/var/lib/" + value.substr(0, value.find_first_of(" :"));
@@ -164,6 +175,7 @@ class Reader {
   Unit unit_;
   std::string start_;
   std::string image_;
+  std::string container_;
   std::string volumes_;
   std::string output_file_;
   std::vector<std::string> variable_files_;
@@ -182,7 +194,13 @@ std::optional<Unit> ReadScript(const NodeFiles& files, std::string_view path) {
   Reader reader(files, name);
   reader.Take(
       fmt::format("EnvironmentFile={}\nExecStart={}", variables, fmt::join(commands.back(), " ")));
-  return reader.Finish(std::string(path));
+  Unit unit = reader.Finish(std::string(path));
+  // Without this supervisor, OpenRC starts a service only once.
+  unit.supervision.restarts = Fact::Observed(script->contains("supervise-daemon"));
+  if (std::ranges::contains(files.Names("/etc/runlevels/default"), name)) {
+    unit.supervision.starts_at_boot = Fact::Yes();
+  }
+  return unit;
 }
 
 }  // namespace
@@ -213,16 +231,24 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
   if (!is_there) path = fmt::format("/etc/containers/systemd/{}.container", service);
   auto text = files.Text(path);
   // The unit itself may be on another volume, that of /usr.
-  if (!is_there && !text && !drop_ins.empty()) {
-    path = drop_ins.begin()->second;
-    text = "[Service]\nRestart=on-failure\n";  // as the distributions' own units have it
-  }
-  if (!text || text->empty()) return std::nullopt;
+  const bool has_only_drop_ins = !is_there && !text && !drop_ins.empty();
+  if (has_only_drop_ins) path = drop_ins.begin()->second;
+  if (!has_only_drop_ins && (!text || text->empty())) return std::nullopt;
   Reader reader(files, service);
-  reader.Take("Restart=no");
-  reader.Take(*text);
+  if (text) reader.Take("Restart=no\n" + *text);
   for (const auto& [name, drop_in] : drop_ins) reader.Take(files.Text(drop_in).value_or(""));
-  return reader.Finish(std::move(path));
+  Unit unit = reader.Finish(std::move(path));
+  // Another unit may pull in one that is not enabled.
+  if (IsEnabled(files, service)) unit.supervision.starts_at_boot = Fact::Yes();
+  return unit;
+}
+
+bool IsEnabled(const NodeFiles& files, std::string_view service) {
+  const std::string name = fmt::format("{}.service", service);
+  return std::ranges::any_of(
+      std::array{"/etc/systemd/system/multi-user.target.wants",
+                 "/run/systemd/generator/multi-user.target.wants"},
+      [&](const char* folder) { return std::ranges::contains(files.Names(folder), name); });
 }
 
 }  // namespace rescue::node

@@ -15,12 +15,15 @@ struct Unit {
   std::string directory;  // WorkingDirectory=
   std::string user;       // User=
   std::string log_file;   // where StandardError=, or else StandardOutput=, writes to
-  // Its Restart= setting does not start it again after SIGKILL. False if that is not known.
-  bool stays_stopped = false;
+  Supervision supervision;
+  std::string container;  // the name of the container that its command runs, if it has one
 };
 
 // Nothing when there is no such unit, or one that was switched off for good (masked). A path is that
 // of a script of OpenRC's.
 std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service);
+
+// Returns whether systemd starts the service at boot.
+bool IsEnabled(const NodeFiles& files, std::string_view service);
 
 }  // namespace rescue::node

@@ -18,7 +18,8 @@ Step TypedHere(std::string command) {
 
 // Returns etcdctl's call in a form that bypasses the shell function of the same name.
 std::string WithoutFunction(const node::NodeKind& kind, const std::string& call) {
-  const bool is_shadowed = kind.etcdctl.program.empty() || kind.etcdctl.program == "etcdctl";
+  const bool is_shadowed =
+      kind.procedures.etcdctl.program.empty() || kind.procedures.etcdctl.program == "etcdctl";
   return is_shadowed ? "command " + call : call;
 }
 
@@ -43,7 +44,7 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
   const std::string own_url = self.client_urls.empty() ? "" : self.client_urls.front();
   const node::Etcdctl etcdctl = node::ResolveEtcdctl(kind, own_url);
   // A wrapper or a container that sets the variable itself accepts no other endpoint.
-  const bool accepts_endpoints = !kind.etcdctl.has_endpoint_variable;
+  const bool accepts_endpoints = !kind.procedures.etcdctl.has_endpoint_variable;
   std::set<std::string> seen(self.client_urls.begin(), self.client_urls.end());
   std::vector<std::string> urls;
   Steps elsewhere;
@@ -82,26 +83,27 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
 
 const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& users) {
   // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (!users.are_in_force || !kind.compacts || !kind.etcdctl.user.empty()) return kind;
+  if (!users.are_in_force || !kind.procedures.compacts || !kind.procedures.etcdctl.user.empty())
+    return kind;
   const bool is_root = users.administrators.empty() || users.administrators.contains("root");
-  node::Etcdctl etcdctl = kind.etcdctl;
+  node::Etcdctl etcdctl = kind.procedures.etcdctl;
   etcdctl.user = is_root ? "root" : Printable(*users.administrators.begin());
   return node::WithEtcdctl(kind, etcdctl);
 }
 
 Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self) {
-  if (kind.no_etcdctl.empty()) return {};
+  if (kind.procedures.no_etcdctl.empty()) return {};
   const std::string name = Printable(self.name, 100);
   const StandIn word[] = {{"SURVIVOR", name}};
-  return {{.sentence = "if etcdctl is missing: " + FillIn(kind.no_etcdctl, word),
+  return {{.sentence = "if etcdctl is missing: " + FillIn(kind.procedures.no_etcdctl, word),
            .place = StepPlace::Here()}};
 }
 
 Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
                      const std::vector<raftlog::Member>& others, std::uint64_t revision) {
   Steps steps = {Heading("free space in the database, so that etcd accepts writes again")};
-  if (!kind.shell.empty()) steps.push_back(Heading(std::string(kind.shell)));
-  if (!kind.compacts) {
+  if (!kind.procedures.shell.empty()) steps.push_back(Heading(std::string(kind.procedures.shell)));
+  if (!kind.procedures.compacts) {
     for (const raftlog::Member& member : others)
       steps.push_back({.command = EtcdctlOn(kind, member) + " defrag"});
     steps.push_back({.command = EtcdctlOn(kind, self) + " defrag"});
@@ -109,7 +111,7 @@ Steps CompactionStep(const node::NodeKind& kind, const raftlog::Member& self,
     steps.push_back(
         {.sentence = fmt::format("this does not compact, so if the alarm returns, raise "
                                  "quota-backend-bytes in {}",
-                                 kind.edited_in)});
+                                 kind.procedures.edited_in)});
     return steps;
   }
   Append(steps, GetEtcdctlStep(kind, self));

@@ -5,13 +5,13 @@
 
 namespace rescue::procedures {
 
-bool Rejoins(const node::NodeKind& kind) { return kind.manager.name.empty(); }
+bool Rejoins(const node::NodeKind& kind) { return kind.procedures.manager.name.empty(); }
 
 Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
                         StepCommand rejoin, const raftlog::Member& healthy) {
   if (Rejoins(kind)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
-  Steps procedure = kind.manager.replace;
-  if (kind.manager.continues_with_others) Append(procedure, kind.others);
+  Steps procedure = kind.procedures.manager.replace;
+  if (kind.procedures.manager.continues_with_others) Append(procedure, kind.procedures.others);
   const std::string name = member.name.empty() ? "" : NewNameOf(member);
   const std::string node = NodeOf(name);
   const std::string address = HostOf(member);
@@ -19,8 +19,9 @@ Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& membe
   const std::string other = healthy.peer_urls.empty() ? "HEALTHY-MEMBER" : HostOf(healthy);
   const StandIn names[] = {
       {"NAME", name}, {"NODE", node}, {"ADDRESS", address}, {"MEMBER-ID", id}, {"HERE", other}};
-  Steps steps = {Heading(fmt::format(
-      "replace this member through {}, which manages etcd's membership", kind.manager.name))};
+  Steps steps = {
+      Heading(fmt::format("replace this member through {}, which manages etcd's membership",
+                          kind.procedures.manager.name))};
   Append(steps, WithPlaces(FillIn(std::move(procedure), names),
                            StepPlace::Other("on a healthy member"), StepPlace::Here()));
   return WithAction(Action::kReplaceMember, std::move(steps));
@@ -51,7 +52,8 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
     if (!endpoint.empty() || !has_configuration) {
       options.push_back({"--endpoints=", endpoint.empty() ? "URL" : endpoint});
     }
-    if (!kind.etcdctl.user.empty()) options.push_back({"--user", std::string(kind.etcdctl.user)});
+    if (!kind.procedures.etcdctl.user.empty())
+      options.push_back({"--user", std::string(kind.procedures.etcdctl.user)});
     steps.push_back(std::move(step));
   }
   return steps;
@@ -61,7 +63,7 @@ Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
                 const std::vector<raftlog::Member>& others, bool is_detailed) {
   Steps steps = RejoinCommands(kind, survivor, others);
   if (steps.empty()) return BringBack(survivor, others, kind);
-  if (kind.others.empty()) return steps;
+  if (kind.procedures.others.empty()) return steps;
   if (is_detailed) {
     steps.push_back(Heading("for a new or reinstalled machine"));
     Append(steps, BringBack(survivor, others, kind));

@@ -18,7 +18,7 @@ Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& membe
                         StepCommand rejoin, const raftlog::Member& healthy = {});
 
 // Returns a step for each of `others`, with the `rejoin` command that joins it to the survivor.
-// It is empty where the kind's own steps (NodeKind::others) are the way after a rescue.
+// It is empty where the kind's own steps (KindProcedures::others) are the way after a rescue.
 Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
                      const std::vector<raftlog::Member>& others);
 

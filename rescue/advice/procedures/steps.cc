@@ -34,17 +34,22 @@ std::string WithOrdinal(std::string text, std::string_view member) {
 
 // Returns `sentence`, followed by this kind's way to start etcd.
 Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_view member_name) {
-  if (!kind.start_note.empty()) sentence += fmt::format(": {}", kind.start_note);
+  if (!kind.procedures.start_note.empty())
+    sentence += fmt::format(": {}", kind.procedures.start_note);
   Step step = {
       .sentence = std::move(sentence),
-      .command = std::string(kind.start),
+      .command = std::string(kind.procedures.start),
       .action = kind.supervisor == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
-      .is_one_line = kind.start_note.empty() && !kind.start.empty()};
+      .is_one_line = kind.procedures.start_note.empty() && !kind.procedures.start.empty()};
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
     step.sentence = WithOrdinal(step.sentence, member_name);
     step.command.shell = WithOrdinal(step.command.shell, member_name);
   }
   return step;
+}
+
+std::string_view UnlessStarted(Fact starts_at_boot) {
+  return starts_at_boot.is_no() ? "" : " if it is not running";
 }
 
 }  // namespace
@@ -86,16 +91,17 @@ std::string UrlsOf(const Member& member) {
 
 std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
   // talosctl names the node, and not an address that etcd listens on.
-  const std::vector<std::string>& urls = kind.compacts ? member.client_urls : member.peer_urls;
+  const std::vector<std::string>& urls =
+      kind.procedures.compacts ? member.client_urls : member.peer_urls;
   return node::EtcdctlFor(kind, urls.empty() ? "" : urls.front());
 }
 
 Steps BringBack(const Member& survivor, std::vector<Member> others, const node::NodeKind& kind) {
   // Returns what a member is called in these steps.
   const auto called = [&](const Member& member) -> std::string {
-    if (HasPlaceholder(kind.others, "NAME")) return NewNameOf(member);
-    if (HasPlaceholder(kind.others, "NODE")) return NodeOf(NewNameOf(member));
-    return HasPlaceholder(kind.others, "ADDRESS") ? HostOf(member) : "";
+    if (HasPlaceholder(kind.procedures.others, "NAME")) return NewNameOf(member);
+    if (HasPlaceholder(kind.procedures.others, "NODE")) return NodeOf(NewNameOf(member));
+    return HasPlaceholder(kind.procedures.others, "ADDRESS") ? HostOf(member) : "";
   };
   // A StatefulSet starts its pods in the order of their ordinals.
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
@@ -125,11 +131,12 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
                    {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
     } else {
       std::string same = "then do the same with " + ShellWord(called(member));
-      if (HasPlaceholder(kind.others, "URL")) same += " and " + ShellWord(UrlsOf(member));
+      if (HasPlaceholder(kind.procedures.others, "URL"))
+        same += " and " + ShellWord(UrlsOf(member));
       rest.push_back({.sentence = std::move(same)});
     }
   }
-  Steps steps = FillIn(kind.others, words);
+  Steps steps = FillIn(kind.procedures.others, words);
   Append(steps, std::move(rest));
   return WithAction(Action::kReplaceMember, std::move(steps), members);
 }
@@ -137,7 +144,7 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
 std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& removed) {
   const std::string name = removed.empty() ? "" : NewNameOf(removed.front());
   const StandIn word[] = {{"NAME", name}};
-  return FillIn(kind.hold_back, word);
+  return FillIn(kind.procedures.hold_back, word);
 }
 
 Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name) {
@@ -146,29 +153,34 @@ Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view
         {.sentence = "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)",
          .action = Action::kWait}};
   }
-  if (kind.start.empty() && kind.start_note.empty()) {
+  if (kind.procedures.start.empty() && kind.procedures.start_note.empty()) {
     return {{.sentence = "start etcd with its usual flags; do not use --force-new-cluster",
              .action = Action::kStart}};
   }
   return {StartCommand("start etcd", kind, member_name)};
 }
 
-Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name) {
-  if (!kind.unlock.empty()) {
-    return WithAction(Action::kStart, Prefixed("start the node with this disk: ", kind.unlock));
+Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name) {
+  if (!kind.procedures.unlock.empty()) {
+    return WithAction(Action::kStart,
+                      Prefixed("start the node with this disk: ", kind.procedures.unlock));
   }
-  if (kind.is_restarted) {
+  if (starts_at_boot.is_yes()) {
     return {{.sentence = "start the node with this disk or copy: etcd starts automatically",
              .action = Action::kStart}};
   }
-  return {StartCommand("start the node with this disk, then start etcd on it", kind, member_name)};
+  return {StartCommand(fmt::format("start the node with this disk, then start etcd on it{}",
+                                   UnlessStarted(starts_at_boot)),
+                       kind, member_name)};
 }
 
-Steps AfterNodesStart(const node::NodeKind& kind, std::string_view member_name) {
-  if (kind.unlock.empty() && !kind.is_restarted) {
-    return {StartCommand("start etcd on each node", kind, member_name)};
+Steps AfterNodesStart(const node::NodeKind& kind, Fact starts_at_boot,
+                      std::string_view member_name) {
+  if (kind.procedures.unlock.empty() && !starts_at_boot.is_yes()) {
+    return {StartCommand(fmt::format("start etcd on each node{}", UnlessStarted(starts_at_boot)),
+                         kind, member_name)};
   }
-  Steps steps = WithAction(Action::kStart, kind.unlock);
+  Steps steps = WithAction(Action::kStart, kind.procedures.unlock);
   std::erase_if(steps, [](const Step& step) { return step.command.empty(); });
   return steps;
 }
@@ -176,10 +188,10 @@ Steps AfterNodesStart(const node::NodeKind& kind, std::string_view member_name) 
 Steps StopStep(const node::NodeKind& kind) {
   Step step = {.sentence = "stop etcd", .action = Action::kStop};
   if (kind.supervisor == node::Supervisor::kTalos) {
-    step.sentence += fmt::format(": {}", kind.stop);
-  } else if (!kind.stop.empty()) {
+    step.sentence += fmt::format(": {}", kind.procedures.stop);
+  } else if (!kind.procedures.stop.empty()) {
     if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
-    step.command.shell = kind.stop;
+    step.command.shell = kind.procedures.stop;
     step.is_one_line = true;
   }
   return {std::move(step)};

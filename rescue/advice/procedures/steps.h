@@ -41,12 +41,13 @@ std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Memb
 // The following steps are about the etcd of this node. In a StatefulSet, starting and stopping scale
 // the whole set, and the member's name gives the ordinal of its pod.
 
-// `starts_itself`: a supervisor keeps trying to start etcd, so the step is to wait.
+// `starts_itself`: kubelet keeps trying to start etcd, so the step is to wait.
 Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name);
 // For a disk that goes back to its node.
-Steps StartNodeStep(const node::NodeKind& kind, std::string_view member_name);
+Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name);
 // What follows the start of several nodes with their own disks; empty if etcd starts by itself.
-Steps AfterNodesStart(const node::NodeKind& kind, std::string_view member_name);
+Steps AfterNodesStart(const node::NodeKind& kind, Fact starts_at_boot,
+                      std::string_view member_name);
 Steps StopStep(const node::NodeKind& kind);
 Steps RestartStep(const node::NodeKind& kind);
 

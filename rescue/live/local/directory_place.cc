@@ -49,7 +49,7 @@ bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
 
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const LocalEtcd& local,
                                      std::string_view reason) {
-  const std::string_view stop = target.places.kind->stop;
+  const std::string_view stop = target.places.kind->procedures.stop;
   return Fail(
       ErrorKind::kRefused, "etcd-runs",
       fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
@@ -142,6 +142,7 @@ class Directory final : public session::Place {
   report::Opened facts_;
   bool is_open_ = false;
   bool is_locked_ = false;  // an open directory that is not locked is read beside a running etcd
+  Fact restarts_;           // something starts etcd again after it was killed
   MadeDirectory made_;
   std::optional<LocalEtcd> local_;  // set once the directory has been opened
   datadir::DataLock lock_;
@@ -154,6 +155,7 @@ Status Directory::OpenToRead() {
                                                 request.log_directory));
   if (!local_) local_.emplace(target_);
   is_open_ = true;
+  restarts_ = target_.supervision().restarts;
   return Lock();
 }
 
@@ -188,6 +190,7 @@ Status Directory::Lock() {
       ASSIGN_OR_RETURN(const bool runs, local_->WaitUntilSettled());
       if (!runs) continue;
       facts_.running = local_->process().name();
+      restarts_ = WouldBeRestarted(target_, local_->process().id());
       return {};
     } else if (!local_->WaitForCrash()) {
       return done;
@@ -300,12 +303,12 @@ Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& res
   if (applied || (!done && done.error().code == "in-use")) made_.Keep();
   if (Status stopped = StopWaitingEtcd(plan); done && !stopped) return stopped;
   if (!applied || facts_.ended_at == 0) return done;
-  if (target_.node && target_.node->layout.stays_stopped) {
+  const std::uint64_t term = NewestTerm(target_);
+  Unlock();
+  if (restarts_.is_no() || (restarts_.is_unknown() && !WaitForSuccessor(target_))) {
     result.leads = false;
     return done;
   }
-  const std::uint64_t term = NewestTerm(target_);
-  Unlock();
   return context_.Do(session::Stage::kStart, [&]() -> Result<std::string> {
     result.leads = WaitUntilItLeads(target_, term);
     result.started_at = std::time(nullptr);
@@ -317,12 +320,16 @@ Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& res
 report::Site Directory::Describe(const etcd::Plan* plan) const {
   report::Site site = Place::Describe(plan);
   const node::NodeKind& kind = *site.kind;
-  const bool stays_stopped = target_.node && target_.node->layout.stays_stopped;
-  const bool is_restarted = facts_.ended_at != 0 && kind.is_restarted;
-  site.starts_itself = !stays_stopped && (is_restarted || datadir::StartsPod(target_));
+  site.supervision.restarts = restarts_;
+  const bool is_moved = target_.node && target_.node->layout.is_manifest_moved;
+  const bool is_pod = kind.supervisor == node::Supervisor::kKubelet ||
+                      kind.supervisor == node::Supervisor::kStatefulSet ||
+                      kind.supervisor == node::Supervisor::kWorker;
+  site.starts_itself = site.supervision.restarts.is_yes() &&
+                       ((facts_.ended_at != 0 && is_pod) || datadir::StartsPod(target_));
   // The printed command that stops a static pod moves its manifest there.
   const std::string moved = "/root/" + std::string(LastName(kind.manifest));
-  site.new_machine = !stays_stopped && !site.starts_itself && !kind.first_start.empty() &&
+  site.new_machine = !is_moved && !site.starts_itself && !kind.procedures.first_start.empty() &&
                      ::access(moved.c_str(), F_OK) != 0;
   if (context_.request.command == Command::kApply) {
     // Until etcd is back, even an API server that has been running for long may exit.

@@ -270,7 +270,7 @@ EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node
     log.log = {};
   }
   // A pod that the operator has stopped is in no crash loop.
-  if (target.node->layout.stays_stopped) log.log.keeps_restarting = false;
+  if (target.supervision().restarts.is_no()) log.log.keeps_restarting = false;
   log.log.command = found.command;
   log.written = found.written;
   return log;

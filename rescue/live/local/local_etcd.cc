@@ -32,7 +32,7 @@ std::unexpected<Error> EtcdInTheWay(const datadir::Target& target, std::string_v
               fmt::format("cannot lock the data directory: {}", reason),
               fmt::format("run `etcd-rescue next` to see the state of the cluster. If quorum is "
                           "lost for good, stop etcd on this node{}{}, then run this command again",
-                          kind.stop.empty() ? "" : ": ", kind.stop));
+                          kind.procedures.stop.empty() ? "" : ": ", kind.procedures.stop));
 }
 
 std::unexpected<Error> NotThisMember(const host::Process& holder) {
@@ -242,7 +242,7 @@ Status LocalEtcd::CheckIsolated() {
 Status LocalEtcd::Kill(const host::Process& process) const {
   if (Status sent = process.Kill(); !sent) {
     Error error = std::move(sent).error();
-    const std::string_view stop = target_.places.kind->stop;
+    const std::string_view stop = target_.places.kind->procedures.stop;
     error.hint += fmt::format("{}stop etcd yourself{}{}", error.hint.empty() ? "" : ", or ",
                               stop.empty() ? "" : ": ", stop);
     return Fail(std::move(error));

@@ -4,16 +4,44 @@
 #include <poll.h>
 #include <sys/inotify.h>
 
+#include <thread>
+
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/etcd/raftlog/log.h"
+#include "rescue/live/local/local_etcd.h"
 
 namespace rescue::live {
 namespace {
 
 constexpr std::chrono::seconds kToLead{60};
+// A supervisor that was not seen gets this long to show itself.
+constexpr std::chrono::seconds kToAppear{6};
 constexpr int kEventTimeoutMs = 100;
 
 }  // namespace
+
+Fact WouldBeRestarted(const datadir::Target& target, pid_t process) {
+  const node::NodeKind& kind = *target.places.kind;
+  const Fact configured = target.supervision().restarts;
+  if (kind.supervisor != node::Supervisor::kSystemd || host::ProgramOf(1) != "systemd") {
+    return configured;
+  }
+  // An etcd that was started in a login session is not the unit's, although it has the same data.
+  const auto groups = ReadSmallFile(fmt::format("/proc/{}/cgroup", process), kMiB);
+  const bool is_in_session = groups && *groups && AsText(**groups).contains("/user.slice/");
+  return is_in_session ? Fact::Unknown() : configured;
+}
+
+bool WaitForSuccessor(const datadir::Target& target) {
+  const auto deadline = std::chrono::steady_clock::now() + kToAppear;
+  LocalEtcd local(target);
+  while (local.Look() == LocalEtcd::State::kAbsent) {
+    if (std::chrono::steady_clock::now() > deadline || SignalsWait::HasCome()) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(kEventTimeoutMs));
+  }
+  return true;
+}
 
 std::uint64_t NewestTerm(const datadir::Target& target) {
   const auto log = raftlog::ReadLog(*target.data, etcd::kLogDirectory);

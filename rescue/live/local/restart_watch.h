@@ -5,6 +5,11 @@
 
 namespace rescue::live {
 
+// Returns whether a supervisor would start etcd again after `process` was killed.
+Fact WouldBeRestarted(const datadir::Target& target, pid_t process);
+// Waits a few seconds for another etcd on this data, and returns whether one appeared.
+bool WaitForSuccessor(const datadir::Target& target);
+
 // Returns the newest term in the WAL, or the largest number if the WAL cannot be read.
 std::uint64_t NewestTerm(const datadir::Target& target);
 // Waits until an etcd runs on this data and is the leader, which shows in a WAL entry of a term

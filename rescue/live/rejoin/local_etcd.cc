@@ -65,7 +65,7 @@ std::string ContainerStartOf(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
   const bool is_container =
       target.manifest() != nullptr && kind.supervisor == node::Supervisor::kContainer;
-  return is_container ? std::string(kind.start) : "";
+  return is_container ? std::string(kind.procedures.start) : "";
 }
 
 // Docker and Podman allow nothing in a container's name that a shell would have to interpret.
@@ -120,7 +120,7 @@ Step HowToStart(const datadir::Target& target) {
   const node::NodeKind& kind = *target.places.kind;
   const auto with_command = [&](std::string sentence) {
     return Step{.sentence = std::move(sentence),
-                .command = std::string(kind.start),
+                .command = std::string(kind.procedures.start),
                 .action = Action::kStart,
                 .is_one_line = true};
   };
@@ -133,7 +133,7 @@ Step HowToStart(const datadir::Target& target) {
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
     return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
   }
-  if (kind.start.empty()) {
+  if (kind.procedures.start.empty()) {
     return {"start etcd with its usual flags, unless a supervisor restarts it"};
   }
   return with_command("start etcd, unless a supervisor restarts it");

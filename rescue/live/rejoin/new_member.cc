@@ -64,11 +64,11 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
                 action};
   };
   const node::NodeKind& usual = node::KindOf(kind.name);
-  error.steps = {step(usual.stop, "stop etcd", Action::kStop),
+  error.steps = {step(usual.procedures.stop, "stop etcd", Action::kStop),
                  {.command = RescueCommand("apply", ShellWord(target.name), RestoreInPlace()),
                   .place = there,
                   .action = Action::kApply},
-                 step(usual.start, "start etcd", Action::kStart)};
+                 step(usual.procedures.start, "start etcd", Action::kStart)};
   return Fail(std::move(error));
 }
 

@@ -44,7 +44,7 @@ bool ReadConsistently(const Target& target, const std::function<bool()>& read) {
 }
 
 std::unexpected<Error> WritesTooMuch(const Target& target, std::string_view writer) {
-  const std::string_view stop = target.places.kind->stop;
+  const std::string_view stop = target.places.kind->procedures.stop;
   return Fail(
       ErrorKind::kRefused, "etcd-writes",
       fmt::format("cannot read the data directory: {} writes to it continuously, so a consistent "

@@ -45,9 +45,10 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock {}: etcd is running: {}", path,
                           locker == 0 ? "the etcd process is not visible to etcd-rescue" : who),
-              kind.stop.empty() ? "stop etcd, then run this command again"
-                                : fmt::format("stop etcd: {}; when {}, run this command again",
-                                              kind.stop, kind.is_stopped));
+              kind.procedures.stop.empty()
+                  ? "stop etcd, then run this command again"
+                  : fmt::format("stop etcd: {}; when {}, run this command again",
+                                kind.procedures.stop, kind.procedures.is_stopped));
 }
 
 bool WouldBlock() { return errno == EWOULDBLOCK || errno == EAGAIN || errno == EACCES; }
@@ -391,8 +392,7 @@ Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
 
 bool StartsPod(const Target& target) {
   const node::NodeKind& kind = *target.places.kind;
-  return target.manifest() != nullptr && !target.node->layout.is_mounted &&
-         kind.form == node::ManifestForm::kPod &&
+  return target.manifest() != nullptr && !target.node->layout.is_mounted && IsStaticPod(kind) &&
          LastName(ParentPath(target.node->layout.manifest)) == LastName(ParentPath(kind.manifest));
 }
 
@@ -402,7 +402,7 @@ namespace {
 // if a rename cannot do that.
 std::string HowToExchange(const node::Layout& layout, const std::string& used) {
   const std::string named = "/" + layout.data_directory;
-  const std::string_view stop = layout.is_mounted ? "" : layout.kind->stop;
+  const std::string_view stop = layout.is_mounted ? "" : layout.kind->procedures.stop;
   struct stat parent{};
   struct stat status{};
   const bool exists = ::lstat(used.c_str(), &status) == 0;
@@ -421,10 +421,11 @@ std::string HowToExchange(const node::Layout& layout, const std::string& used) {
 
 Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const node::NodeKind& kind = *target.places.kind;
-  if (!kind.refused.empty() && !options.accepted.contains("managed-etcd")) {
-    return Overridable(Fail(ErrorKind::kRefused, "managed-etcd",
-                            fmt::format("cannot rescue {}: {}", target.name, kind.refused),
-                            Offer("[to rescue it anyway, add <--accept> managed-etcd]")));
+  if (!kind.procedures.refused.empty() && !options.accepted.contains("managed-etcd")) {
+    return Overridable(
+        Fail(ErrorKind::kRefused, "managed-etcd",
+             fmt::format("cannot rescue {}: {}", target.name, kind.procedures.refused),
+             Offer("[to rescue it anyway, add <--accept> managed-etcd]")));
   }
   if (!target.node || options.accepted.contains("other-directory")) return {};
   const node::Layout& layout = target.node->layout;

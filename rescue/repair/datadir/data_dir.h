@@ -82,6 +82,9 @@ struct Target {
 
   // Whether the data is on another node's disk, as far as that can be seen.
   bool is_copy() const { return volume != nullptr || (node && node->layout.is_mounted); }
+  node::Supervision supervision() const {
+    return node::SupervisionOf(*places.kind, node ? &node->layout : nullptr);
+  }
   // What its etcd is started with; null when that is not known.
   const node::Manifest* manifest() const {
     return node && node->layout.etcd ? &*node->layout.etcd : nullptr;

@@ -43,7 +43,7 @@ std::optional<node::SetAddress> FindSet(const node::Layout& layout, const FileVi
 
 const node::NodeKind& KindForData(const node::Layout& layout, const FileView& data) {
   const node::NodeKind& kind = *layout.kind;
-  if (kind.has_cluster_object) return WithCluster(kind, data);
+  if (kind.procedures.has_cluster_object) return WithCluster(kind, data);
   // Newer versions of Bitnami's chart leave no sign of their own on the volume.
   const node::NodeKind& chart = node::KindOf("bitnami");
   const bool may_be_chart = kind.name == chart.name || kind.name.starts_with("statefulset") ||

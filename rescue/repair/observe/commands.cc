@@ -45,18 +45,19 @@ std::string WithAddress(std::string_view command, const raftlog::Member& self) {
 }
 
 Steps ShutDownSteps(const node::NodeKind& kind, const raftlog::Member& self) {
-  if (kind.shut_down.empty()) return {};
-  return {{.command = WithAddress(kind.shut_down, self), .action = Action::kStop},
+  if (kind.procedures.shut_down.empty()) return {};
+  return {{.command = WithAddress(kind.procedures.shut_down, self), .action = Action::kStop},
           {.sentence = "leave it switched off until it is to be replaced"}};
 }
 
 void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
                      const causes::Observations& observed, causes::Commands& commands) {
   const std::string& name = observed.self.member.name;
-  commands.start = target.is_copy() ? procedures::StartNodeStep(kind, name)
-                                    : procedures::StartStep(kind, datadir::StartsPod(target), name);
-  const bool is_stopped_for_good =
-      target.node && target.node->layout.stays_stopped && !observed.process.is_running;
+  const node::Supervision supervision = target.supervision();
+  commands.start = target.is_copy()
+                       ? procedures::StartNodeStep(kind, supervision.starts_at_boot, name)
+                       : procedures::StartStep(kind, datadir::StartsPod(target), name);
+  const bool is_stopped_for_good = supervision.restarts.is_no() && !observed.process.is_running;
   // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
   const bool is_left_crashing =
       kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
@@ -99,9 +100,9 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.target_options = target.options;
   commands.directory = ShellWord(target.name);
   commands.access = datadir::OptionsOf(target.access);
-  if (!target.is_copy()) commands.launcher = WithAddress(kind.launcher, self);
+  if (!target.is_copy()) commands.launcher = WithAddress(kind.procedures.launcher, self);
   commands.shut_down = ShutDownSteps(kind, self);
-  commands.has_etcdctl = kind.compacts;
+  commands.has_etcdctl = kind.procedures.compacts;
   commands.is_etcdctl_portable = kind.is_etcdctl_portable();
   commands.get_etcdctl = procedures::GetEtcdctlStep(kind, self);
   std::vector<raftlog::Member> serving;

@@ -90,7 +90,7 @@ void NoteRejoins(const datadir::Target& target, causes::Access& access) {
 Steps FindForceFlag(const datadir::Target& target, bool is_running) {
   const node::Manifest* etcd = target.manifest();
   // A distribution that generates the flags does so again at each start.
-  const bool is_generated = !target.places.kind->edited_in.empty();
+  const bool is_generated = !target.places.kind->procedures.edited_in.empty();
   if (!etcd->force_new_cluster || (is_generated && !is_running)) return {};
   node::Layout configured;
   if (is_running) {
@@ -124,8 +124,8 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   causes::Configuration configuration;
   configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
   const node::NodeKind& kind = *target.places.kind;
-  configuration.file = kind.edited_in;
-  configuration.is_generated = !kind.edited_in.empty();
+  configuration.file = kind.procedures.edited_in;
+  configuration.is_generated = !kind.procedures.edited_in.empty();
   configuration.checks_own_address = kind.checks_own_address;
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;

@@ -72,9 +72,9 @@ void SayBackup(const Outcome& outcome, Lines& lines) {
 // Whoever sets things right on this kind of node would undo the rescue.
 void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   const node::NodeKind& kind = *outcome.kind;
-  if (kind.undone_by.empty()) return;
-  lines.push_back({"caution", std::string(kind.undone_by)});
-  if (kind.hold_back.empty()) return;
+  if (kind.procedures.undone_by.empty()) return;
+  lines.push_back({"caution", std::string(kind.procedures.undone_by)});
+  if (kind.procedures.hold_back.empty()) return;
   lines.push_back({"first", procedures::HoldBack(kind, outcome.plan->removed), true});
 }
 
@@ -102,14 +102,16 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
                     "kills etcd with SIGKILL",
                     Printable(layout->moved_manifest, 200)));
   }
-  const std::string stop(outcome.kind->stop);
+  const std::string stop(outcome.kind->procedures.stop);
   if (!CanTakeOver(*outcome.plan)) {
     say("stop it first, because it would not notice the new WAL");
     if (!stop.empty()) lines.push_back({"", stop, true});
-  } else if (layout != nullptr && layout->stays_stopped) {
+  } else if (outcome.supervision.restarts.is_no()) {
     say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
-    say("apply kills it with SIGKILL, and it restarts");
+    say(outcome.supervision.restarts.is_yes()
+            ? "apply kills it with SIGKILL, and it restarts"
+            : "apply kills it with SIGKILL; whether anything restarts it is unknown");
     lines.push_back({"",
                      stop.empty() ? "to keep undo possible, stop it first"
                                   : "to keep undo possible, stop it first: " + stop,

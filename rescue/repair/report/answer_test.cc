@@ -62,9 +62,15 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
 TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
+  outcome.supervision.starts_at_boot = Fact::Yes();
   CHECK(StepsText(outcome).starts_with(
       "start the node with this disk or copy: etcd starts automatically"));
   outcome.kind = &node::KindOf("container");
+  outcome.supervision.starts_at_boot = Fact::Unknown();
+  CHECK(StepsText(outcome).starts_with(
+      "start the node with this disk, then start etcd on it if it is not running: docker start "));
+  outcome.supervision.starts_at_boot = Fact::No();
+
   CHECK(StepsText(outcome).starts_with(
       "start the node with this disk, then start etcd on it: docker start "));
 }

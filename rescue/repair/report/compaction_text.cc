@@ -31,12 +31,12 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   const etcd::Findings* const found = outcome.result();
   const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
   // Where the node's own client has no such commands, it has no `del` either.
-  if (!kind.compacts) {
+  if (!kind.procedures.compacts) {
     return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
   }
   const std::string client =
       procedures::EtcdctlOn(kind, procedures::AsItListens(outcome.plan->survivor, manifest));
-  const bool lacks_user = has_users && kind.etcdctl.user.empty();
+  const bool lacks_user = has_users && kind.procedures.etcdctl.user.empty();
   return {
       heading,
       {.command = fmt::format("{} {}del --prefix {}{}", client, lacks_user ? "--user root " : "",

@@ -15,8 +15,9 @@ using raftlog::Member;
 // `rejoin` needs learners, which etcd has had since 3.4.
 Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
                           const std::vector<Member>& lost) {
-  if (!kind.others.empty()) return procedures::BringBack(survivor, lost, kind);
-  const node::NodeKind by_hand = {
+  if (!kind.procedures.others.empty()) return procedures::BringBack(survivor, lost, kind);
+  node::NodeKind by_hand;
+  by_hand.procedures = {
       .others = {{.command = "member add NAME --peer-urls=URL", .place = StepPlace::Here()},
                  {.sentence = "start etcd (same version) with an empty data directory and the "
                               "settings that member add prints",
@@ -39,7 +40,7 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
     if (!configured.empty()) advertised.client_urls = configured;
   }
   // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
-  const bool may_join_itself = !procedures::Rejoins(kind) && kind.unlock.empty();
+  const bool may_join_itself = !procedures::Rejoins(kind) && kind.procedures.unlock.empty();
   Steps steps = {
       Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
                           lost.size() == 1 ? "" : ", one at a time",
@@ -83,7 +84,7 @@ Steps FirstStart(const Outcome& outcome) {
   const node::NodeKind& kind = *outcome.kind;
   if (const std::string other = OtherOrigin(outcome.origin, kind); !other.empty())
     return {{.sentence = other}};
-  Steps steps = WithAction(Action::kStart, kind.first_start);
+  Steps steps = WithAction(Action::kStart, kind.procedures.first_start);
   if (outcome.origin != nullptr || !kind.home.usual.empty()) return steps;
   return Prefixed(
       fmt::format("the distribution that created the backup is unknown; for {}: ", kind.name),
@@ -139,7 +140,7 @@ std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> ite
     return std::ranges::contains(item, Action::kStart, &Step::action);
   });
   // The step before that of a node that is unlocked from outside refers to it.
-  if (start == items.end() || !outcome.kind->unlock.empty()) start = items.begin();
+  if (start == items.end() || !outcome.kind->procedures.unlock.empty()) start = items.begin();
   items.erase(start, items.end());
   items.push_back({{.sentence = "do not boot from this disk, and delete no other disk"}});
   items.push_back({{.sentence = "fix the cause that the warning names, then open the disk again "
@@ -181,14 +182,15 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const std::string keep_off =
       fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
-  const bool unlocks_all = is_elsewhere && !kind.unlock.empty();
+  const bool unlocks_all = is_elsewhere && !kind.procedures.unlock.empty();
   if (has_old_data && unlocks_all) {
     say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
     const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
-    add(is_elsewhere     ? procedures::StartNodeStep(kind, plan.survivor.name)
+    add(is_elsewhere     ? procedures::StartNodeStep(kind, outcome.supervision.starts_at_boot,
+                                                     plan.survivor.name)
         : is_first_start ? FirstStart(outcome)
                          : procedures::StartStep(kind, outcome.starts_itself, plan.survivor.name));
   }
@@ -221,7 +223,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   if (plan.misleads_clients) {
     say("restart the API servers, controllers and kubelets, because their caches may be out of "
         "date");
-    Append(steps.back(), kind.restart);
+    Append(steps.back(), kind.procedures.restart);
   }
   add(RemoveOldDatabaseStep(outcome));
   // With a disk or a copy, the operator is on neither of these nodes.

@@ -86,7 +86,8 @@ struct Site {
   std::optional<node::NodeFacts> node;
   const node::NodeKind* kind = &node::NodeKinds().back();
   std::string server_version;  // of the etcd that the node starts; "" if it is unknown
-  bool starts_itself = false;  // its supervisor keeps restarting etcd, as kubelet does
+  node::Supervision supervision;
+  bool starts_itself = false;  // kubelet keeps trying to start etcd
   bool new_machine = false;    // nothing that would start etcd is installed yet
   Steps full_disk;             // free space for etcd; empty if there is enough
   Steps api_server;            // end kube-apiserver's back-off; empty without one

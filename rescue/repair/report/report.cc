@@ -61,7 +61,7 @@ void DescribeNode(const Outcome& outcome, std::vector<AnswerLine>& lines) {
       facts.layout.etcd && !facts.layout.etcd->name.empty()
           ? fmt::format(", member name {}", facts.layout.etcd->name)
           : "");
-  for (const node::Fact& fact : node::FactsOf(facts.layout)) {
+  for (const node::Setting& fact : node::FactsOf(facts.layout)) {
     Row(lines, "", "{} {}{}", fact.name, Printable(fact.value, 300),
         fact.where.empty() ? "" : fmt::format(" ({})", Printable(fact.where, 200)));
   }
@@ -302,7 +302,8 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   if (outcome.node) document["node"] = NodeJson(*outcome.node);
   if (!outcome.running.empty()) {
     document["taken_over"]["process"] = outcome.running;
-    if (!outcome.kind->stop.empty()) document["taken_over"]["stop"] = outcome.kind->stop;
+    if (!outcome.kind->procedures.stop.empty())
+      document["taken_over"]["stop"] = outcome.kind->procedures.stop;
     if (outcome.leads) document["taken_over"]["leads"] = *outcome.leads;
   }
   document["journal"] = outcome.journal_path;

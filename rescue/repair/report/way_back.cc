@@ -48,7 +48,7 @@ Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& ad
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
   Steps steps = JoinOne(name + " was added and has not started", way, survivor, member);
-  if (!added.member.name.empty() || !way.kind->compacts) return steps;
+  if (!added.member.name.empty() || !way.kind->procedures.compacts) return steps;
   steps.push_back({.sentence = "if the member cannot be started at that address",
                    .command = fmt::format("{} member remove {}", way.etcdctl,
                                           raftlog::FormatMemberId(added.member.id)),

@@ -95,7 +95,7 @@ std::string OfferBackup() {
   const auto place = node::FindPlaceForData(*files);
   if (place && !place->sqlite.empty()) {
     return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
-                       place->kind->name, place->sqlite, place->kind->start);
+                       place->kind->name, place->sqlite, place->kind->procedures.start);
   }
   if (const auto copies = node::FindCopies(*files); !copies.empty()) {
     return fmt::format(

@@ -43,6 +43,7 @@ report::Site Place::Describe(const etcd::Plan* plan) const {
   site.log_path = target_.places.log_path;
   site.kind = target_.places.kind;
   site.node = target_.node;
+  site.supervision = target_.supervision();
   site.other_directories = target_.other_directories;
   if (!site.other_directories.empty() || site.kind->supervisor == node::Supervisor::kContainer) {
     site.local_cluster = FindLocalCluster();

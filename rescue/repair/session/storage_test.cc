@@ -269,7 +269,7 @@ TEST_CASE("ClusterApiIsToldWhichClusterToLeaveAlone") {
   fs::remove_all(node.Path("kubernetes"));
   fs::create_directories(node.Path("var/lib/etcddisk"));
   fs::rename(node.Path("var/lib/etcd"), node.Path("var/lib/etcddisk/etcd"));
-  CHECK(node.Open()->places.kind->hold_back.contains("-n NAMESPACE patch"));
+  CHECK(node.Open()->places.kind->procedures.hold_back.contains("-n NAMESPACE patch"));
   auto writer =
       backup::KeyspaceWriter::Open(*node.volume, "var/lib/etcddisk/etcd/member/snap/db").value();
   const backup::Event kubelet = {
@@ -283,8 +283,8 @@ TEST_CASE("ClusterApiIsToldWhichClusterToLeaveAlone") {
   REQUIRE(writer.Apply(kubelet));
   REQUIRE(writer.Finish());
   const std::string_view command = "kubectl -n prod patch clusters.cluster.x-k8s.io shop --type";
-  CHECK(node.Open()->places.kind->hold_back.starts_with(command));
-  CHECK(TextOf(node.Open()->places.kind->others).contains(command));
+  CHECK(node.Open()->places.kind->procedures.hold_back.starts_with(command));
+  CHECK(TextOf(node.Open()->places.kind->procedures.others).contains(command));
 }
 
 TEST_CASE("TheLogIsFoundAnywhereOnTheVolume") {

@@ -15,7 +15,8 @@ std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findi
   return fmt::format(
       "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
       "renames that file after a complete migration). To try again: {}; move {} away; {}",
-      target.node->layout.sqlite, kind.name, kind.stop, target.name, kind.start);
+      target.node->layout.sqlite, kind.name, kind.procedures.stop, target.name,
+      kind.procedures.start);
 }
 
 }  // namespace
