@@ -120,8 +120,9 @@ void SayWarnings(const Model& model, Page& page) {
   for (const std::string& line : outcome.members.left_behind) std::erase(warnings, line);
   if (report::IsFull(outcome))
     warnings.emplace_back("etcd will refuse writes until space is freed");
-  if (!outcome.kind->procedures.undone_by.empty())
+  if (!outcome.kind->procedures.undone_by.empty()) {
     warnings.emplace_back(outcome.kind->procedures.undone_by);
+  }
   if (!outcome.others.empty() && model.assessment.cluster.size() > 1) {
     warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
   }

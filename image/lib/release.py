@@ -45,6 +45,9 @@ def oci(version: str, path: str, *programs: str) -> None:
         blobs["blobs/sha256/" + digest] = (0o644, content)
         return {"mediaType": "application/vnd.oci.image." + kind, "digest": "sha256:" + digest, "size": len(content)}
 
+    def blob_path(descriptor: dict[str, Any]) -> str:
+        return "blobs/" + str(descriptor["digest"]).replace(":", "/")
+
     def image(architecture: str, program: str) -> dict[str, Any]:
         with open(program, "rb") as file:
             layer = blob("layer.v1.tar", archive({"etcd-rescue": (0o755, file.read())}))
@@ -59,10 +62,17 @@ def oci(version: str, path: str, *programs: str) -> None:
         manifest = images[0]
     else:
         manifest = blob("index.v1+json", {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": images})
-    manifest["annotations"] = {"io.containerd.image.name": "localhost/etcd-rescue:" + version, "org.opencontainers.image.ref.name": version}
+    name = "localhost/etcd-rescue:" + version
+    manifest["annotations"] = {"io.containerd.image.name": name, "org.opencontainers.image.ref.name": version}
     index = json.dumps({"schemaVersion": 2, "manifests": [manifest]}).encode()
+    files = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "index.json": index}
+    if len(images) == 1:
+        # Docker's classic image store reads only this file, which cannot describe several architectures.
+        only = json.loads(blobs[blob_path(manifest)][1])
+        files["manifest.json"] = json.dumps([{"Config": blob_path(only["config"]), "RepoTags": [name],
+                                              "Layers": [blob_path(layer) for layer in only["layers"]]}]).encode()
     with open(path, "wb") as out:
-        out.write(archive({"oci-layout": (0o644, b'{"imageLayoutVersion": "1.0.0"}'), "index.json": (0o644, index), **blobs}))
+        out.write(archive({**{file: (0o644, content) for file, content in files.items()}, **blobs}))
 
 
 def compiled_from(dpkg_info: str) -> set[tuple[str, str]]:

@@ -47,7 +47,7 @@ RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
               is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
-              is_wal_missing, is_wal_older);
+              is_wal_missing, is_wal_older, skips_writes);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
 RESCUE_FIELDS(causes::UpgradeObstacles, v2_data, revived, learners);
 RESCUE_FIELDS(causes::Repair, is_possible, options, consents, loss, needs_stopped_etcd);
@@ -61,21 +61,26 @@ RESCUE_FIELDS(causes::Access, unreadable, needs_root, unusable, etcd_user, delet
               unfinished_apply, rejoin_markers, has_rejoin_guard, remove_guard, refusals, no_volume,
               unmounted, other_directory, without_etcd, sqlite, is_sqlite_recent, lacks_inodes,
               free_bytes);
+RESCUE_FIELDS(causes::MachineSearch, has_found_nothing, missing, copies, network_mounts, stopped_at,
+              addresses);
 RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_connected, commits,
               overdue);
-RESCUE_FIELDS(causes::Configuration, name, file, is_generated, checks_own_address, is_address_set,
-              version, quota, new_peer_urls, lists_only_itself, remove_force_flag, foreign_address);
-RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text);
+RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
+              is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
+              remove_force_flag, foreign_address);
+RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,
               advertised_peer_urls, listen_peer_urls, listens_on, other_directory,
               forces_new_cluster, immovable, unwritable, cannot_start);
 RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_before_exit,
-              keeps_restarting, longest_sync);
-RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, shut_down, restart,
-              access, launcher, has_etcdctl, etcdctl, etcdctl_of_others, etcdctl_of_leader,
-              is_etcdctl_portable, get_etcdctl, renew, rejoin, free_disk, free_quota);
-RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, process,
+              keeps_restarting, was_signalled, is_signalled_repeatedly, has_script_failed,
+              supervisor_report, supervisor_command, longest_sync);
+RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, confirm_stop,
+              shut_down, restart, access, launcher, has_etcdctl, etcdctl, etcdctl_of_others,
+              etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, free_disk,
+              free_quota);
+RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, search, process,
               configuration, certificates, site, log, commands, checked, unchecked);
 
 inline std::string_view WordOf(Action action) { return Name(action); }

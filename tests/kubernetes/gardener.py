@@ -45,7 +45,7 @@ class Pod(Node):
     def __init__(self, bench, number, api, node):
         super().__init__(bench, number, api)
         self.write("var/lib/etcd/config/etcd.conf.yaml", CONFIGURATION)
-        os.symlink("/root/hosts/%s%s" % (node.address, node.volume(self.name)), self.root + "/var/lib/etcd/data")
+        os.symlink("/root/.hosts/%s%s" % (node.address, node.volume(self.name)), self.root + "/var/lib/etcd/data")
         self.type("mount --bind /var/lib /var")   # backup-restore looks for both in /var/etcd
 
     def programs(self):

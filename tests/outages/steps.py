@@ -1,4 +1,4 @@
-"""How the operator carries out what is printed. README.md lists every form that is understood."""
+"""How the operator carries out what is printed. README.md has the rules."""
 
 import itertools
 import re
@@ -28,7 +28,7 @@ ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only me
 ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
 NEEDS_NO_ACTION = re.compile(
     r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
-    r"|restart the API servers")
+    r"|restart the API servers|restart all programs that watch")
 WRITING_VERBS = ("apply", "rejoin", "undo")
 
 
@@ -64,7 +64,7 @@ def _is_listed(machine, by):
 
 
 def _only_reads(command):
-    return (verb_of(command) in ("plan", "compare", "snapshot")
+    return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose")
             or command.startswith(("du ", "tail ", "cat ")))
 
 
@@ -281,7 +281,7 @@ class Steps:
             self._consoles.define_function(machine, command)
         elif saved := SAVED_FILE.search(command):
             self._save(machine, command, saved[1])
-        elif verb_of(command) == "diagnose":
+        elif verb_of(command) == "diagnose" and "--expect" not in command:
             self.sent_to = machine
         elif "BACKUP" in command and not self._backup:
             print(f"\n== not typed on {machine.name}, for lack of a backup: {command}")

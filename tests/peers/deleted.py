@@ -107,7 +107,7 @@ def plain_keys(bench, version):
     check(re.findall(r"put -- (\S+) .*had a lease", commands) == ["/service/lock"], commands)
     check(said.count("had a lease") == 1, said)
     for line in commands.splitlines():
-        bench.tool("bash", "-c", line.replace("etcdctl", versions.program(version, "etcdctl"), 1))
+        bench.tool("bash", "-c", line)
     there = {key: state["value"] for key, state in server.client.range_all()[1].items()}
     check(there == {key: value for key, value in values.items() if key != b"/other"}, "the values differ: %s" % there)
     check("Nothing to restore among the deletions" in look(), "something is still missing")

@@ -101,7 +101,7 @@ def wrong_clock_case(bench, version):
                          "--peer-url", peer_url, "--out", bench.path("plan.json"))
     printed += bench.tool(*in_2020, "apply", bench.path("plan.json"), "--yes")
     printed = " ".join(printed.split())
-    check("the clock says 2020-01-01" in printed and "restart the API servers" in printed, printed)
+    check("the clock says 2020-01-01" in printed and "restart all programs that watch etcd" in printed, printed)
     survivor.start()
     survivor.wait_ready(SECONDS)
     revision = revision_and_term(survivor)[0]

@@ -19,13 +19,23 @@ def is_early_35(version):
     return is_35(version) and int(version.split(".")[2]) < 20
 
 
+def expect_risk(lab, code):
+    """diagnose calls the member healthy and has a note, whereas check fails. Returns the risk."""
+    expect(lab, "healthy", "none", names="`etcd-rescue check` shows the fix")
+    done = lab.rescue.run("check", lab.members[0].data, "--json")
+    risk = done.json()["diagnosis"]["causes"][-1]
+    check(done.status == 1 and risk["code"] == code, done.describe())
+    lab.shown.add(code)
+    return risk
+
+
 @scene("v2-data", only=is_35)
 def v2_keys(lab):
     lab.flags = {"enable-v2": "true", "snapshot-count": 10}
     member, = lab.start(1)
     with urllib.request.urlopen(urllib.request.Request(member.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
         lab.write("second", 30)
-    expect(lab, "v2-data", names="would fail", is_silent=True)
+    expect_risk(lab, "v2-data")
     member.stop()
     lab.version, lab.flags = versions.newest("3.6"), {}
     member.crash()
@@ -43,7 +53,7 @@ def promoted_learners(lab):
         joiner.start()
         wait_until("the promotion", lambda added=added: first.client.member_promote(added) is None)
     lab.check_serves()
-    expect(lab, "stale-learners", names="would fail", is_silent=True)
+    expect_risk(lab, "stale-learners")
     first.stop()
     lab.version = versions.newest("3.6")
     first.crash()
@@ -74,7 +84,7 @@ def members_left_by_a_restore(lab):
         member.client.call("/v3/maintenance/hash", {})
 
     upgrade(early_35)
-    expect(lab, "revived-members", names="would fail")
+    expect_risk(lab, "revived-members")
     member.stop()
     folder.copy_folder(member.data, lab.path("before"))
     upgrade(versions.newest("3.5"))
@@ -85,7 +95,7 @@ def members_left_by_a_restore(lab):
     folder.copy_folder(lab.path("before"), member.data)
     upgrade(versions.newest("3.6"))
     check(len(member.client.members()[1]) == 2, "etcd 3.6 does not list the old member")
-    cause = expect(lab, "revived-members", names="--strategy restore")
+    cause = expect_risk(lab, "revived-members")
     member.stop()
     planned = lab.rescue.run(*cause["next"].splitlines()[-1].split()[1:])
     follow(lab, {"next": re.search(r"^next +(.*)$", planned.stdout, re.MULTILINE)[1]})

@@ -25,8 +25,26 @@ Nodes Select(const Nodes& nodes, const std::function<bool(const NodeReport&)>& m
   return selected;
 }
 
-// An emptied node may not know which member it was. Its report then counts for the member after
-// which the file is named. Any other such report is left out, so that the plan asks for it by name.
+// Returns the only member that has one of these addresses, or null.
+const raftlog::Member* FindOnMachine(const Members& members,
+                                     const std::vector<std::string>& addresses) {
+  const raftlog::Member* found = nullptr;
+  for (const raftlog::Member& member : members) {
+    const auto is_in_url = [&](const std::string& address) {
+      return std::ranges::any_of(member.peer_urls, [&](const std::string& url) {
+        return url.contains("//" + address + ":") || url.contains("[" + address + "]");
+      });
+    };
+    if (std::ranges::none_of(addresses, is_in_url)) continue;
+    if (found != nullptr && found->peer_urls != member.peer_urls) return nullptr;
+    if (found == nullptr) found = &member;
+  }
+  return found;
+}
+
+// An emptied node may not know which member it was. Its report then counts for the member that has
+// its address, or after which the file is named. Any other such report is left out, so that the plan
+// asks for it by name.
 std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
   const auto is_anonymous = [](const NodeReport& it) { return it.member.member.peer_urls.empty(); };
   std::vector<NodeReport> nodes;
@@ -39,7 +57,9 @@ std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
       std::vector<std::string> taken;
       return ReportFileOf(NameOf(member), taken);
     });
-    if (named != listed.end()) nodes.emplace_back(report).member.member = *named;
+    const raftlog::Member* member = FindOnMachine(listed, report.member.addresses);
+    if (member == nullptr && named != listed.end()) member = &*named;
+    if (member != nullptr) nodes.emplace_back(report).member.member = *member;
   }
   return nodes;
 }

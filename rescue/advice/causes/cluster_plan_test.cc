@@ -175,6 +175,16 @@ TEST_CASE("AnEmptiedNodeThatDoesNotKnowItsMemberIsIdentifiedByItsFile") {
   CHECK(StepsOfPlan(PlanCluster(reports).value()) == "m2: stop; m0: etcd-rescue apply /data; ");
 }
 
+TEST_CASE("AResetNodeIsIdentifiedByItsAddress") {
+  auto reports = ReportsOf({State::kStopped, State::kGone, State::kEmptied});
+  const std::string url = std::exchange(reports[1].member.member, {}).peer_urls.at(0);
+  const std::size_t host = url.find("//") + 2;
+  reports[1].member.others.clear();
+  reports[1].member.addresses = {"172.17.0.1", url.substr(host, url.rfind(':') - host)};
+  reports[1].file = "m1.json";
+  CHECK(StepsOfPlan(PlanCluster(reports).value()) == "m2: stop; m0: etcd-rescue apply /data; ");
+}
+
 TEST_CASE("ReportsOfUnrelatedNodesGiveNoPlan") {
   auto reports = ReportsOf({State::kStopped, State::kOtherCluster});
   CHECK(PlanCluster(reports));

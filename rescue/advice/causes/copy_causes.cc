@@ -7,7 +7,7 @@ namespace rescue::causes {
 namespace {
 
 Steps WhileStopped(const Situation& s, const Steps& moves) {
-  Steps steps = s.commands.stop;
+  Steps steps = ConfirmedStop(s);
   Append(steps, moves);
   steps.push_back(OwnCommand(s, Action::kDiagnose));
   return steps;

@@ -162,6 +162,15 @@ Steps DiagnoseOn(const raftlog::Member& member) {
            .action = Action::kDiagnose}};
 }
 
+Step ReadSupervisorLog(const Situation& s) {
+  const bool has_command = !s.log.supervisor_command.empty();
+  return {.sentence = fmt::format("find the reason in the log of {}",
+                                  s.configuration.is_pod ? "kubelet" : "etcd's supervisor"),
+          .command = s.log.supervisor_command,
+          .action = Action::kLook,
+          .is_one_line = has_command};
+}
+
 Steps IfAlreadyCorrected(const Situation& s) {
   if (s.process.is_running) return {};
   return Prefixed("if that is already corrected, ", s.commands.start);
@@ -184,6 +193,12 @@ Members OnRunningMachines(const Situation& s) {
   Members stopped = WithDisks(s.stopped);
   std::erase_if(stopped, [](const raftlog::Member& member) { return member.is_learner; });
   return Joined({s.leading, s.split, s.foreign, s.waiting, s.silent, stopped});
+}
+
+Steps ConfirmedStop(const Situation& s) {
+  Steps steps = s.commands.stop;
+  Append(steps, s.commands.confirm_stop);
+  return steps;
 }
 
 Steps ApplySteps(const Situation& s) {
@@ -217,7 +232,10 @@ Steps RenewCertificates(const Situation& s) {
 Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
   const std::string url = cluster == nullptr ? "" : ClientUrlOf(*cluster);
   for (Step& step : rejoin) {
-    if (step.action == Action::kRejoin && !url.empty()) {
+    const bool has_endpoints = std::ranges::any_of(
+        step.command.options,
+        [](const CommandOption& option) { return option.name.starts_with("--endpoints"); });
+    if (step.action == Action::kRejoin && !url.empty() && !has_endpoints) {
       step.command.options.push_back({"--endpoints=", url});
     }
   }

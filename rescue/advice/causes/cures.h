@@ -46,6 +46,8 @@ std::string ReportFileOf(std::string name, std::vector<std::string>& taken);
 std::string InConfiguration(const Situation& s);
 // For a problem that is best seen from another member's node.
 Steps DiagnoseOn(const raftlog::Member& member);
+// For an etcd that is stopped from outside.
+Step ReadSupervisorLog(const Situation& s);
 // The note for a cause that only etcd's log shows, and which may therefore be over.
 Steps IfAlreadyCorrected(const Situation& s);
 // Returns the step that saves a member's report for `compare`, and adds the file's name to `files`.
@@ -54,6 +56,8 @@ Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files
 std::string AskWhetherOff(const Members& members);
 // The members whose machines are known to be up, apart from stopped learners.
 Members OnRunningMachines(const Situation& s);
+// Returns the steps that stop etcd, and confirm that it has stopped.
+Steps ConfirmedStop(const Situation& s);
 // Returns the steps that recover this member or, if its data is unusable, restore a backup.
 Steps ApplySteps(const Situation& s);
 Steps RenewCertificates(const Situation& s);

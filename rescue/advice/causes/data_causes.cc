@@ -1,4 +1,6 @@
 // Causes in the data: it is missing, corrupt or too old, has an alarm, or would break an upgrade.
+#include <ranges>
+
 #include "rescue/advice/causes/detectors.h"
 #include "rescue/common/base/step_list.h"
 
@@ -26,6 +28,11 @@ bool IsUpgrading(const Situation& s) {
   return s.data.version == kEtcd35 && s.configuration.version >= kEtcd36;
 }
 
+// If the new etcd is installed already, the next restart is the upgrade.
+Severity SeverityOfObstacle(const Situation& s) {
+  return IsUpgrading(s) ? Severity::kWarning : Severity::kUpgradeRisk;
+}
+
 std::string BlocksUpgrade(const Situation& s, std::string_view what) {
   return fmt::format("An upgrade of {} to etcd 3.6 would fail: {}.", s.name, what);
 }
@@ -38,6 +45,54 @@ bool AllHaveSameData(const Situation& s) {
 
 // The alarms in the data of a member that is down may have been disarmed since.
 bool HasOutdatedAlarms(const Situation& s) { return !s.serves && s.home != nullptr; }
+
+std::string ListPaths(const std::vector<std::string>& paths) {
+  constexpr std::size_t kShownPaths = 3;
+  std::string list;
+  for (const std::string& path : paths | std::views::take(kShownPaths)) {
+    list += (list.empty() ? "" : ", ") + Printable(path, 200);
+  }
+  if (paths.size() > kShownPaths) list += fmt::format(" and {} more", paths.size() - kShownPaths);
+  return list;
+}
+
+// Returns a line for the data that lies elsewhere, and for each gap in the search.
+std::vector<std::string> DescribeSearch(const Situation& s) {
+  std::vector<std::string> lines;
+  std::vector<std::string> copies = s.search.copies;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_partial) lines.push_back(copy.data.label + " is only an unfinished restore");
+    std::erase(copies, ParentPath(copy.path));
+  }
+  if (!copies.empty()) lines.push_back("data that may be an old copy is in " + ListPaths(copies));
+  if (!s.search.stopped_at.empty()) {
+    lines.push_back("the search of the disk stopped in " + ListPaths(s.search.stopped_at));
+  }
+  if (s.search.has_found_nothing && !s.search.network_mounts.empty()) {
+    lines.push_back("network mounts were not searched: " + ListPaths(s.search.network_mounts));
+  }
+  return lines;
+}
+
+Cause NothingFound(const Situation& s) {
+  const std::string target = s.search.copies.empty() ? "DIR" : ShellWord(s.search.copies.back());
+  return {
+      .summary = "No etcd data was found on this machine.",
+      .evidence = s.search.missing.empty()
+                      ? "no process, unit, manifest, container or search of the disk leads to any"
+                      : s.search.missing,
+      .details = DescribeSearch(s),
+      .note = {{.sentence =
+                    s.search.copies.empty() ? "if it is in an unusual place" : "to examine a copy",
+                .command = RescueCommand("diagnose", target),
+                .action = Action::kDiagnose,
+                .is_one_line = true}},
+      .question = "is the data of all members lost?",
+      .if_yes = ApplySteps(s),
+      .steps = {{.command = RescueCommand("diagnose"),
+                 .place = StepPlace::Other("on another member, if there is one"),
+                 .action = Action::kDiagnose}}};
+}
 
 }  // namespace
 
@@ -68,16 +123,13 @@ Detected MemberEmptied(const Situation& s) {
 Detected NoData(const Situation& s) {
   if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
   if (!s.access.sqlite.empty() || NoEtcd(s)) return {};
+  if (s.search.has_found_nothing) return NothingFound(s);
   const bool has_asked = s.knows_members() && s.not_asked.empty();
-  std::vector<std::string> details;
-  for (const OtherCopy& copy : s.copies) {
-    if (copy.is_partial) details.push_back(copy.data.label + " is only an unfinished restore");
-  }
   return WithRecovery(
       s, {.summary = fmt::format("etcd on {} has no data.", s.name),
           .evidence = fmt::format("the data directory is empty or missing, and no other member {}",
                                   has_asked ? "responds" : "could be asked"),
-          .details = std::move(details),
+          .details = DescribeSearch(s),
           .note = Say("if another member still has its data, recover that member instead")});
 }
 
@@ -96,6 +148,15 @@ Detected DatabaseBehindSnapshot(const Situation& s) {
 
 Detected WalCorrupt(const Situation& s) {
   const Corruption& found = s.data.corruption;
+  // A member of a larger cluster would get the missing entries from its leader.
+  if (found.skips_writes && !found.wal.empty() && s.responds() && s.voters == 1) {
+    return WithRepair(
+        s, {.summary = fmt::format("etcd on {} skips all writes: its database is ahead of its WAL.",
+                                   s.name),
+            .evidence = found.wal,
+            .details = {
+                "this happens if a snapshot is copied to member/snap/db instead of restored"}});
+  }
   if (found.is_wal_older) return Corrupt(s, found.wal, "its WAL is older than its database");
   return Corrupt(s, found.wal, found.is_wal_missing ? "its WAL is missing" : "its WAL is corrupt");
 }
@@ -128,7 +189,7 @@ Detected V2Data(const Situation& s) {
   if (s.data.upgrade.v2_data.empty() && !is_logged) return {};
   const bool fails = is_logged || (IsUpgrading(s) && !s.responds());
   Cause cause{
-      .severity = fails ? Severity::kOutage : Severity::kWarning,
+      .severity = fails ? Severity::kOutage : SeverityOfObstacle(s),
       .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
                        : BlocksUpgrade(s, "it has v2 API keys"),
       .evidence = s.data.upgrade.v2_data,
@@ -145,7 +206,7 @@ Detected StaleLearners(const Situation& s) {
   const bool fails = !s.responds() && s.Logs("stale-learners");
   const std::string_view what = "promoted members are still recorded as learners";
   return Cause{
-      .severity = fails ? Severity::kOutage : Severity::kWarning,
+      .severity = fails ? Severity::kOutage : SeverityOfObstacle(s),
       .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
       .evidence = fmt::format("{} {}, but the database still records the learner role; etcd "
                               "3.6 reads the roles from the database",
@@ -157,13 +218,14 @@ Detected StaleLearners(const Situation& s) {
 Detected RevivedMembers(const Situation& s) {
   const Members& revived = s.data.upgrade.revived;
   if (revived.empty()) return {};
-  Cause cause{.severity = Severity::kWarning,
+  Cause cause{.severity = SeverityOfObstacle(s),
               .summary = BlocksUpgrade(s, "removed members would come back"),
               .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
                                       NamesOf(revived)),
               .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases "
                            "delete the stale member records")};
   if (s.data.version < kEtcd36) return cause;
+  cause.severity = Severity::kUpgradeRisk;
   cause.summary =
       fmt::format("etcd on {} lists members that were removed before its upgrade.", s.name);
   cause.note = Say(

@@ -14,8 +14,13 @@ bool IsAsked(const Row& row, const std::vector<Cause>& found) {
   switch (row.applies) {
     case Applies::kWithoutOutage:
       return !std::ranges::contains(found, Severity::kOutage, &Cause::severity);
+    case Applies::kWithoutExit:
+      return std::ranges::none_of(found, [](const Cause& cause) {
+        return cause.severity == Severity::kOutage && cause.code != "quota-exceeded" &&
+               cause.code != "corrupt-alarm";
+      });
     case Applies::kWithoutAnyCause:
-      return found.empty();
+      return std::ranges::all_of(found, &Cause::is_upgrade_risk);
     case Applies::kAlways:
       break;
   }
@@ -84,7 +89,17 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.is_intact = s.has_data() && !data.corruption.any() && !data.is_removed &&
                      !s.IsRejoinUnfinished() &&
                      !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
-  report.is_unreadable = data.state == DataState::kUnknown;
+  // Without a leader, the member list cannot be updated, so starting this member would not help.
+  if (const Configuration& now = s.configuration;
+      !now.new_peer_urls.empty() && !s.serves && s.leading.empty()) {
+    std::vector<std::string>& urls = report.member.peer_urls;
+    urls.insert(urls.begin(), now.new_peer_urls.begin(), now.new_peer_urls.end());
+    report.member.client_urls = now.new_client_urls;
+    report.is_intact = false;
+  }
+  report.is_unreadable =
+      data.state == DataState::kUnknown || (s.search.has_found_nothing && !s.search.is_complete());
+  if (s.self.member.peer_urls.empty()) report.addresses = s.search.addresses;
   if (s.better_copy && !s.better_copy->copy->put_back.empty()) {
     report.set_aside_writes = s.better_copy->writes;
   }
@@ -96,7 +111,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.loss = data.repair.loss;
   report.start = s.commands.start;
   if (s.commands.shut_down.empty()) {
-    report.stop = s.commands.stop;
+    report.stop = ConfirmedStop(s);
   } else if (s.responds() || report.is_intact) {
     report.stop = s.commands.shut_down;
   }
@@ -124,7 +139,7 @@ void StateLossOfReplacement(const Situation& s, Cause& cause) {
 }  // namespace
 
 std::string_view Name(Severity severity) {
-  return WordFor(severity, {"outage", "degraded", "warning", "none"});
+  return WordFor(severity, {"outage", "degraded", "warning", "none", "warning"});
 }
 
 std::string_view Name(Cure cure) { return WordFor(cure, {"none", "apply", "rejoin", "manual"}); }
@@ -132,7 +147,8 @@ std::string_view Name(Cure cure) { return WordFor(cure, {"none", "apply", "rejoi
 Diagnosis Diagnose(const Observations& observations) {
   const Situation situation(observations);
   Diagnosis diagnosis;
-  diagnosis.member = situation.name;
+  const raftlog::Member& self = situation.self.member;
+  diagnosis.member = self.name.empty() ? situation.name : NameOf(self);
   diagnosis.serves = situation.serves;
   diagnosis.checked = observations.checked;
   diagnosis.unchecked = observations.unchecked;

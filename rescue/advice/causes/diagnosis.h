@@ -14,6 +14,7 @@ enum class Severity {
   kDegraded,  // it serves, but the cluster has lost redundancy or some clients fail
   kWarning,   // everything works today
   kNone,
+  kUpgradeRisk,  // etcd is healthy, but a future upgrade would fail
 };
 std::string_view Name(Severity severity);
 
@@ -35,11 +36,12 @@ struct Cause {
   Steps steps = {};                               // the `next` line
   std::vector<CommandOption> apply_options = {};  // with Cure::kApply
 
+  bool is_upgrade_risk() const { return severity == Severity::kUpgradeRisk; }
   bool Does(Action action) const { return std::ranges::contains(steps, action, &Step::action); }
 };
 
 struct Diagnosis {
-  // Never empty. The first one is the answer; for a healthy member it is the only one.
+  // Never empty. The first one is the answer; for a healthy member, only upgrade risks follow it.
   std::vector<Cause> causes;
   std::string member;   // its name
   std::string cluster;  // the state of the other members, in one line

@@ -138,6 +138,56 @@ TEST_CASE("TheCureForCorruptionDependsOnTheOtherMembers") {
         "are m2 and m3 switched off, or lost for good?");
 }
 
+TEST_CASE("AQuotedLogMessageEndsWithTheWholeAddress") {
+  CHECK(Match("valid for ..., not ...", "x509: valid for a, not 10.0.0.2. Retrying") ==
+        "valid for a, not 10.0.0.2");
+}
+
+TEST_CASE("AnUpgradeRiskLeavesAWorkingClusterHealthy") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  seen.data.version = seen.configuration.version = 3005;
+  seen.data.upgrade.revived = {Numbered(7)};
+  const Diagnosis diagnosis = Diagnose(seen);
+  CHECK(diagnosis.is_healthy());
+  CHECK(diagnosis.causes.back().is_upgrade_risk());
+  seen.configuration.version = 3006;
+  CHECK_FALSE(Diagnose(seen).is_healthy());
+}
+
+TEST_CASE("ARestartLoopAndAnAlarmAreBothNamed") {
+  Observations seen = Stopped({});
+  seen.data.alarms.no_space = true;
+  seen.log.keeps_restarting = seen.log.was_signalled = true;
+  seen.log.supervisor_command = "journalctl -u kubelet";
+  const std::vector<Cause> causes = Diagnose(seen).causes;
+  CHECK(std::ranges::contains(causes, "quota-exceeded", &Cause::code));
+  const auto loop = std::ranges::find(causes, "crash-loop", &Cause::code);
+  REQUIRE(loop != causes.end());
+  CHECK(loop->evidence.contains("SIGTERM"));
+  CHECK(TextOf(loop->steps).contains("journalctl -u kubelet"));
+}
+
+TEST_CASE("ASearchThatHasStoppedDoesNotProveThatAMachineIsEmpty") {
+  Observations seen;
+  seen.data.state = DataState::kEmpty;
+  seen.search = {.has_found_nothing = true, .addresses = {"10.0.0.3"}};
+  CHECK(Diagnose(seen).first().code == "no-data");
+  CHECK(Diagnose(seen).report.value().addresses == seen.search.addresses);
+  CHECK_FALSE(Diagnose(seen).report.value().is_unreadable);
+  seen.search.stopped_at = {"/var/lib/mail"};
+  CHECK(Diagnose(seen).report.value().is_unreadable);
+  CHECK(Diagnose(seen).first().details.at(0).ends_with("stopped in /var/lib/mail"));
+}
+
+TEST_CASE("AMemberWithANewAddressIsNotStartedToRestoreQuorum") {
+  Observations seen = Stopped({Reach::kUnreachable, Reach::kUnreachable});
+  CHECK(Diagnose(seen).report.value().is_intact);
+  seen.configuration.new_peer_urls = {"http://10.9.0.1:2380"};
+  const MemberReport report = Diagnose(seen).report.value();
+  CHECK_FALSE(report.is_intact);
+  CHECK(report.member.peer_urls.front() == "http://10.9.0.1:2380");
+}
+
 TEST_CASE("ARefusalIsCuredBeforeApplyIsNamed") {
   Observations seen = Stopped({});
   seen.data.corruption.database = "page 4";

@@ -1,5 +1,6 @@
 // What remains when no specific cause fits, down to "healthy", which needs proof like any other.
 #include "rescue/advice/causes/detectors.h"
+#include "rescue/common/base/step_list.h"
 
 namespace rescue::causes {
 namespace {
@@ -100,6 +101,12 @@ Detected Stopped(const Situation& s) {
                                 "whether it keeps exiting"
                               : "no problem was found that would prevent etcd from starting",
               .steps = s.commands.start};
+  if (s.log.is_signalled_repeatedly) {
+    cause.details = {"its last runs were short, and each ended on a signal (SIGTERM)"};
+    cause.note = Prefixed("unless you did that, ", {ReadSupervisorLog(s)});
+  } else if (s.log.was_signalled && !s.is_copy) {
+    cause.evidence = "it was stopped by a signal (SIGTERM), and " + cause.evidence;
+  }
   if (s.home != nullptr) {
     OfferReplacement(s, "if etcd exits again, replace this member", cause);
   } else if (!s.not_asked.empty()) {
@@ -152,6 +159,11 @@ Detected NoLeader(const Situation& s) {
       "wait a minute; if there is still no leader, check the disks of all members and the network "
       "between them",
       Action::kWait);
+  // From here, a copy of this member looks like the member that it has replaced.
+  if (!s.waiting.empty()) {
+    cause.note = Say(fmt::format("diagnose on {} may show a cause that cannot be seen from here",
+                                 NamesOf(s.waiting)));
+  }
   return cause;
 }
 
@@ -165,10 +177,15 @@ Detected Undetermined(const Situation& s) {
 }
 
 Detected Healthy(const Situation& s) {
+  Steps note = Leftovers(s);
+  if (s.log.is_signalled_repeatedly) {
+    note.push_back({.sentence = "etcd was restarted several times, lately by a signal (SIGTERM)"});
+    Append(note, Prefixed("unless you did that, ", {ReadSupervisorLog(s)}));
+  }
   return Cause{.severity = Severity::kNone,
                .summary = fmt::format("etcd on {} is healthy.", s.name),
                .cure = Cure::kNone,
-               .note = Leftovers(s),
+               .note = std::move(note),
                .steps = Say("nothing to do", Action::kNothing)};
 }
 

@@ -80,7 +80,9 @@ Detected ClonedMember(const Situation& s) {
   cause.note = Say(fmt::format(
       "if {0} has no data, move this directory there; otherwise {1} until {0} has a leader", owner,
       s.process.is_running ? "stop etcd here" : "keep etcd stopped here"));
-  cause.steps = DiagnoseOn(original->member);
+  // While the copy runs, its owner takes it for another member.
+  if (s.process.is_running) cause.steps = s.commands.stop;
+  Append(cause.steps, DiagnoseOn(original->member));
   return cause;
 }
 

@@ -40,8 +40,10 @@ std::string_view MatchPieces(std::span<const std::string_view> pieces, std::stri
     begin = std::min(begin, at);
     end = at + piece.size();
   }
-  // A message may end with a number.
-  end = std::min(line.find_first_not_of("0123456789", end), line.size());
+  // A message may end with a number, or with an IPv4 address.
+  const std::size_t last =
+      line.substr(0, line.find_first_not_of("0123456789.", end)).find_last_not_of('.');
+  end = std::max(end, last + 1);
   return pieces.empty() ? std::string_view() : line.substr(begin, end - begin);
 }
 

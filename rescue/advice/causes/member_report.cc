@@ -37,6 +37,7 @@ void ForEachOptionalField(Report& report, const auto& act) {
   act("unreadable", report.is_unreadable);
   act("set_aside_writes", report.set_aside_writes);
   act("target", report.target);
+  act("addresses", report.addresses);
 }
 
 json Encode(const auto& value) { return value; }

@@ -11,6 +11,7 @@ namespace rescue::causes {
 
 struct MemberReport {
   raftlog::Member member;
+  std::vector<std::string> addresses;     // of its machine, if `member` has no peer URL
   std::vector<raftlog::Member> others;    // with ID 0 if its data does not list them
   std::vector<std::string> seen_up;       // the names of those whose machines responded
   std::vector<std::string> differs_from;  // the names of those that provably have other data

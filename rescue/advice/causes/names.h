@@ -7,6 +7,10 @@
 namespace rescue::causes {
 
 // Returns the name, or the peer URL of a member that was added and never started.
+// Whether it has a name that tells it apart. An etcd without --name is called "default".
+inline bool HasOwnName(const raftlog::Member& member) {
+  return !member.name.empty() && member.name != "default";
+}
 std::string NameOf(const raftlog::Member& member);
 // Returns "a, b and c" if `between` is " and ", and "the others" for an empty list.
 std::string NamesOf(const std::vector<raftlog::Member>& members,

@@ -31,6 +31,28 @@ const CertificateProblem* FindProblem(const Situation& s, std::initializer_list<
   return found;
 }
 
+// etcd reads its certificate again for each connection, so a new one needs no restart.
+Steps CorrectCertificates(const Situation& s, const CertificateProblem& first) {
+  const bool is_own = std::ranges::any_of(s.certificates, [](const CertificateProblem& problem) {
+    return problem.is_for_peers && problem.member.empty();
+  });
+  Steps steps;
+  if (!first.member.empty() && !is_own) {
+    for (const CertificateProblem& problem : s.certificates) {
+      if (!problem.member.empty()) Append(steps, DiagnoseOn({0, problem.member, {}, {}}));
+    }
+    return steps;
+  }
+  for (const CertificateProblem& problem : s.certificates) Append(steps, problem.cure);
+  if (first.cure.empty()) {
+    return Say(
+        "reissue the mismatched certificate from the cluster's CA, for this member's "
+        "addresses; then restart etcd");
+  }
+  steps.push_back(OwnCommand(s, Action::kDiagnose));
+  return steps;
+}
+
 }  // namespace
 
 Detected DataUnreadable(const Situation& s) {
@@ -94,7 +116,7 @@ Detected Sqlite(const Situation& s) {
                   " was in use until etcd's last write; a finished migration to etcd would "
                   "have renamed this SQLite file",
       .question = "did this outage begin with the migration, and does etcd have fewer keys?",
-      .if_yes = s.commands.stop,
+      .if_yes = ConfirmedStop(s),
       .steps = {{.sentence = "count the keys in both",
                  .command = fmt::format("{} 'SELECT COUNT(DISTINCT name) FROM kine'; "
                                         "etcd-rescue keys {} | wc -l",
@@ -227,7 +249,15 @@ Detected AddressChanged(const Situation& s) {
               .evidence = fmt::format(
                   "etcd advertises {}, and the member list has {}", now,
                   Printable(fmt::format("{}", fmt::join(s.self.member.peer_urls, ",")), 400))};
-  if (!has_leader) return WithRepair(s, std::move(cause));
+  if (!has_leader) {
+    cause = WithRepair(s, std::move(cause));
+    if (cause.Does(Action::kCompare)) {
+      cause.note =
+          Say("only a leader can change the member list, so recover the best copy, and rejoin the "
+              "others");
+    }
+    return cause;
+  }
   if (configuration.checks_own_address) {
     cause.details = {"Kubernetes does not start on this node until the two are equal"};
   }
@@ -303,8 +333,7 @@ Detected CertificateMismatch(const Situation& s) {
               : fmt::format("A certificate of etcd on {} does not match its address or its CA.",
                             s.name),
       .evidence = problem->text,
-      .steps = Say("reissue the mismatched certificate from the cluster's CA, for this member's "
-                   "addresses; then restart etcd")};
+      .steps = CorrectCertificates(s, *problem)};
 }
 
 }  // namespace rescue::causes

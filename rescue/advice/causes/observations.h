@@ -68,6 +68,7 @@ struct Corruption {
   bool is_database_missing = false;
   bool is_wal_missing = false;
   bool is_wal_older = false;  // than the database, and otherwise intact
+  bool skips_writes = false;  // the WAL ends below the database's consistent index
 
   bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
 };
@@ -153,6 +154,18 @@ struct Access {
   std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
 };
 
+// What the search of the machine has shown. It is filled in only for a member without data.
+struct MachineSearch {
+  bool has_found_nothing = false;  // not even the place of a data directory is known
+  std::string missing = {};        // why a directory that the node names cannot be seen
+  std::vector<std::string> copies = {};
+  std::vector<std::string> network_mounts = {};  // these were not searched
+  std::vector<std::string> stopped_at = {};      // nor all of these directories
+  std::vector<std::string> addresses = {};       // of the machine, which tell its member
+
+  bool is_complete() const { return missing.empty() && stopped_at.empty(); }
+};
+
 struct Process {
   bool is_running = false;
   std::optional<std::chrono::seconds> age = {};
@@ -168,13 +181,15 @@ struct Process {
 struct Configuration {
   std::string name;           // etcd's --name; empty if unknown
   std::string file;           // in which the operator sets etcd's flags; empty if unknown
+  bool is_pod = false;        // kubelet starts and stops etcd
   bool is_generated = false;  // the distribution makes etcd's flags at each start
   // As NodeKind::checks_own_address, and whether a setting fixes that address.
   bool checks_own_address = false;
   bool is_address_set = false;
   unsigned version = 0;  // of the etcd that the node starts; 0 if unknown
   std::optional<std::uint64_t> quota;
-  std::vector<std::string> new_peer_urls;  // if etcd no longer listens where the data says
+  std::vector<std::string> new_peer_urls;    // if etcd no longer listens where the data says
+  std::vector<std::string> new_client_urls;  // that it advertises then
   bool lists_only_itself = false;  // in --initial-cluster, as the first member of kubeadm does
   Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
   std::string foreign_address;     // one to listen on that this machine does not have
@@ -185,6 +200,8 @@ struct CertificateProblem {
   Kind kind = Kind::kExpired;
   bool is_for_peers = false;  // members use the file with each other
   std::string text;           // names the file
+  Steps cure = {};            // if there is a more specific one than to reissue it
+  std::string member = {};    // the name of the other member, if it is that one's certificate
 };
 
 // The lines of etcd's newest start. They are untrusted, but free of control characters.
@@ -195,6 +212,11 @@ struct Log {
   std::string foreign_fatal;      // of another component in the same process, such as K3s' kubelet
   std::string last_before_exit;   // the last line, if etcd has failed without a fatal one
   bool keeps_restarting = false;  // and ends soon after each start
+  bool was_signalled = false;     // the last run that is over has ended on SIGTERM or SIGINT
+  bool is_signalled_repeatedly = false;  // and so have several short runs in a row
+  bool has_script_failed = false;        // before it has started etcd
+  std::string supervisor_report;   // how the last run has ended, according to systemd or Docker
+  std::string supervisor_command;  // that shows the supervisor's log; may be empty
   std::chrono::seconds longest_sync{0};  // of the last minute
 };
 
@@ -205,8 +227,9 @@ struct Commands {
   std::vector<CommandOption> target_options;
   std::string directory;  // the data directory
   Steps start;
-  Steps stop;       // empty if nothing would start etcd again
-  Steps shut_down;  // the machine, where etcd cannot be stopped alone
+  Steps stop;          // empty if nothing would start etcd again
+  Steps confirm_stop;  // follows `stop` unless the next command checks that itself
+  Steps shut_down;     // the machine, where etcd cannot be stopped alone
   Steps restart;
   std::vector<CommandOption> access;  // with which this run has reached the cluster
   std::string launcher;     // as KindProcedures::launcher, if this program was started that way
@@ -229,6 +252,7 @@ struct Observations {
   Data data;
   std::vector<OtherCopy> copies;
   Access access;
+  MachineSearch search;
   Process process;
   Configuration configuration;
   std::vector<CertificateProblem> certificates;

@@ -41,7 +41,7 @@ std::size_t CountVoters(const Members& members) {
 
 Situation::Situation(const Observations& observations)
     : Observations(observations),
-      name(self.member.name.empty() ? "this node" : NameOf(self.member)),
+      name(HasOwnName(self.member) ? NameOf(self.member) : "this node"),
       serves(self.reach == Reach::kHasLeader || process.commits) {
   std::erase_if(others, [&](const MemberState& other) { return !IsRelevant(other); });
   const auto correct_role = [&](raftlog::Member& member) {
@@ -100,7 +100,14 @@ const MemberState* Situation::FindHome() const {
   const MemberState* best = nullptr;
   for (const MemberState& other : others) {
     if (other.reach != Reach::kHasLeader) continue;
-    if (HasOtherClusterId(*this, other) && !IsListedBy(other)) continue;
+    // A member that was emptied and bootstrapped again has nothing to lose by joining the restored
+    // cluster of its former peers.
+    const raftlog::Member* const entry = FindByAddress(other.members, other.member);
+    const bool may_join = !serves && has_data() && data.summary.usable() &&
+                          data.summary.revision <= 1 && data.summary.unapplied_writes == 0 &&
+                          other.member.id != 0 && entry != nullptr &&
+                          entry->name == other.member.name;
+    if (HasOtherClusterId(*this, other) && !IsListedBy(other) && !may_join) continue;
     if (best == nullptr || rank(other) > rank(*best)) best = &other;
   }
   return best;

@@ -20,6 +20,37 @@ Step ReadLog(const Situation& s) {
           .action = Action::kLook};
 }
 
+Cause Terminated(const Situation& s) {
+  const std::string& report = s.log.supervisor_report;
+  Cause cause{
+      .summary = fmt::format("etcd on {} is told to stop soon after each start.", s.name),
+      .evidence = "it logs that it has received a signal (SIGTERM), and shuts down in order",
+      .note = Say(s.configuration.is_pod
+                      ? "kubelet does that if the liveness probe fails, or if its cgroup driver "
+                        "differs from that of the container runtime"
+                      : "the data is not at fault; look for a timeout, a health check or a script "
+                        "that stops etcd"),
+      .steps = {ReadSupervisorLog(s)}};
+  if (!report.empty()) cause.details = {"its supervisor reports: " + report};
+  return cause;
+}
+
+Cause ScriptFailed(const Situation& s) {
+  Cause cause{.summary = fmt::format("etcd on {} is never started: its start script or its "
+                                     "supervisor fails first.",
+                                     s.name),
+              .note = IfAlreadyCorrected(s),
+              .steps = {s.log.last_before_exit.empty() ? ReadSupervisorLog(s) : ReadLog(s)}};
+  if (!s.log.last_before_exit.empty()) {
+    cause.evidence = "the last log line: " + s.log.last_before_exit;
+  }
+  if (!s.log.supervisor_report.empty()) {
+    (cause.evidence.empty() ? cause.evidence : cause.details.emplace_back()) =
+        "its supervisor reports: " + s.log.supervisor_report;
+  }
+  return cause;
+}
+
 }  // namespace
 
 Detected UnknownFlag(const Situation& s) {
@@ -80,15 +111,21 @@ Detected PodNotStarted(const Situation& s) {
                               "kubelet retries after 5",
                               s.process.overdue->count()),
       .note = {{.sentence = "if that does not help, kubelet's log has the reason",
-                .command = "journalctl -n 50 -u kubelet",
+                .command = s.log.command.empty() ? "journalctl -n 50 -u kubelet"
+                                                 : s.log.supervisor_command,
                 .action = Action::kLook}},
       .steps = s.commands.start};
 }
 
 Detected CrashLoop(const Situation& s) {
   const Log& log = s.log;
+  // The loop may be met between two of its signals.
+  if (s.process.is_running && !s.responds() && log.is_signalled_repeatedly) return Terminated(s);
   if (s.process.is_running || s.Logs("disk-full")) return {};
-  if (log.last_before_exit.empty() && !log.keeps_restarting) return {};
+  const bool has_failed = !log.last_before_exit.empty() || !log.supervisor_report.empty();
+  if (!has_failed && !log.keeps_restarting) return {};
+  if (log.has_script_failed) return ScriptFailed(s);
+  if (log.was_signalled) return Terminated(s);
   Cause cause{
       .summary = fmt::format("etcd on {} {} without naming an error.", s.name,
                              log.keeps_restarting ? "keeps exiting" : "has exited"),
@@ -98,6 +135,12 @@ Detected CrashLoop(const Situation& s) {
   if (log.keeps_restarting)
     cause.details = {"it is restarted again and again, and ends within minutes"};
   if (!log.last_before_exit.empty()) cause.evidence = "its last log line: " + log.last_before_exit;
+  if (!log.supervisor_report.empty()) {
+    cause.details.push_back("its supervisor reports: " + log.supervisor_report);
+  }
+  if (!log.supervisor_command.empty() && log.supervisor_command != log.command) {
+    cause.steps.push_back({.command = log.supervisor_command, .action = Action::kLook});
+  }
   Append(cause.steps, Prefixed("then ", s.commands.start));
   OfferReplacement(s, "if etcd exits again, replace this member", cause);
   return cause;

@@ -15,7 +15,12 @@ struct Message {
 };
 
 // When a row's detector is asked.
-enum class Applies { kAlways, kWithoutOutage, kWithoutAnyCause };
+enum class Applies {
+  kAlways,
+  kWithoutExit,  // no outage other than an alarm, on which etcd keeps running
+  kWithoutOutage,
+  kWithoutAnyCause,
+};
 
 struct Row {
   std::string_view code;  // stable

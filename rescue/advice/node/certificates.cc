@@ -140,32 +140,37 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
       if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
     }
     if (missing.empty()) continue;
-    Step cure = {.sentence = "issue a certificate that includes this address"};
-    if (layout.kind->procedures.has_kubeadm_certificates) {
-      // `kubeadm certs renew` would copy the old addresses.
-      cure = {.sentence = "move the certificate and its key away, then run",
-              .command = fmt::format("kubeadm init phase certs etcd-{}", use.role)};
+    const std::string path = Printable(layout.etcd->tls.at(use.flag), 200);
+    Step cure = {.sentence = fmt::format("issue {} again from the cluster's CA, and include {}",
+                                         path, fmt::join(missing, ", "))};
+    // `kubeadm certs renew` would copy the old addresses, and `init phase certs` keeps files that exist.
+    if (layout.kind->procedures.has_kubeadm_certificates && path.ends_with(".crt")) {
+      const std::string stem = ShellWord(path.substr(0, path.rfind('.')));
+      cure = {.command = fmt::format("mv {0}.crt {0}.crt.old && mv {0}.key {0}.key.old && kubeadm "
+                                     "init phase certs etcd-{1}",
+                                     stem, use.role)};
     }
-    faults.push_back(
-        {use.is_for_peers,
-         fmt::format("the {} certificate {} is not valid for {}", use.role,
-                     Printable(layout.etcd->tls.at(use.flag), 200), fmt::join(missing, ", ")),
-         {std::move(cure)}});
+    faults.push_back({use.is_for_peers,
+                      fmt::format("the {} certificate {} is not valid for {}", use.role, path,
+                                  fmt::join(missing, ", ")),
+                      {std::move(cure)}});
   }
   return faults;
 }
 
 std::string Describe(const AddressFault& fault) {
   const Step& step = fault.cure.front();
-  std::string cure = step.sentence;
+  std::string cure =
+      step.command.empty() ? step.sentence.text() : fmt::format("run `{}`", step.command);
   cure.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(cure.front())));
-  if (!step.command.empty()) cure += fmt::format(" `{}`", step.command);
   return fmt::format("{}, so {} will reject it. {}", fault.problem,
                      fault.is_for_peers ? "joining members" : "clients", cure);
 }
 
 std::string RestartCommand(const NodeKind& kind) {
-  if (IsStaticPod(kind)) return "crictl stop $(crictl ps -q --name '^etcd$')";
+  if (IsStaticPod(kind)) {
+    return kind.procedures.install.empty() ? "crictl stop $(crictl ps -q --name '^etcd$')" : "";
+  }
   // Other ways to stop and start etcd are advice, or affect all members at once.
   const bool is_service = !kind.unit.empty() && !kind.procedures.stop.empty();
   return is_service ? fmt::format("{}; {}", kind.procedures.stop, kind.procedures.start) : "";

@@ -17,7 +17,7 @@ const NodeTexts::value_type kK0sUnit = {"etc/systemd/system/k0scontroller.servic
 Layout LayoutWithoutData(const NodeTexts& files) {
   const testing::Volume machine;
   for (const auto& [path, text] : files) machine.Add(path, text);
-  return FindPlaceForData(*machine.View()).value();
+  return SearchForData(*machine.View()).awaited.value();
 }
 
 TEST_CASE("ANodeThatIsNotMeantToRunEtcdSaysWhy") {

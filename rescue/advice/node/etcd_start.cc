@@ -1,5 +1,7 @@
 #include "rescue/advice/node/etcd_start.h"
 
+#include <charconv>
+
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/program_settings.h"
 #include "rescue/advice/node/unit.h"
@@ -10,6 +12,8 @@ namespace rescue::node {
 namespace {
 
 constexpr std::string_view kServices = "/etc/systemd/system";
+
+constexpr std::string_view kContainerClients[] = {"docker", "podman", "nerdctl"};
 
 // Where people put a static pod's manifest to stop it; the first is what this program tells them.
 constexpr std::string_view kMovedTo[] = {
@@ -215,6 +219,37 @@ void FollowMounts(Said& said) {
   }
 }
 
+std::optional<std::uint32_t> ParseId(std::string_view text) {
+  std::uint32_t id = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
+  return error == std::errc() && end == text.end() ? std::optional(id) : std::nullopt;
+}
+
+// "UID[:GID]". A name would have to be looked up in the container's image.
+std::optional<EtcdUser> ParseContainerUser(std::string_view text) {
+  const std::size_t colon = std::min(text.find(':'), text.size());
+  const auto uid = ParseId(text.substr(0, colon));
+  if (!uid || *uid == 0) return std::nullopt;
+  return EtcdUser{std::to_string(*uid), *uid,
+                  ParseId(text.substr(std::min(colon + 1, text.size()))).value_or(0)};
+}
+
+// Reads /etc/passwd itself, because the node may be a disk, and the static binary has no name
+// service.
+std::optional<EtcdUser> FindUser(const NodeFiles& files, const std::string& user) {
+  const std::string passwd = user.empty() ? "" : files.Text("/etc/passwd").value_or("");
+  for (const auto line : std::views::split(passwd, '\n')) {
+    std::vector<std::string> fields;
+    for (const auto field : std::views::split(line, ':')) {
+      fields.emplace_back(std::string_view(field));
+    }
+    if (fields.size() < 4 || (fields[0] != user && fields[2] != user)) continue;
+    const auto uid = ParseId(fields[2]);
+    if (uid) return EtcdUser{fields[0], *uid, ParseId(fields[3]).value_or(*uid)};
+  }
+  return std::nullopt;
+}
+
 using Json = nlohmann::json;
 
 // The etcds among the containers of Docker and Podman. What cannot be read is passed over with a
@@ -297,11 +332,13 @@ class Containers {
     // From Docker 29 on containerd keeps it: it is there while the container runs.
     const std::string own = layer.empty() ? fmt::format("{}/rootfs/overlayfs/{}", root, id)
                                           : fmt::format("{}/overlay2/{}/merged", root, layer);
-    return {
-        {"process",
-         {{"args", command}, {"env", config.at("Env")}, {"cwd", config.value("WorkingDir", "")}}},
-        {"root", {{"path", own}}},
-        {"mounts", mounts}};
+    return {{"process",
+             {{"args", command},
+              {"env", config.at("Env")},
+              {"cwd", config.value("WorkingDir", "")},
+              {"user", config.value("User", "")}}},
+            {"root", {{"path", own}}},
+            {"mounts", mounts}};
   }
 
   Supervision ReadRestartPolicy(const std::string& directory) const {
@@ -315,6 +352,16 @@ class Containers {
     if (policy != "on-failure") return {Fact::No(), Fact::No()};
     const bool is_limited = settings->contains(retries) && settings->at(retries) != 0;
     return {.restarts = is_limited ? Fact::Unknown() : Fact::Yes()};
+  }
+
+  // With a user namespace, the container's IDs are not those on the disk.
+  static std::optional<EtcdUser> UserOf(const Json& container) {
+    const Json user = container.at("process").value("user", Json());
+    if (user.is_string()) return ParseContainerUser(user.get<std::string>());
+    if (!user.is_object() || container.contains(Json::json_pointer("/linux/uidMappings"))) {
+      return std::nullopt;
+    }
+    return ParseContainerUser(fmt::format("{}:{}", user.value("uid", 0U), user.value("gid", 0U)));
   }
 
   // A volume may stand for a directory elsewhere, which is seen in it only while it is in use.
@@ -341,6 +388,8 @@ class Containers {
     Said said;
     said.path = files_.Find(path).value_or("");
     said.supervision = supervision;
+    said.user = UserOf(container);
+    said.container = {std::string(program), name};
     said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
     Manifest& etcd = said.manifest.emplace(
         ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
@@ -389,12 +438,24 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Prog
   manifest.where["initial-advertise-peer-urls"] = {"node-ip"};
 }
 
-// A container that was found has its own restart policy.
-Supervision FindSupervision(const NodeFiles& files, const NodeKind& kind, const Said& said) {
-  if (said.is_manifest_moved) return {Fact::No(), Fact::No()};
-  if (IsStaticPod(kind) && said.manifest) return {Fact::Yes(), Fact::Yes()};
-  const auto unit = ReadUnit(files, kind.unit.empty() ? kind.log.journal : kind.unit);
-  return unit ? unit->supervision : said.supervision;
+// A container that was found has its own restart policy and user.
+void ReadSupervisor(const NodeFiles& files, const NodeKind& kind, Said& said) {
+  if (said.is_manifest_moved) {
+    said.supervision = {Fact::No(), Fact::No()};
+  } else if (IsStaticPod(kind) && said.manifest) {
+    said.supervision = {Fact::Yes(), Fact::Yes()};
+  } else if (const auto unit = ReadUnit(files, kind.unit.empty() ? kind.log.journal : kind.unit)) {
+    said.supervision = unit->supervision;
+    // The unit's user may only be the one who starts a container.
+    const bool is_container = said.manifest && !said.manifest->mounts.empty();
+    if (!is_container) said.user = FindUser(files, unit->user);
+    const auto runtime = std::ranges::find_if(unit->command, [](const std::string& word) {
+      return std::ranges::contains(kContainerClients, LastName(word));
+    });
+    if (runtime != unit->command.end() && !unit->container.empty()) {
+      said.container = {LastName(*runtime), unit->container};
+    }
+  }
 }
 
 // The value is left out, because a datastore's address may contain its password.
@@ -443,7 +504,7 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   } else if (!said.manifest) {
     TakeFile(files, manifest_path, kind, said);
   }
-  said.supervision = FindSupervision(files, said.kind != nullptr ? *said.kind : kind, said);
+  ReadSupervisor(files, said.kind != nullptr ? *said.kind : kind, said);
   if (!said.manifest) return said;
   const Variables& addresses = said.manifest->addresses;
   if (const auto named = addresses.find(std::string(kind.members.variable));

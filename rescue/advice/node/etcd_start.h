@@ -1,8 +1,7 @@
 // What the files of a kind of node say about its etcd. Private to this library.
 #pragma once
 
-#include "rescue/advice/node/manifest.h"
-#include "rescue/advice/node/node_files.h"
+#include "rescue/advice/node/layout.h"
 
 namespace rescue::node {
 
@@ -14,6 +13,8 @@ struct Said {
   std::vector<std::string> warnings;
   const NodeKind* kind = nullptr;  // where it is another one than was asked about
   Supervision supervision;
+  Container container;
+  std::optional<EtcdUser> user;
   bool is_manifest_moved = false;  // out of kubelet's directory
   bool is_started_first = false;   // a container's own files that are there only while it runs
   // As in Layout.

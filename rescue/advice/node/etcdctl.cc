@@ -30,9 +30,10 @@ std::string LocalUrl(const std::vector<std::string>& urls) {
 
 const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const Variables& files) {
   const auto& urls = etcd.listen_client_urls;
-  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (kind.procedures.told == Told::kByRow || (urls.empty() && !etcd.tls.contains("cert-file")))
+  if (kind.procedures.told == Told::kByRow || (urls.empty() && !etcd.tls.contains("cert-file"))) {
+    // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
     return kind;
+  }
   const auto option = [&](std::string_view name, const char* flag) -> std::string {
     const auto inside = etcd.tls.find(flag);
     if (inside == etcd.tls.end()) return {};

@@ -48,6 +48,12 @@ constexpr std::array<std::string_view, 36> kBooleanFlags = {
     "version",
 };
 
+// Flags that are known to take the next word, even if that looks like a flag: `--name $EMPTY --x=y`.
+bool AlwaysTakesValue(std::string_view flag) {
+  return flag == "name" || flag.starts_with("initial-cluster") || flag.ends_with("-dir") ||
+         flag.ends_with("-urls") || flag.ends_with("-file");
+}
+
 // The flag without its dashes; nothing for a word that is none.
 std::optional<std::string_view> FlagIn(std::string_view word) {
   if (word.size() < 2 || word[0] != '-') return std::nullopt;
@@ -68,7 +74,8 @@ Variables ParseFlags(const std::vector<std::string>& arguments) {
       values[std::string(flag->substr(0, equals))] = std::string(flag->substr(equals + 1));
     } else if (std::ranges::contains(kBooleanFlags, *flag)) {
       values[std::string(*flag)] = "true";
-    } else if (i + 1 < arguments.size()) {
+    } else if (i + 1 < arguments.size() &&
+               (AlwaysTakesValue(*flag) || !arguments[i + 1].starts_with("--"))) {
       values[std::string(*flag)] = arguments[++i];
     }
   }

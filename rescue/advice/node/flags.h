@@ -10,6 +10,7 @@ using Variables = std::map<std::string, std::string>;
 // Flag values by name, without dashes. -flag, --flag, --flag=value and --flag value are the same;
 // a later occurrence wins; parsing ends at "--" or at the first word that is no flag
 // (Go, flag.FlagSet.parseOne). A boolean flag never takes the next word; alone it means "true".
+// A flag that etcd may not know at all does not hide the --flag after it.
 Variables ParseFlags(const std::vector<std::string>& arguments);
 
 // "true", "1", "t", "T", "TRUE", "True" (Go, strconv.ParseBool).

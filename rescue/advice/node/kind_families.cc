@@ -23,9 +23,10 @@ namespace {
 void Inherit(const KindLayout& family, KindLayout& row) {
   if (row.supervisor == Supervisor::kUnknown) row.supervisor = family.supervisor;
   if (row.supervision == Supervision()) row.supervision = family.supervision;
-  for (const auto text : {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::unit,
-                          &KindLayout::tombstone, &KindLayout::name_file, &KindLayout::sqlite,
-                          &KindLayout::annotation, &KindLayout::keys_read_first}) {
+  for (const auto text :
+       {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::unit,
+        &KindLayout::tombstone, &KindLayout::name_file, &KindLayout::sqlite,
+        &KindLayout::annotation, &KindLayout::config_map, &KindLayout::keys_read_first}) {
     if ((row.*text).empty()) row.*text = family.*text;
   }
   if (row.form == ManifestForm::kPod) row.form = family.form;
@@ -44,14 +45,15 @@ void Inherit(const KindProcedures& family, KindProcedures& row) {
   if (row.renew.empty()) row.has_kubeadm_certificates = family.has_kubeadm_certificates;
   if (row.hold_back.empty()) row.has_cluster_object = family.has_cluster_object;
   if (row.manager.name.empty()) row.manager = family.manager;
+  if (row.with_home.empty()) row.with_home = family.with_home;
   if (row.etcdctl.program.empty()) {
     row.etcdctl = family.etcdctl;
     row.told = family.told;
   }
   for (const auto text :
-       {&KindProcedures::stop, &KindProcedures::stopped_manifests, &KindProcedures::is_stopped,
-        &KindProcedures::start, &KindProcedures::undone_by, &KindProcedures::hold_back,
-        &KindProcedures::no_etcdctl, &KindProcedures::edited_in}) {
+       {&KindProcedures::stop, &KindProcedures::stop_script, &KindProcedures::stopped_manifests,
+        &KindProcedures::is_stopped, &KindProcedures::start, &KindProcedures::undone_by,
+        &KindProcedures::hold_back, &KindProcedures::no_etcdctl, &KindProcedures::edited_in}) {
     if ((row.*text).empty()) row.*text = family.*text;
   }
   for (const auto steps : {&KindProcedures::first_start, &KindProcedures::restart,
@@ -86,7 +88,8 @@ NodeKind PodFamily() {
                        .endpoint = "https://127.0.0.1:2379",
                        .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
                               "--cert=/etc/kubernetes/pki/etcd/server.crt "
-                              "--key=/etc/kubernetes/pki/etcd/server.key"},
+                              "--key=/etc/kubernetes/pki/etcd/server.key",
+                       .needs_crictl = true},
            .told = Told::kInContainer}};
 }
 
@@ -175,7 +178,7 @@ NodeKind K3sFamily() {
        // A server that still runs would join by itself as soon as its node is deleted.
        .others =
            {There("systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-            Here("k3s kubectl delete node NODE --ignore-not-found"),
+            ConfirmReset(), Here("k3s kubectl delete node NODE --ignore-not-found"),
             Here("cat /var/lib/rancher/k3s/server/token"),
             There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
                            "above and `server` to https://HERE:6443 (and take --server and "
@@ -213,6 +216,7 @@ NodeKind Rke2Family() {
        .checks_own_address = true,
        .keys_read_first = "/bootstrap/"},
       {.stop = "systemctl stop rke2-server; rke2-killall.sh",
+       .stop_script = "rke2-killall.sh",
        .is_stopped = "pgrep -x etcd prints nothing",
        .start = "systemctl start rke2-server",
        .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
@@ -224,6 +228,7 @@ NodeKind Rke2Family() {
        .renew = {At("on each server", Command("systemctl restart rke2-server"))},
        .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
                         "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
+                  ConfirmReset(),
                   Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
                        "delete node NODE --ignore-not-found"),
                   Here("cat /var/lib/rancher/rke2/server/token"),
@@ -241,6 +246,7 @@ NodeKind Rke2Family() {
                           "--cert=/var/lib/rancher/rke2/server/tls/etcd/server-client.crt "
                           "--key=/var/lib/rancher/rke2/server/tls/etcd/server-client.key"},
        .told = Told::kByRow,
+       .with_home = {{"rke2-killall.sh", "RKE2_DATA_DIR=HOME rke2-killall.sh"}},
        .edited_in = "/etc/rancher/rke2/config.yaml"}};
 }
 
@@ -272,10 +278,10 @@ NodeKind K0sFamily() {
        .is_stopped = "systemctl is-active k0scontroller prints inactive",
        .start = "systemctl start k0scontroller",
        .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
-       .others = then_join({reset}),
+       .others = then_join({reset, ConfirmReset()}),
        .manager = {.name = "k0s",
                    .replace = then_join(
-                       {reset, Here("k0s etcd leave --peer-address ADDRESS"),
+                       {reset, ConfirmReset(), Here("k0s etcd leave --peer-address ADDRESS"),
                         Here(Sentence("if it reports that the peer is not found, the member has "
                                       "already been removed"))})},
        .etcdctl =
@@ -283,6 +289,8 @@ NodeKind K0sFamily() {
             .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "
                    "--key=/var/lib/k0s/pki/etcd/server.key"},
        .told = Told::kByRow,
+       .with_home = {{"k0s reset", "k0s reset --data-dir=HOME"},
+                     {"k0s install controller", "k0s install controller --data-dir=HOME"}},
        .no_etcdctl = kBringEtcdctl}};
 }
 

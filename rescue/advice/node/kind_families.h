@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/advice/node/kinds.h"
+#include "rescue/common/base/step_list.h"
 
 namespace rescue::node::table {
 
@@ -9,7 +10,7 @@ inline constexpr std::string_view kPodManifest = "/etc/kubernetes/manifests/etcd
 inline constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
 // After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
 inline constexpr std::string_view kPodIsStopped =
-    "crictl ps --name etcd lists no container, or 30 seconds have passed";
+    "pgrep -x etcd prints nothing, or 30 seconds have passed";
 inline constexpr std::string_view kBringEtcdctl =
     "install it from the etcd release of the same version";
 inline constexpr std::string_view kRecoverPlaybook =
@@ -47,6 +48,10 @@ inline Step Here(Step step) { return Placed(StepPlace::Here(), std::move(step));
 inline Step Here(const char* command) { return Here(Command(command)); }
 inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
 inline Step There(const char* command) { return There(Command(command)); }
+
+// Follows each step that is meant to remove a node's data. If the recipe is wrong for that node, its
+// next start would bring up the old cluster again.
+inline Step ConfirmReset() { return There(ConfirmStep(Expectation::kNoData)); }
 
 // The names of a certificate and its key end in .crt and .key.
 struct TlsNames {

@@ -10,6 +10,16 @@ namespace rescue::node {
 // them, or as etcd's container does; or only what the row says.
 enum class Told { kOnHost, kInContainer, kByRow };
 
+// How kubelet is controlled on a worker, and how its containers are reached.
+struct Kubelet {
+  std::string stop = {};  // both commands are empty if no service was found
+  std::string restart = {};
+  std::string log = {};
+  std::string crictl = "crictl";
+  bool has_crictl = true;
+  bool runs_runtime = false;  // the container runtime stops with it, but the containers go on
+};
+
 // The parts of an etcdctl command line before the verb. EtcdctlFor (etcdctl.h) joins them.
 struct Etcdctl {
   std::string exec = {};      // runs `program` in a container, and accepts -i and -t
@@ -19,6 +29,7 @@ struct Etcdctl {
   std::string user = {};
   bool uses_member_url = false;        // the endpoint is the member's own client URL
   bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+  bool needs_crictl = false;           // `exec` takes it from PATH, like a static pod's restart
 
   bool operator==(const Etcdctl&) const = default;
 };
@@ -33,6 +44,7 @@ struct Manager {
 
 struct KindProcedures {
   std::string_view stop = {};               // a command
+  std::string_view stop_script = {};        // a part of `stop` that may be installed outside PATH
   std::string_view stopped_manifests = {};  // the directory to which `stop` moves a static pod
   std::string_view is_stopped = {};         // how to see it
   std::string_view start_note = {};         // a sentence before `start`, or in its place
@@ -63,6 +75,11 @@ struct KindProcedures {
   // How etcdctl is called (etcdctl.h), with the usual endpoint and certificates, if it needs any.
   Etcdctl etcdctl = {};
   Told told = Told::kOnHost;
+  // Programs that do not read the distribution's settings, each with what replaces it in a command if
+  // the operator has moved the distribution's directory to HOME.
+  std::vector<std::pair<std::string_view, std::string_view>> with_home = {};
+  // Set if this very node lacks the program that runs etcdctl, or that restarts a pod: how to get it.
+  std::string_view install = {};
   std::string_view no_etcdctl = {};  // how it comes to a node that has none
   bool compacts = true;  // false for talosctl, which has other verbs; ADDRESS stands for its node
   // Set if etcd's flags are generated at each start: where the operator changes them.
@@ -72,6 +89,7 @@ struct KindProcedures {
   std::string_view launcher = {};
   // Switches off a node whose etcd cannot be stopped alone. ADDRESS stands for the node's address.
   std::string_view shut_down = {};
+  std::string_view kubelet_log = "journalctl -n 50 -u kubelet";
 };
 
 }  // namespace rescue::node

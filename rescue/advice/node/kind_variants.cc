@@ -48,7 +48,8 @@ const NodeKind& Keep(const NodeKind& kind, std::string_view usual, std::string_v
 const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path) {
   const StandIn words[] = {{usual, path}};
   return Keep(kind, usual, path, [&](Variant& variant) {
-    for (const auto column : {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::sqlite}) {
+    for (const auto column :
+         {&KindLayout::data_directory, &KindLayout::manifest, &KindLayout::sqlite}) {
       variant.ReplaceInPath(column, words[0]);
     }
     for (const auto column : {&KindProcedures::stop, &KindProcedures::is_stopped,
@@ -70,6 +71,48 @@ const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::stri
   });
 }
 
+const NodeKind& WithPhrase(const NodeKind& kind, std::string_view phrase,
+                           const std::string& shell_text) {
+  const auto adapt = [&](std::string text) {
+    for (std::size_t at = 0; (at = text.find(phrase, at)) != std::string::npos;
+         at += shell_text.size()) {
+      text.replace(at, phrase.size(), shell_text);
+    }
+    return text;
+  };
+  return Keep(kind, phrase, shell_text, [&](Variant& variant) {
+    for (const auto column : {&KindProcedures::stop, &KindProcedures::is_stopped}) {
+      variant.Set(column, adapt(std::string(kind.procedures.*column)));
+    }
+    KindProcedures& row = variant.kind.procedures;
+    for (Steps* const steps : {&row.others, &row.manager.replace}) {
+      for (Step& step : *steps) {
+        step.sentence = adapt(step.sentence.text());
+        step.command.shell = adapt(step.command.shell);
+      }
+    }
+  });
+}
+
+const NodeKind& WithHome(const NodeKind& kind, std::string_view home) {
+  const NodeKind* moved = &WithPath(kind, kind.home.usual, home);
+  const StandIn word[] = {{"HOME", home}};
+  for (const auto& [program, with_home] : kind.procedures.with_home) {
+    if (!home.empty()) moved = &WithPhrase(*moved, program, FillIn(with_home, word));
+  }
+  return *moved;
+}
+
+const NodeKind& WithMissingProgram(const NodeKind& kind, const std::string& install) {
+  return Keep(kind, "install", install, [&](Variant& variant) {
+    variant.Set(&KindProcedures::install, install);
+    Steps& restart = variant.kind.procedures.restart;
+    if (!restart.empty() && IsStaticPod(kind) && kind.procedures.etcdctl.needs_crictl) {
+      restart.insert(restart.begin(), {.sentence = install, .place = StepPlace::Here()});
+    }
+  });
+}
+
 const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
   const StandIn words[] = {{kind.unit, unit}};
   return Keep(kind, kind.unit, unit, [&](Variant& variant) {
@@ -82,7 +125,19 @@ const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit) {
          {&variant.kind.procedures.first_start, &variant.kind.procedures.renew}) {
       for (Step& step : *steps) step.command.shell = FillIn(step.command.shell, words);
     }
+    // In these steps, the unit's name is also that of the program and of its directories.
+    for (Step& step : variant.kind.procedures.others) {
+      std::string& command = step.command.shell;
+      if (!command.starts_with("systemctl ")) continue;
+      const std::size_t end = std::min(command.find(';'), command.size());
+      command.replace(0, end, FillIn(command.substr(0, end), words));
+    }
   });
+}
+
+const NodeKind& BuiltInto(std::string_view unit) {
+  return Keep(WithUnit(KindOf("service"), unit), "", "built in",
+              [](Variant& variant) { variant.kind.log.format = LogFormat::kShared; });
 }
 
 const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl) {
@@ -93,6 +148,11 @@ const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl) {
                                       etcdctl.uses_member_url, etcdctl.has_endpoint_variable);
   return Keep(kind, "etcdctl", key,
               [&](Variant& variant) { variant.kind.procedures.etcdctl = etcdctl; });
+}
+
+const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl, Told told) {
+  return Keep(WithEtcdctl(kind, etcdctl), "told", std::to_string(std::to_underlying(told)),
+              [&](Variant& variant) { variant.kind.procedures.told = told; });
 }
 
 const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
@@ -114,33 +174,45 @@ const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
                               &KindProcedures::start, &KindProcedures::hold_back}) {
       variant.Set(column, adapt(std::string(kind.procedures.*column)));
     }
-    for (Step& step : variant.kind.procedures.others)
+    for (Step& step : variant.kind.procedures.others) {
       step.command.shell = adapt(step.command.shell);
+    }
   });
 }
 
-const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid) {
-  return Keep(kind, "worker", pod_uid, [&](Variant& variant) {
-    const std::string containers =
-        "crictl ps -q --label " + ShellWord(fmt::format("io.kubernetes.pod.uid={}", pod_uid));
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid, const Kubelet& kubelet) {
+  const std::string containers =
+      fmt::format("{} ps -q --label {}", kubelet.crictl,
+                  ShellWord(fmt::format("io.kubernetes.pod.uid={}", pod_uid)));
+  // A cgroup's name has the UID, with underscores for dashes if systemd manages it.
+  std::string group = fmt::format("pod{}", pod_uid);
+  std::ranges::replace(group, '-', '.');
+  const std::string stop_pod =
+      kubelet.has_crictl && !kubelet.runs_runtime
+          ? fmt::format("{} stop $({})", kubelet.crictl, containers)
+          : fmt::format("grep -ls {} /proc/[0-9]*/cgroup | cut -d/ -f3 | xargs -r kill",
+                        ShellWord(group));
+  return Keep(kind, "worker", kubelet.restart + containers + stop_pod, [&](Variant& variant) {
+    KindProcedures& row = variant.kind.procedures;
     variant.kind.supervisor = Supervisor::kWorker;
-    variant.Set(&KindProcedures::stop,
-                fmt::format("systemctl stop kubelet; crictl stop $({})", containers));
-    variant.Set(&KindProcedures::is_stopped, containers + " prints nothing");
-    variant.kind.procedures.etcdctl.exec = "crictl exec";
-    variant.kind.procedures.etcdctl.program =
-        fmt::format("$({} --name '^etcd$') etcdctl", containers);
-    variant.kind.procedures.start_note = {};
-    variant.kind.procedures.start = "systemctl restart kubelet";
+    variant.Set(&KindProcedures::stop, kubelet.stop.empty() ? "" : kubelet.stop + "; " + stop_pod);
+    row.is_stopped = "etcd has exited";
+    row.etcdctl.exec = kubelet.crictl + " exec";
+    row.etcdctl.needs_crictl = !kubelet.has_crictl;
+    row.etcdctl.program = fmt::format("$({} --name '^etcd$') etcdctl", containers);
+    row.start_note = kubelet.restart.empty() ? "restart the service that runs kubelet" : "";
+    variant.Set(&KindProcedures::start, kubelet.restart);
+    variant.Set(&KindProcedures::kubelet_log, kubelet.log);
   });
 }
 
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
                                  const std::string& start_note, const std::string& start) {
-  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
   if (stop == kind.procedures.stop && start_note == kind.procedures.start_note &&
-      start == kind.procedures.start)
+      start == kind.procedures.start) {
+    // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
     return kind;
+  }
   const std::string key = fmt::format("{}\n{}\n{}", stop, start_note, start);
   return Keep(kind, "stop and start", key, [&](Variant& variant) {
     variant.Set(&KindProcedures::stop, stop);

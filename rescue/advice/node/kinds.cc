@@ -113,7 +113,8 @@ std::vector<NodeKind> MakeKinds() {
         .etcdctl = {.exec = "crictl exec",
                     .program =
                         "$(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl",
-                    .endpoint = "https://localhost:2379"},
+                    .endpoint = "https://localhost:2379",
+                    .needs_crictl = true},
         .told = Told::kByRow,
         .edited_in = "the etcd operator's configuration (oc edit etcd cluster)"}},
       With(UnitFamily(),
@@ -130,7 +131,8 @@ std::vector<NodeKind> MakeKinds() {
         .is_stopped = "docker ps does not list etcd",
         .start = "docker start etcd",
         .others = {Sentence("take NAME out of cluster.yml, then run rke up"),
-                   Sentence("add the node again with an empty /var/lib/etcd, then run rke up")},
+                   There("docker stop etcd; mv /var/lib/etcd /root/etcd-$(date +%s)"),
+                   ConfirmReset(), Sentence("add the node to cluster.yml again, then run rke up")},
         .manager = {.name = "RKE", .continues_with_others = true},
         .etcdctl = {.exec = "docker exec",
                     .program = "etcd etcdctl",
@@ -192,7 +194,8 @@ std::vector<NodeKind> MakeKinds() {
           PodFamily(),
           {{.name = "kubeadm",
             .needs = {"/etc/kubernetes", "kubelet"},
-            .annotation = "kubeadm.alpha.kubernetes.io/cri-socket"},
+            .annotation = "kubeadm.alpha.kubernetes.io/cri-socket",
+            .config_map = "/configmaps/kube-system/kubeadm-config"},
            {.first_start = {Explained(
                 "make this machine a node, using the old cluster's /etc/kubernetes/pki, its "
                 "kubeadm-config and, if Secrets are encrypted at rest, its encryption "
@@ -200,7 +203,7 @@ std::vector<NodeKind> MakeKinds() {
                 "kubeadm init --config FILE --ignore-preflight-errors=DirAvailable--var-lib-etcd")},
             // For a minute after the loss its Node is still Ready, and whoever joins under that name is
             // refused.
-            .others = {There("kubeadm reset -f"),
+            .others = {There("kubeadm reset -f"), ConfirmReset(),
                        Here("kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node NAME "
                             "--ignore-not-found"),
                        Here("k=$(kubeadm init phase upload-certs --upload-certs | tail -1)"),
@@ -265,7 +268,7 @@ std::vector<NodeKind> MakeKinds() {
             .others =
                 {There(
                      "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-                 Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 ConfirmReset(), Here("k3s kubectl delete node NODE --ignore-not-found"),
                  Here("cat /var/lib/rancher/k3s/server/token"),
                  There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
                                 "printed above and `server` to https://HERE:6443 (and take "
@@ -321,7 +324,7 @@ std::vector<NodeKind> MakeKinds() {
                    Here("snap list k8s"),
                    There(Sentence("snap remove --purge k8s; snap install k8s --classic "
                                   "--channel=TRACKING, with the channel that snap list shows")),
-                   Here("k8s get-join-token NAME"),
+                   ConfirmReset(), Here("k8s get-join-token NAME"),
                    There(
                        Sentence("k8s join-cluster with the token that the previous step prints"))},
         .manager =
@@ -330,7 +333,7 @@ std::vector<NodeKind> MakeKinds() {
                  {Here("k8s remove-node --force NAME"),
                   There(Sentence(
                       "snap remove --purge k8s, then install it again from the same channel")),
-                  Here("k8s get-join-token NAME"),
+                  ConfirmReset(), Here("k8s get-join-token NAME"),
                   There(
                       Sentence("k8s join-cluster with the token that the previous step prints"))}},
         .etcdctl = {.program = "etcdctl",
@@ -416,7 +419,8 @@ std::vector<NodeKind> MakeKinds() {
                            "--peer-url=URL there, with the peer URL of pod 0",
              .start = "kubectl scale statefulset etcd --replicas=1",
              // With the state `new`, the script waits for all pods and founds a second cluster.
-             .others = {Explained("make pods with empty volumes join (Helm: initialClusterState)",
+             .others = {Explained("only with chart 10 or older (Helm: initialClusterState), make "
+                                  "pods with empty volumes join",
                                   "kubectl set env statefulset/etcd "
                                   "ETCD_INITIAL_CLUSTER_STATE=existing"),
                         Command("kubectl delete pvc data-NAME"),
@@ -428,9 +432,11 @@ std::vector<NodeKind> MakeKinds() {
              .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no"}}),
       With(SetFamily(),
            {{.name = "statefulset", .data_directory = "/data"},
-            {.others = {Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md"),
-                        Sentence("Bitnami's chart: start pod 0, set initialClusterState=existing, "
-                                 "and scale up by one pod with an empty volume at a time")},
+            {.others =
+                 {Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md"),
+                  Sentence(
+                      "Bitnami's chart: start pod 0, set initialClusterState=existing (chart 10 or "
+                      "older), and scale up by one pod with an empty volume at a time")},
              .undone_by = "the HyperShift operator reverts changes to the number of replicas",
              .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
                           "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}}),

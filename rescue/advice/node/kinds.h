@@ -118,6 +118,8 @@ struct KindLayout {
   std::string_view sqlite = {};
   // What only its Node objects say.
   std::string_view annotation = {};
+  // The key of a ConfigMap that only it creates.
+  std::string_view config_map = {};
 
   WithoutEtcd without_etcd = {};
   MemberSource members = {};
@@ -152,10 +154,21 @@ const NodeKind& KindOf(std::string_view name);
 // The same row with another path in the place of one, in its own paths and its commands. It is kept
 // until the program ends.
 const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path);
+// The same for a distribution whose directory was moved to `home`.
+const NodeKind& WithHome(const NodeKind& kind, std::string_view home);
+// The same with `phrase` replaced in its commands. `shell_text` must be quoted already.
+const NodeKind& WithPhrase(const NodeKind& kind, std::string_view phrase,
+                           const std::string& shell_text);
+// The same for a node that lacks a program. `install` says how to get it.
+const NodeKind& WithMissingProgram(const NodeKind& kind, const std::string& install);
 // The same with another service that starts its etcd.
 const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
+// The row of a service whose program has an etcd built in, and shares its log with that.
+const NodeKind& BuiltInto(std::string_view unit);
 // The same with all that etcdctl has to be told.
 const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl);
+// The same with an etcdctl that runs in another place, and therefore sees other paths.
+const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl, Told told);
 
 // The same for the StatefulSet `name`. Both names must be DNS labels; the namespace may be empty.
 const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
@@ -163,7 +176,7 @@ const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
 
 // The same for one pod of a StatefulSet, on the node that runs it. Scaling or deleting the pod would
 // unmount its volume, so etcd is stopped and started through kubelet.
-const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid);
+const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid, const Kubelet& kubelet);
 
 // The same with other commands that stop and start etcd.
 const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,

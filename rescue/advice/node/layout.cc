@@ -6,6 +6,7 @@
 #include "rescue/advice/node/moved_manifest.h"
 #include "rescue/advice/node/node_files.h"
 #include "rescue/advice/node/program_version.h"
+#include "rescue/advice/node/unconfigured.h"
 #include "rescue/advice/node/unit.h"
 
 namespace rescue::node {
@@ -130,6 +131,16 @@ void AddWarnings(const Manifest& manifest, const NodeFiles& files, Layout& layou
   }
 }
 
+// A unit that runs etcd in a container has its etcdctl there, too.
+const NodeKind& InContainer(const NodeKind& kind, const Container& container) {
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (container.name.empty() || !kind.procedures.etcdctl.program.empty()) return kind;
+  return WithEtcdctl(kind,
+                     {.exec = container.runtime + " exec",
+                      .program = ShellWord(Printable(container.name, 200)) + " etcdctl"},
+                     Told::kInContainer);
+}
+
 // Everything that a view has of etcd, by the rows of the table.
 class Search {
  public:
@@ -172,7 +183,7 @@ class Search {
     if (is_another || is_less) return;
     const NodeKind& service = WithUnit(row, FindUnit(files, row));
     const std::string home = FindHome(files, service);
-    const NodeKind& at_home = WithPath(service, row.home.usual, home);
+    const NodeKind& at_home = WithHome(service, home);
     auto places = UsualDirectories(files, row);
     if (const NodeMount* const mount = files.MountOf(row.data_directory);
         !elsewhere && row.places.empty() && places.empty() && mount != nullptr) {
@@ -298,6 +309,8 @@ class Search {
     layout.etcd = found.manifest;
     layout.unread = found.warnings;
     layout.supervision = found.supervision;
+    layout.user = found.user;
+    layout.container = found.container;
     layout.is_manifest_moved = found.is_manifest_moved;
     const auto sqlite = kind.sqlite.empty() ? std::nullopt : files.Find(kind.sqlite);
     if (sqlite) layout.sqlite = files.Shown(*sqlite);
@@ -316,7 +329,7 @@ class Search {
       if (place && layout.etcd) layout.etcd->tls.try_emplace(flag, file);
     }
     if (!found.manifest) return layout;
-    layout.kind = &WithArguments(kind, *found.manifest);
+    layout.kind = &WithArguments(InContainer(kind, found.container), *found.manifest);
     if (found.manifest->mounts.empty() && found.manifest->program.starts_with('/')) {
       const auto program = files.PathOf(found.manifest->program);
       if (program) layout.etcd->version = ReadEtcdVersion(files.view(), *program);
@@ -456,6 +469,18 @@ void TakeUnread(const Search& search, Layout& layout) {
   }
 }
 
+// Data that nothing says etcd uses: of one that people start by hand, or a copy that an upgrade or a
+// restore has left.
+std::vector<std::string> FindCopies(const FileView& volume) {
+  const NodeFiles files(volume, KindOf("kubeadm"));
+  std::vector<std::string> copies;
+  for (const std::string_view place : kCopies) {
+    std::ranges::copy_if(files.PathsOf(place), std::back_inserter(copies),
+                         [&](const std::string& path) { return HoldsMember(volume, path); });
+  }
+  return copies;
+}
+
 bool HasDirectory(const FileView& volume, std::string_view path) {
   const auto status = volume.Stat(path);
   return status && status->type == FileType::kDirectory;
@@ -506,6 +531,17 @@ Result<std::optional<Layout>> FindEmptiedLayout(const FileView& volume,
       Offer("[select the right one with <--data-dir>]"));
 }
 
+std::string PlaceOfFlags(const Layout& layout) {
+  if (layout.manifest.ends_with("/config.v2.json") ||
+      layout.manifest.ends_with("/userdata/config.json")) {
+    return fmt::format(
+        "the Compose file, unit or command that creates container {}, and create it "
+        "again",
+        Printable(layout.container.name, 80));
+  }
+  return layout.manifest.empty() ? "" : "/" + layout.manifest;
+}
+
 Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
   Search search(volume, std::nullopt);
   if (!named.empty()) {
@@ -554,59 +590,27 @@ std::vector<Layout> FindAbsent(const FileView& volume) {
   return Search(volume, std::nullopt).absent;
 }
 
-Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
-                                                     std::span<const Running> running) {
-  std::vector<std::string> found;
-  const auto add = [&](const std::string& path) {
-    if (!std::ranges::contains(found, "/" + path)) found.push_back("/" + path);
-  };
-  for (const Running& etcd : running) add(etcd.data_directory);
-  std::optional<Error> elsewhere;
+ConfiguredPlaces FindConfiguredPlaces(const FileView& root) {
+  ConfiguredPlaces places;
   for (const std::string_view above : NodeRoots(root)) {
     Search search(root, std::string(above));
-    for (const Layout& layout : search.said) add(layout.data_directory);
-    // A running etcd says which one is in use.
-    for (const Layout& layout : search.usual) {
-      if (running.empty()) add(layout.data_directory);
-    }
-    if (search.elsewhere) elsewhere = std::move(search.elsewhere);
-  }
-  if (found.empty()) std::ranges::for_each(FindPodDataDirectories(root), add);
-  if (found.empty() && elsewhere) return Fail(*std::move(elsewhere));
-  return found;
-}
-
-std::vector<std::string> FindCopies(const FileView& root) {
-  const NodeFiles files(root, KindOf("kubeadm"));
-  std::vector<std::string> copies;
-  for (const std::string_view place : kCopies) {
-    std::ranges::copy_if(files.PathsOf(place), std::back_inserter(copies),
-                         [&](const std::string& path) { return HoldsMember(root, path); });
-  }
-  return copies;
-}
-
-std::optional<Layout> FindPlaceForData(const FileView& root) {
-  for (const std::string_view above : NodeRoots(root)) {
-    Search search(root, std::string(above));
-    if (search.awaited) return std::move(search.awaited);
-  }
-  return std::nullopt;
-}
-
-std::vector<std::string> FindEmptiedDirectories(const FileView& root) {
-  std::vector<std::string> found;
-  for (const std::string_view above : NodeRoots(root)) {
-    for (const Layout& layout : Search(root, std::string(above)).empty) {
+    for (const Layout& layout : search.said) places.named.push_back(layout.data_directory);
+    for (const Layout& layout : search.usual) places.usual.push_back(layout.data_directory);
+    for (const Layout& layout : search.empty) {
       const NodeKind& kind = *layout.kind;
       const NodeFiles files(root, kind, std::string(above));
       const bool is_on =
           IsStaticPod(kind) ? !layout.is_manifest_moved : IsEnabled(files, kind.unit);
-      const std::string path = "/" + layout.data_directory;
-      if (is_on && layout.etcd && !std::ranges::contains(found, path)) found.push_back(path);
+      if (is_on && layout.etcd) places.emptied.push_back(layout.data_directory);
+      const auto entries = root.List(layout.data_directory);
+      if (places.usual_place.empty() && kind.places.empty() && entries && entries->empty()) {
+        places.usual_place = layout.data_directory;
+      }
     }
+    if (!places.awaited) places.awaited = std::move(search.awaited);
+    if (search.elsewhere) places.elsewhere = std::move(search.elsewhere);
   }
-  return found;
+  return places;
 }
 
 namespace {
@@ -632,6 +636,17 @@ std::optional<Layout> LayoutOnMounted(const FileView& root, const std::string& p
     return *std::move(found);
   }
   return std::nullopt;
+}
+
+// Where a pod mounts its volume is known only while it runs.
+void NoteGuessedPlace(const FileView& root, Layout& layout) {
+  if (HoldsMember(root, layout.data_directory)) return;
+  for (const PodData& pod : FindPodData(root)) {
+    if (pod.directory != layout.data_directory || pod.assumed_mount.empty()) continue;
+    layout.unread.push_back(
+        fmt::format("etcd reads this directory only if its pod mounts the volume at {}",
+                    Printable(pod.assumed_mount, 200)));
+  }
 }
 
 }  // namespace
@@ -676,6 +691,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     if (auto mounted = LayoutOnMounted(root, path)) return *std::move(mounted);
     if (!unread.unread.empty()) return unread;
   }
+  if (layout.pod) NoteGuessedPlace(root, layout);
   if (runs != running.end()) {
     const std::optional<Manifest> configured = std::exchange(layout.etcd, runs->manifest);
     // The quota is changed in the file that sets it. Setting it a second time would stop etcd.
@@ -701,6 +717,9 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
              !PodOfDirectory(root, other.data_directory);
     });
     if (rival != running.end()) layout.instead = rival->data_directory;
+  }
+  if (layout.kind->data_directory.empty() && layout.covered_by.empty()) {
+    DescribeByPlace(root, layout);
   }
   NoticeMovedManifest(root, path.starts_with(fmt::format("{}/", kHost)) ? kHost : "",
                       runs == running.end() ? 0 : runs->process, layout);

@@ -13,6 +13,22 @@
 
 namespace rescue::node {
 
+struct Container {
+  std::string runtime;  // "docker"; empty if there is no container
+  std::string name;
+
+  bool operator==(const Container&) const = default;
+};
+
+// The user that etcd runs as.
+struct EtcdUser {
+  std::string name;  // or the number
+  std::uint32_t uid = 0;
+  std::uint32_t gid = 0;
+
+  bool operator==(const EtcdUser&) const = default;
+};
+
 // Paths are those of the view, without a slash in front; "" is its root in data_directory, and "is
 // not there" in the others.
 struct Layout {
@@ -26,6 +42,8 @@ struct Layout {
   Variables tls;            // where the files of Manifest::tls are, by the same flags
   bool is_mounted = false;  // on another node's volume, which is mounted on this machine
   Supervision supervision;
+  Container container;             // that etcd runs in, if Docker or Podman knows it by a name
+  std::optional<EtcdUser> user;    // if its unit or its container names one
   bool is_manifest_moved = false;  // out of kubelet's directory
   // Where the static pod's manifest is now, on the node, if it was moved out of kubelet's directory.
   std::string moved_manifest;
@@ -45,6 +63,10 @@ struct Layout {
 
   bool operator==(const Layout&) const = default;
 };
+
+// Where the operator changes etcd's flags, to follow the word "in"; empty if unknown. For a
+// container that is not `manifest`, which is only the runtime's record.
+std::string PlaceOfFlags(const Layout& layout);
 
 // Finds the data directory of a volume. Where etcd's manifest names another place than the layout's
 // default, the manifest wins (its --data-dir followed through its hostPath volumes). `named` is the
@@ -78,20 +100,19 @@ struct Running {
   int process = 0;
 };
 
-// The data directories that a machine's etcds use; `root` is its root, or shows it in /host, as a
-// container does. Error: "no-data-directory" when one is named, and is not there.
-Result<std::vector<std::string>> FindDataDirectories(const FileView& root,
-                                                     std::span<const Running> running = {});
-// Data that nothing says etcd uses: of one that people start by hand, or a copy that an upgrade or a
-// restore has left. For who has nothing else.
-std::vector<std::string> FindCopies(const FileView& root);
-// Where a machine without data will have them: of the kind of node that is installed there. Nothing
-// when none is.
-std::optional<Layout> FindPlaceForData(const FileView& root);
-// Returns the data directories that are empty or missing, although a service or a static pod that
-// is switched on names them.
-std::vector<std::string> FindEmptiedDirectories(const FileView& root);
-// What is known of one of them, or of any other directory there.
+// What the files of a machine say about the data of its etcds. This is one source of SearchForData
+// (data_search.h), which other code calls instead. Paths as in Layout.
+struct ConfiguredPlaces {
+  std::vector<std::string> named;    // with data, and named by a file
+  std::vector<std::string> usual;    // with data, in the usual place of their kind
+  std::vector<std::string> emptied;  // as in DataSearch, like the remaining fields
+  std::optional<Layout> awaited;
+  std::optional<Error> elsewhere;
+  std::string usual_place;
+};
+ConfiguredPlaces FindConfiguredPlaces(const FileView& root);
+
+// What is known of a directory of a machine; `root` is its root, or shows it in /host.
 Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
                        std::span<const Running> running = {});
 

@@ -81,7 +81,7 @@ TEST_CASE("A machine without data says where they will be looked for") {
     Volume machine;
     machine.Add(path, text);
     machine.Add("var/lib/k0s/db/state.db");
-    const auto found = FindPlaceForData(*machine.View());
+    const auto found = SearchForData(*machine.View()).awaited;
     REQUIRE(found);
     return std::tuple(found->kind->name, found->data_directory, found->sqlite);
   };
@@ -100,7 +100,7 @@ TEST_CASE("A machine without data says where they will be looked for") {
          Place("kubeadm", "var/lib/etcd", "")));
   Volume nothing;
   nothing.Add("etc/hostname");
-  CHECK_FALSE(FindPlaceForData(*nothing.View()));
+  CHECK_FALSE(SearchForData(*nothing.View()).awaited);
 }
 
 TEST_CASE("Finds a kubeadm node by its root or its /var, and a bare data directory") {
@@ -160,7 +160,7 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
       const auto found = LayoutOnMachine(*machine.View(), directory);
       CHECK(found.kind->name == kind.name);
       CHECK(found.manifest.empty() == kind.manifest.empty());
-      CHECK(FindDataDirectories(*machine.View()) == std::vector{directory});
+      CHECK(SearchForData(*machine.View()).in_use == std::vector{directory});
     }
     if (!kind.places.empty()) continue;
     Volume root;
@@ -250,7 +250,7 @@ TEST_CASE("Each kOps volume of a machine has a state of its own") {
     volume.AddMember(fmt::format("mnt/vol-{}/data/old-token", name));
     volume.Add(fmt::format("mnt/vol-{}/state", name), name + "-token");
   }
-  CHECK(FindDataDirectories(*volume.View()) ==
+  CHECK(SearchForData(*volume.View()).in_use ==
         std::vector<std::string>{"/mnt/vol-events/data/events-token",
                                  "/mnt/vol-main/data/main-token"});
 }

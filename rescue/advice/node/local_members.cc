@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "rescue/advice/node/etcd_start.h"
+#include "rescue/advice/node/unconfigured.h"
 #include "rescue/common/base/json.h"
 
 namespace rescue::node {
@@ -135,6 +136,14 @@ std::vector<std::string> GuessPodmanNetworks(const FileView& view, const std::st
   return {};
 }
 
+// Compose names a volume PROJECT_NAME. Directories of one project usually have the same parent.
+std::string GuessProject(const std::string& directory) {
+  const std::string volume = ContainerVolumeOf(directory);
+  if (volume.empty()) return ParentPath(directory);
+  const std::string name = LastName(volume);
+  return name.contains('_') ? name.substr(0, name.find('_')) : ParentPath(volume);
+}
+
 // ---- members ----
 
 struct DescribedMember {
@@ -242,12 +251,18 @@ std::vector<LocalCluster> GroupByCluster(std::vector<LocalMember> members) {
 
 std::vector<LocalCluster> FindLocalClusters(const FileView& root,
                                             const std::vector<std::string>& directories,
-                                            std::span<const Running> running) {
+                                            std::span<const Running> running,
+                                            const MemberReader& read_member) {
   std::vector<DescribedMember> all;
   std::vector<LocalMember> members;
   const auto add = [&](const Layout& layout, const std::string& directory) {
     if (std::ranges::contains(members, directory, &LocalMember::directory)) return;
-    members.push_back(all.emplace_back(DescribeMember(root, layout, directory)).member);
+    LocalMember& member = all.emplace_back(DescribeMember(root, layout, directory)).member;
+    if (read_member && member.has_data && layout.kind->data_directory.empty() && !layout.etcd) {
+      read_member(member);
+      member.networks = {GuessProject(directory)};
+    }
+    members.push_back(member);
   };
   for (const std::string& directory : directories) {
     add(LayoutOnMachine(root, directory, running), directory);

@@ -31,11 +31,15 @@ using LocalCluster = std::vector<LocalMember>;
 // Pure. Clusters and their members keep the given order.
 std::vector<LocalCluster> GroupByCluster(std::vector<LocalMember> members);
 
+// Sets the name, the peer URLs and the listed URLs of a member from its data.
+using MemberReader = std::function<void(LocalMember& member)>;
+
 // Groups these data directories of a machine. It adds the members of their clusters whose container
-// has an empty volume or is gone.
+// has an empty volume or is gone. `read_member` is called for volumes without a configuration.
 std::vector<LocalCluster> FindLocalClusters(const FileView& root,
                                             const std::vector<std::string>& directories,
-                                            std::span<const Running> running = {});
+                                            std::span<const Running> running = {},
+                                            const MemberReader& read_member = {});
 // Returns the directories of this machine that may have data of the same cluster: `others` without
 // the containers of other networks, and with the volumes of this cluster's removed containers.
 std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::string& directory,

@@ -210,7 +210,7 @@ TEST_CASE("What does not say where its etcd is, is named") {
     CHECK(layout.unread.front().starts_with(silent.said));
     // Both that are named have data: then it is a question.
     volume.AddMember("data/b");
-    CHECK(FindDataDirectories(*volume.View())->size() == (silent.said.contains("/data/b") ? 2 : 1));
+    CHECK(SearchForData(*volume.View()).in_use.size() == (silent.said.contains("/data/b") ? 2 : 1));
   }
 }
 
@@ -322,7 +322,6 @@ TEST_CASE("Data that no etcd is known to use are named where nothing else is") {
     Volume volume;
     volume.Add("var/lib/etcd/x");
     volume.AddMember(std::string(copy));
-    CHECK(FindCopies(*volume.View()) == Texts{std::string(copy)});
     CHECK(volume.FindError().hint.text().contains(copy));
   }
 }

@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/advice/node/flags.h"
 #include "rescue/advice/node/node_files.h"
 
 namespace rescue::node {
@@ -17,6 +18,12 @@ constexpr std::string_view kLocalPathRoots[] = {
 constexpr std::string_view kVolumesWithoutData[] = {
     "kubernetes.io~secret", "kubernetes.io~configmap", "kubernetes.io~projected",
     "kubernetes.io~downward-api"};
+// Charts whose data directory is below the volume's mount point, by its path in the container.
+constexpr std::string_view kBitnamiData = "/bitnami/etcd/data";
+constexpr std::string_view kGardenerData = "/var/etcd/data/new.etcd";
+// A backup sidecar restores into DATA.part, and renames that when it is done.
+constexpr std::string_view kPartialRestore = ".part";
+constexpr std::uint64_t kLogHeadBytes = 256 * kKiB;
 constexpr int kDepthInVolume = 3;  // "mount/data/default.etcd"
 constexpr std::size_t kMaxDirectoriesInVolume = 200;
 
@@ -48,6 +55,7 @@ struct FoundPod {
   EtcdPod pod;
   std::string top;  // where the node's root is in the view
   bool mentions_etcd = false;
+  std::vector<std::string> containers;
 };
 
 // kubelet keeps /var/log/pods/NAMESPACE_NAME_UID/CONTAINER/RESTART.log.
@@ -70,7 +78,7 @@ std::vector<FoundPod> ListPods(const FileView& root) {
       const bool mentions_etcd =
           !is_ours && (pod.name.contains("etcd") || container.contains("etcd"));
       // Without its directory, only the log of a deleted pod is left.
-      if (!pod.directory.empty()) pods.push_back({std::move(pod), top, mentions_etcd});
+      if (!pod.directory.empty()) pods.push_back({std::move(pod), top, mentions_etcd, containers});
     }
   }
   return pods;
@@ -108,10 +116,90 @@ std::optional<std::string> FindDataIn(const FileView& root, const std::string& v
     for (const std::string& name : DirectoriesIn(root, path)) {
       const bool is_ours = name.ends_with(".rejoin") || name.ends_with(".etcd-rescue") ||
                            name.starts_with("before-rejoin-");
-      if (!is_ours) queue.emplace_back(JoinPath(path, name), depth + 1);
+      if (is_ours || name.ends_with(kPartialRestore)) continue;
+      queue.emplace_back(JoinPath(path, name), depth + 1);
     }
   }
   return std::nullopt;
+}
+
+// kubelet mounts a local volume below the pod, under the name with which its directory begins.
+std::vector<std::string> DistinctVolumesOf(const FileView& root, const FoundPod& found) {
+  std::vector<std::string> volumes;
+  for (const std::string& volume : VolumesOf(root, found)) {
+    const auto is_its_mount = [&](const std::string& mounted) {
+      return LastName(volume).starts_with(LastName(mounted) + "_") &&
+             !EntriesOf(root, mounted).empty();
+    };
+    if (std::ranges::none_of(volumes, is_its_mount)) volumes.push_back(volume);
+  }
+  return volumes;
+}
+
+// Returns the top of the only volume that can be meant for data.
+std::optional<std::string> FindDataVolume(const FileView& root, std::vector<std::string> volumes) {
+  const auto erase_unless_all = [&](std::string_view type) {
+    const auto has_type = [&](const std::string& volume) { return volume.contains(type); };
+    if (!std::ranges::all_of(volumes, has_type)) std::erase_if(volumes, has_type);
+  };
+  erase_unless_all("/kubernetes.io~empty-dir/");
+  if (volumes.size() == 2 && LastName(volumes[1]).starts_with(LastName(volumes[0]) + "_")) {
+    volumes.pop_back();
+  }
+  if (volumes.size() != 1) return std::nullopt;
+  if (!volumes[0].contains("/kubernetes.io~csi/")) return volumes[0];
+  // Without it, the volume is not attached.
+  const std::string mount = JoinPath(volumes[0], "mount");
+  return root.Stat(mount) ? std::optional(mount) : std::nullopt;
+}
+
+// A pod that only has etcd in its name, such as a backup job, has no such directory.
+std::optional<PodData> FindAwaitedPlace(const FileView& root, const FoundPod& found,
+                                        const std::string& volume) {
+  const auto below = [&](std::string_view name) { return PodData{JoinPath(volume, name), false}; };
+  for (const std::string& name : DirectoriesIn(root, volume)) {
+    if (name.ends_with(kPartialRestore) && HoldsMember(root, JoinPath(volume, name))) {
+      return below(name.substr(0, name.size() - kPartialRestore.size()));
+    }
+  }
+  std::string inside = ReadLoggedStart(root, found.pod).data_dir;
+  if (inside.empty() && std::ranges::contains(found.containers, "backup-restore")) {
+    inside = kGardenerData;
+  }
+  if (!inside.starts_with('/') || !IsCleanPath(inside.substr(1))) return std::nullopt;
+  // The longest end of the path that exists on the volume shows where that is mounted.
+  for (std::size_t slash = 0; slash != std::string::npos; slash = inside.find('/', slash + 1)) {
+    if (root.Stat(volume + inside.substr(slash))) return below(inside.substr(slash + 1));
+  }
+  if (inside == kBitnamiData || inside.ends_with(".etcd")) return below(LastName(inside));
+  return PodData{volume, false, inside};
+}
+
+// Returns the text between `before` and the next quote, in the last line that has it.
+std::string LoggedValue(std::string_view log, std::string_view line_mark, std::string_view before) {
+  const std::size_t mark = log.rfind(line_mark);
+  if (mark == std::string_view::npos) return {};
+  const std::string_view line = log.substr(mark, log.find('\n', mark) - mark);
+  const std::size_t at = line.find(before);
+  if (at == std::string_view::npos) return {};
+  const std::string_view value = line.substr(at + before.size());
+  return std::string(value.substr(0, value.find('"')));
+}
+
+LoggedStart ParseLoggedStart(std::string_view log) {
+  constexpr std::string_view kStart = "starting an etcd server";
+  LoggedStart start{
+      .data_dir = LoggedValue(log, kStart, R"("data-dir":")"),
+      .name = LoggedValue(log, kStart, R"("name":")"),
+      .peer_urls = SplitList(LoggedValue(log, kStart, R"("initial-advertise-peer-urls":[")"))};
+  // etcd 3.4
+  if (start.data_dir.empty()) start.data_dir = LoggedValue(log, "data dir = ", "= ");
+  if (start.data_dir.empty() && log.contains("Welcome to the Bitnami etcd container") &&
+      log.contains("Initializing etcd")) {
+    start.data_dir = kBitnamiData;
+  }
+  if (!start.data_dir.empty()) start.data_dir = NormalPath(start.data_dir);
+  return start;
 }
 
 bool IsDnsLabel(const std::string& text) {
@@ -121,17 +209,39 @@ bool IsDnsLabel(const std::string& text) {
 
 }  // namespace
 
-std::vector<std::string> FindPodDataDirectories(const FileView& root) {
-  std::vector<std::string> directories;
+std::vector<PodData> FindPodData(const FileView& root) {
+  std::vector<PodData> all;
   for (const FoundPod& found : ListPods(root)) {
     // The volumes of other pods are not touched, because a network volume may hang.
     if (!found.mentions_etcd) continue;
-    for (const std::string& volume : VolumesOf(root, found)) {
-      const auto data = FindDataIn(root, volume);
-      if (data && !std::ranges::contains(directories, *data)) directories.push_back(*data);
+    const std::vector<std::string> volumes = DistinctVolumesOf(root, found);
+    std::vector<PodData> own;
+    for (const std::string& volume : volumes) {
+      if (const auto data = FindDataIn(root, volume)) own.push_back({*data});
     }
+    if (const auto volume = own.empty() ? FindDataVolume(root, volumes) : std::nullopt) {
+      if (auto awaited = FindAwaitedPlace(root, found, *volume)) own.push_back(*std::move(awaited));
+    }
+    std::ranges::copy_if(own, std::back_inserter(all),
+                         [&](const PodData& one) { return !std::ranges::contains(all, one); });
   }
-  return directories;
+  return all;
+}
+
+// Each start has a file of its own, and etcd's settings are among its first lines.
+LoggedStart ReadLoggedStart(const FileView& root, const EtcdPod& pod) {
+  std::vector<DirectoryEntry> logs = EntriesOf(root, pod.log_directory);
+  std::ranges::sort(logs, std::greater(), [](const DirectoryEntry& log) {
+    return std::strtoul(log.name.c_str(), nullptr, 10);
+  });
+  for (const DirectoryEntry& log : logs) {
+    const auto file = root.Open(JoinPath(pod.log_directory, log.name));
+    if (!file) continue;
+    const auto head = ReadExactly(**file, 0, std::min((*file)->size(), kLogHeadBytes));
+    LoggedStart start = ParseLoggedStart(head ? AsText(*head) : "");
+    if (!start.data_dir.empty()) return start;
+  }
+  return {};
 }
 
 std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view data_directory) {

@@ -17,9 +17,26 @@ struct EtcdPod {
   bool operator==(const EtcdPod&) const = default;
 };
 
-// Returns the data directories on the volumes of pods that have "etcd" in their own name or in that
-// of a container. `root` is a machine's root, or shows it in /host.
-std::vector<std::string> FindPodDataDirectories(const FileView& root);
+// The directory on a pod's volume that its etcd reads.
+struct PodData {
+  std::string directory;
+  bool has_data = true;
+  // Set if the directory is only a guess: where the pod must mount the volume for it to be right.
+  std::string assumed_mount = {};
+
+  bool operator==(const PodData&) const = default;
+};
+// Looks at the pods that have "etcd" in their own name or in that of a container. `root` is a
+// machine's root, or shows it in /host.
+std::vector<PodData> FindPodData(const FileView& root);
+
+// What a pod's etcd has logged about itself when it last started. Fields may be empty.
+struct LoggedStart {
+  std::string data_dir;  // inside the container
+  std::string name;
+  std::vector<std::string> peer_urls;
+};
+LoggedStart ReadLoggedStart(const FileView& root, const EtcdPod& pod);
 
 // Returns the pod whose volume has this directory.
 std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view data_directory);

@@ -19,7 +19,7 @@ TEST_CASE("TheVolumeAndTheLogOfAPodAreFoundOnItsWorker") {
   // The volumes of other pods are not searched.
   worker.AddMember("var/lib/kubelet/pods/u-3/volumes/kubernetes.io~nfs/backups");
   worker.Add("var/log/pods/shop_web_u-3/web/0.log");
-  CHECK(FindPodDataDirectories(*worker.View()) == std::vector{local, mounted});
+  CHECK(FindPodData(*worker.View()) == std::vector<PodData>{{local}, {mounted}});
 
   const Layout layout = LayoutOnMachine(*worker.View(), "/" + mounted);
   REQUIRE(layout.pod);
@@ -27,6 +27,27 @@ TEST_CASE("TheVolumeAndTheLogOfAPodAreFoundOnItsWorker") {
   CHECK(layout.pod->log_directory == "var/log/pods/shop_store-1_u-1/etcd");
   CHECK(layout.kind->supervisor == Supervisor::kStatefulSet);
   CHECK(PodOfDirectory(*worker.View(), local).value().uid == "u-2");
+}
+
+TEST_CASE("AnEmptyVolumeHasThePlaceThatEtcdWillRead") {
+  const testing::Volume worker;
+  const std::string volume = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~csi/pvc-1/mount";
+  const std::string log = "var/log/pods/shop_etcd-0_u-1/etcd/0.log";
+  worker.Add(volume + "/lost+found/file");
+  worker.Add(log);
+  CHECK(FindPodData(*worker.View()).empty());
+
+  worker.Add(log, R"({"msg":"starting an etcd server","name":"etcd-0",)"
+                  R"("data-dir":"/bitnami/etcd/data"})");
+  CHECK(FindPodData(*worker.View()) == std::vector<PodData>{{volume + "/data", false}});
+}
+
+TEST_CASE("ThePartialRestoreOfASidecarIsNotTheMember") {
+  const testing::Volume worker;
+  const std::string volume = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~csi/pvc-1/mount";
+  worker.Add("var/log/pods/shoot_etcd-main-0_u-1/etcd/0.log");
+  worker.AddMember(volume + "/new.etcd.part");
+  CHECK(FindPodData(*worker.View()) == std::vector<PodData>{{volume + "/new.etcd", false}});
 }
 
 TEST_CASE("APodsHostNameTellsItsStatefulSet") {

@@ -63,6 +63,10 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
   }
   if (!layout->etcd) return anywhere;
   const Manifest& etcd = *layout->etcd;
+  if (const std::string place = PlaceOfFlags(*layout);
+      etcd.config_file.empty() && !place.empty() && !place.starts_with('/')) {
+    return fmt::format("set --{}={} in {}", kQuotaFlag, bytes, place);
+  }
   if (const auto where = etcd.where.find(std::string(kQuotaFlag));
       where != etcd.where.end() && where->second.place.contains('/')) {
     const bool is_unit = where->second.place.contains(".service");

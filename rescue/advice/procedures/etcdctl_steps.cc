@@ -82,9 +82,10 @@ Steps DefragSteps(const node::NodeKind& kind, const raftlog::Member& self,
 }  // namespace
 
 const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& users) {
-  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (!users.are_in_force || !kind.procedures.compacts || !kind.procedures.etcdctl.user.empty())
+  if (!users.are_in_force || !kind.procedures.compacts || !kind.procedures.etcdctl.user.empty()) {
+    // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
     return kind;
+  }
   const bool is_root = users.administrators.empty() || users.administrators.contains("root");
   node::Etcdctl etcdctl = kind.procedures.etcdctl;
   etcdctl.user = is_root ? "root" : Printable(*users.administrators.begin());
@@ -92,6 +93,11 @@ const node::NodeKind& WithUser(const node::NodeKind& kind, const etcd::Users& us
 }
 
 Steps GetEtcdctlStep(const node::NodeKind& kind, const raftlog::Member& self) {
+  // A node without crictl may have an etcdctl of its own.
+  const bool has_other_way = node::IsStaticPod(kind) && kind.procedures.etcdctl.exec.empty();
+  if (!kind.procedures.install.empty() && !has_other_way) {
+    return {{.sentence = kind.procedures.install, .place = StepPlace::Here()}};
+  }
   if (kind.procedures.no_etcdctl.empty()) return {};
   const std::string name = Printable(self.name, 100);
   const StandIn word[] = {{"SURVIVOR", name}};

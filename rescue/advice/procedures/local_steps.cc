@@ -16,6 +16,7 @@ Step CreateContainer(const LocalMember& member, bool starts) {
 
 // Returns what takes the place of a step for this member.
 Steps ForLocalMember(Step step, const LocalMember& member) {
+  if (step.action == Action::kConfirm && member.lacks_container()) return {};
   if (step.action == Action::kStart || step.action == Action::kStop) {
     if (member.lacks_container()) {
       return step.action == Action::kStop ? Steps()

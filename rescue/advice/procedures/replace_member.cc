@@ -52,8 +52,9 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
     if (!endpoint.empty() || !has_configuration) {
       options.push_back({"--endpoints=", endpoint.empty() ? "URL" : endpoint});
     }
-    if (!kind.procedures.etcdctl.user.empty())
+    if (!kind.procedures.etcdctl.user.empty()) {
       options.push_back({"--user", std::string(kind.procedures.etcdctl.user)});
+    }
     steps.push_back(std::move(step));
   }
   return steps;

@@ -34,8 +34,9 @@ std::string WithOrdinal(std::string text, std::string_view member) {
 
 // Returns `sentence`, followed by this kind's way to start etcd.
 Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_view member_name) {
-  if (!kind.procedures.start_note.empty())
+  if (!kind.procedures.start_note.empty()) {
     sentence += fmt::format(": {}", kind.procedures.start_note);
+  }
   Step step = {
       .sentence = std::move(sentence),
       .command = std::string(kind.procedures.start),
@@ -131,8 +132,9 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
                    {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
     } else {
       std::string same = "then do the same with " + ShellWord(called(member));
-      if (HasPlaceholder(kind.procedures.others, "URL"))
+      if (HasPlaceholder(kind.procedures.others, "URL")) {
         same += " and " + ShellWord(UrlsOf(member));
+      }
       rest.push_back({.sentence = std::move(same)});
     }
   }
@@ -193,11 +195,20 @@ Steps StopStep(const node::NodeKind& kind) {
     if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
     step.command.shell = kind.procedures.stop;
     step.is_one_line = true;
+  } else if (kind.supervisor == node::Supervisor::kWorker) {
+    step.sentence += ": stop the service that runs kubelet, then the containers of etcd's pod";
   }
   return {std::move(step)};
 }
 
 Steps RestartStep(const node::NodeKind& kind) {
+  if (node::IsStaticPod(kind) && !kind.procedures.install.empty()) {
+    // Without crictl, kubelet has to be shown that the pod is gone.
+    return {
+        {.sentence = "restart etcd on this node",
+         .command = fmt::format("{}; sleep 30; {}", kind.procedures.stop, kind.procedures.start),
+         .action = Action::kRestart}};
+  }
   return {{.sentence = "restart etcd on this node",
            .command = node::RestartCommand(kind),
            .action = Action::kRestart}};

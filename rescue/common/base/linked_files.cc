@@ -8,6 +8,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr int kMostLinks = 40;  // as the kernel
+
+bool (*path_guard)(const std::string&) = nullptr;
+
 // A folder, and a name in it that is no link.
 struct Real {
   std::unique_ptr<RealFileSystem> folder;
@@ -28,30 +32,43 @@ class OnMachine {
  private:
   using Resolved = std::expected<fs::path, int>;  // without links, or an errno
 
-  Resolved Resolve(std::string_view path) {
+  // Links are followed name by name, so that the guard sees every mount point on the way.
+  Resolved Resolve(std::string_view path, int links = 0) {
     std::string real;
     for (const auto part : std::views::split(path, '/')) {
-      const std::string next = fmt::format("{}/{}", real, std::string_view(part));
+      const std::string_view name(part);
+      if (name == "..") real.resize(std::min(real.rfind('/'), real.size()));
+      if (name.empty() || name == "." || name == "..") continue;
+      const std::string next = fmt::format("{}/{}", real, name);
       auto known = resolved_.find(next);
       if (known == resolved_.end()) {
-        std::error_code error;
-        const bool is_plain = !fs::is_symlink(next, error) && IsCleanPath(next.substr(1));
-        std::string found = error || is_plain ? next : fs::canonical(next, error).string();
+        const Resolved found = ResolveName(next, links);
         // What could not be read may be tried again.
-        if (error && error.value() != ENOENT) return std::unexpected(error.value());
-        known = resolved_.emplace(next, error ? "" : std::move(found)).first;
+        if (!found && found.error() != ENOENT) return found;
+        known = resolved_.emplace(next, found ? found->string() : "").first;
       }
       if (known->second.empty()) return std::unexpected(ENOENT);
-      real = known->second;
+      real = known->second == "/" ? "" : known->second;
     }
     return real.empty() ? "/" : real;
+  }
+
+  // Only the last name of `path` may be a link.
+  Resolved ResolveName(const fs::path& path, int links) {
+    if (path_guard != nullptr && !path_guard(path)) return std::unexpected(ETIMEDOUT);
+    std::error_code error;
+    const bool is_link = fs::is_symlink(path, error);
+    const fs::path target = is_link ? fs::read_symlink(path, error) : fs::path();
+    if (error) return std::unexpected(error.value());
+    if (!is_link) return path;
+    if (links == kMostLinks) return std::unexpected(ELOOP);
+    return Resolve((path.parent_path() / target).string(), links + 1);
   }
 
   std::map<std::string, std::string> resolved_;  // "": it is not there
 };
 
 Result<Real> OnVolume(const RealFileSystem& volume, std::string_view path) {
-  constexpr int kMostLinks = 40;  // as the kernel
   fs::path at(path);
   for (int links = 0;; ++links) {
     ASSIGN_OR_RETURN(auto folder, volume.OpenAsRoot(at.parent_path().string()));
@@ -116,6 +133,8 @@ class LinkedFiles final : public FileView {
 };
 
 }  // namespace
+
+void SetPathGuard(bool (*may_touch)(const std::string& path)) { path_guard = may_touch; }
 
 std::unique_ptr<FileView> MachineFiles() { return std::make_unique<LinkedFiles>(OnMachine()); }
 

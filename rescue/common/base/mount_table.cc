@@ -36,7 +36,8 @@ MountEntry ToMountEntry(libmnt_fs* line, MountTableFormat format) {
   return {.source = text(mnt_fs_get_source(line)),
           .target = text(mnt_fs_get_target(line)),
           .root = text(mnt_fs_get_root(line)),
-          .device = mnt_fs_get_devno(line)};
+          .device = mnt_fs_get_devno(line),
+          .type = text(mnt_fs_get_fstype(line))};
 }
 
 }  // namespace

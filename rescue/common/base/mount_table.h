@@ -18,6 +18,7 @@ struct MountEntry {
   std::string options = {};  // fstab: separated by commas
   std::string root = {};     // mountinfo: the directory of the file system that is mounted
   dev_t device = 0;          // mountinfo
+  std::string type = {};     // mountinfo: "ext4", "fuse.sshfs"
 
   bool operator==(const MountEntry&) const = default;
 };

@@ -70,7 +70,8 @@ std::optional<MountEntry> MountInfoEntry(const MountFields& fields) {
   return MountEntry{.source = has_source ? DecodeOctal(separator[2]) : "",
                     .target = DecodeOctal(fields[4]),
                     .root = DecodeOctal(fields[3]),
-                    .device = makedev(*high, *low)};
+                    .device = makedev(*high, *low),
+                    .type = DecodeOctal(separator[1])};
 }
 
 // "FILENAME TYPE SIZE USED PRIORITY". The header has no number in the third field.

@@ -53,19 +53,23 @@ TEST_CASE("MountInfoEscapesAreDecoded") {
                       "39 35 8:1 /old//deleted /gone rw - ext4 /dev/sda1 rw\n"
                       "40 35 8:1 / /cut-off rw\n",
                       MountTableFormat::kMountInfo) ==
-        MountEntries{{.source = "/dev/sda",
-                      .target = "/mnt/my disk",
-                      .root = "/etcd data",
-                      .device = makedev(98, 0)},
-                     {.target = "/no-source", .root = "/", .device = makedev(259, 65536)},
-                     {.source = "nsfs",
-                      .target = "/run/netns/a",
-                      .root = "net:[4026531840]",
-                      .device = makedev(0, 4)},
-                     {.source = "/dev/sda1",
-                      .target = "/gone",
-                      .root = "/old//deleted",
-                      .device = makedev(8, 1)}});
+        MountEntries{
+            {.source = "/dev/sda",
+             .target = "/mnt/my disk",
+             .root = "/etcd data",
+             .device = makedev(98, 0),
+             .type = "ext4"},
+            {.target = "/no-source", .root = "/", .device = makedev(259, 65536), .type = "tmpfs"},
+            {.source = "nsfs",
+             .target = "/run/netns/a",
+             .root = "net:[4026531840]",
+             .device = makedev(0, 4),
+             .type = "nsfs"},
+            {.source = "/dev/sda1",
+             .target = "/gone",
+             .root = "/old//deleted",
+             .device = makedev(8, 1),
+             .type = "ext4"}});
 }
 
 TEST_CASE("SwapsEscapesAreDecoded") {

@@ -32,8 +32,8 @@ std::string PlaceInJson(const StepPlace& place) {
 
 std::string_view Name(Action action) {
   return WordFor(action, {"other", "nothing", "look", "wait", "start", "stop", "restart",
-                          "remove-member", "replace-member", "diagnose", "compare", "plan", "apply",
-                          "restore", "rejoin", "undo"});
+                          "remove-member", "replace-member", "confirm", "diagnose", "compare",
+                          "plan", "apply", "restore", "rejoin", "undo"});
 }
 
 void Append(Steps& steps, Steps more) { std::ranges::move(more, std::back_inserter(steps)); }

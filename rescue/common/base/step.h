@@ -44,6 +44,7 @@ enum class Action {
   kRestart,
   kRemoveMember,
   kReplaceMember,  // by the procedure of a distribution
+  kConfirm,        // it checks that the step before it has worked
   // Commands of this program.
   kDiagnose,
   kCompare,

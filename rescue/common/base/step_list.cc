@@ -29,7 +29,7 @@ Steps Prefixed(std::string_view words, Steps steps) {
 
 Steps WithAction(Action action, Steps steps, const std::vector<std::string>& members) {
   for (Step& step : steps) {
-    step.action = action;
+    if (step.action != Action::kConfirm) step.action = action;
     step.members = members;
   }
   return steps;
@@ -55,6 +55,12 @@ Steps FillIn(Steps steps, std::span<const StandIn> words) {
     }
   }
   return steps;
+}
+
+Step ConfirmStep(Expectation expectation, std::string target, std::vector<CommandOption> options) {
+  options.push_back({"--expect", std::string(WordFor(expectation, kExpectationWords))});
+  return {.command = RescueCommand("diagnose", std::move(target), std::move(options)),
+          .action = Action::kConfirm};
 }
 
 std::string InOneLine(const Steps& steps) {

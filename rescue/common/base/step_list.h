@@ -13,11 +13,19 @@ bool IsHeading(const Steps& steps, std::size_t index);
 // Puts `words`, such as "first ", before the first sentence. If the first step has no sentence or
 // has a stated place, the words become a heading.
 Steps Prefixed(std::string_view words, Steps steps);
+// A confirmation keeps its own action.
 Steps WithAction(Action action, Steps steps, const std::vector<std::string>& members = {});
 // Replaces the places "here" and "there".
 Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there);
 // Replaces the placeholders in sentences, commands and places.
 Steps FillIn(Steps steps, std::span<const StandIn> words);
+
+// What `diagnose --expect` can confirm.
+enum class Expectation { kStopped, kNoData };
+inline constexpr std::string_view kExpectationWords[] = {"stopped", "no-data"};
+// Returns the step that confirms it, for the data that `target` and `options` name.
+Step ConfirmStep(Expectation expectation, std::string target = {},
+                 std::vector<CommandOption> options = {});
 
 // Renders the steps for a hint, which has no line breaks.
 std::string InOneLine(const Steps& steps);

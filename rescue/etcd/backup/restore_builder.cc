@@ -196,7 +196,7 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   RETURN_IF_ERROR(etcd::BuildNewMember(member, both, findings, made));
   built_.restored = std::move(findings);
   ASSIGN_OR_RETURN(const auto backend, member.Open(etcd::kBackendPath));
-  built_.node = NewestNode(*backend);
+  built_.node = SignsOfOrigin(*backend);
   return {};
 }
 

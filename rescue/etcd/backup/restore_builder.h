@@ -83,7 +83,7 @@ struct Built : Followed {
   bool digest_matches = false;
   std::vector<std::string> notes;  // for people, one line each
   etcd::Findings restored;         // before it became a member
-  std::string node;                // NewestNode
+  std::string node;                // SignsOfOrigin
   std::optional<etcd::CompactionSummary> compaction;
 };
 

@@ -120,6 +120,25 @@ void Fill(StoreFolder& store, const History& history) {
 
 }  // namespace
 
+TEST_CASE("A restore takes its name and its owner from the node") {
+  StoreFolder store(Compression::kNone);
+  Fill(store, SampleHistory(999));
+  const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
+  const Source source = OpenSource(*files, "", "the backup", {}).value();
+  MemoryFileSystem data;
+  etcd::PlanOptions options;
+  options.strategy = etcd::Strategy::kRestore;
+  CHECK_FALSE(PlanRestoreFrom(data, nullptr, source, options));
+
+  const etcd::NodeEtcd node = {
+      .owner = {{104, 107}}, .name = "default", .peer_urls = {"http://localhost:2380"}};
+  const RestorePlan plan = PlanRestoreFrom(data, nullptr, source, options, false, node).value();
+  CHECK(plan.options.name == "default");
+  CHECK(plan.options.peer_urls == node.peer_urls);
+  CHECK((plan.file.uid == 104 && plan.file.gid == 107));
+  CHECK(PlanRestoreFrom(data, nullptr, source, NewMember(), false, node)->options.name == "cp-0");
+}
+
 TEST_CASE("A store of any compression gives every record exactly as etcd wrote it") {
   const auto compression =
       GENERATE(Compression::kNone, Compression::kGzip, Compression::kZlib, Compression::kLzw);

@@ -22,7 +22,8 @@ constexpr std::string_view kAside = "member.before-restore";
 constexpr std::string_view kMarker = "restored";
 
 // Whose name and URLs the restored member gets.
-Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etcd::Plan& plan) {
+Status CompleteMember(const etcd::Findings* old, const etcd::NodeEtcd& node,
+                      etcd::PlanOptions& options, etcd::Plan& plan) {
   if (old != nullptr && old->backend) {
     if (const auto identity = etcd::Identify(*old, options.name)) {
       if (options.name.empty()) options.name = identity->self.name;
@@ -32,6 +33,8 @@ Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etc
       plan.removed = identity->others;
     }
   }
+  if (options.name.empty()) options.name = node.name;
+  if (options.peer_urls.empty()) options.peer_urls = node.peer_urls;
   if (options.name.empty()) {
     return Fail(
         ErrorKind::kUsage, "no-name",
@@ -47,6 +50,20 @@ Status CompleteMember(const etcd::Findings* old, etcd::PlanOptions& options, etc
   }
   ASSIGN_OR_RETURN(options.peer_urls, etcd::CheckPeerUrls(options.peer_urls));
   return {};
+}
+
+// etcd cannot open files that only root may use. Kubernetes leaves root as the owner of a volume, and
+// gives it to the pod's fsGroup.
+void MakeUsable(const Attributes& data_directory, const etcd::NodeEtcd& node, Attributes& created) {
+  constexpr std::uint32_t kGroupMayWrite = 020;
+  if (created.uid != 0) return;
+  if (node.owner) {
+    created.uid = node.owner->uid;
+    created.gid = node.owner->gid;
+  } else if (data_directory.gid != 0 && (data_directory.mode & kGroupMayWrite) != 0) {
+    created.gid = data_directory.gid;
+    created.mode |= (created.mode & 0700) >> 3;
+  }
 }
 
 std::string Recipe(const Source& source, const RestorePlan& restore) {
@@ -270,7 +287,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   } else {
     // Without its own database, the member is named by the backup's member list.
     const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
-    RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, restore.options, plan));
+    RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, node, restore.options, plan));
     plan.strategy = etcd::Strategy::kRestore;
     plan.survivor.name = restore.options.name;
     plan.survivor.peer_urls = restore.options.peer_urls;
@@ -284,10 +301,13 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));
 
   ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));
-  ASSIGN_OR_RETURN(const Attributes directory,
+  ASSIGN_OR_RETURN(Attributes directory,
                    etcd::AttributesLike(data, "", {std::string(kMember)}, "", 0700));
   ASSIGN_OR_RETURN(restore.file, etcd::AttributesLike(data, "", {std::string(etcd::kBackendPath)},
                                                       has_member ? kMember : "", 0600));
+  ASSIGN_OR_RETURN(const Attributes top, etcd::AttributesLike(data, "", {""}, "", 0700));
+  MakeUsable(top, node, directory);
+  MakeUsable(top, node, restore.file);
   ASSIGN_OR_RETURN(plan.edits, MakeEdits(data, source, has_member, directory, restore));
   plan.fingerprint = edit::Fingerprint(plan.edits);
   plan.backend_pages = 1;  // a backend that has to be checked afterwards

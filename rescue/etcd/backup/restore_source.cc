@@ -150,7 +150,7 @@ Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
   ASSIGN_OR_RETURN(verified.base, JudgeSnapshot(*plain, options));
   RETURN_IF_ERROR(AcceptBase(source, verified.base));
   ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
-  verified.node = NewestNode(*plain);
+  verified.node = SignsOfOrigin(*plain);
   if (!verified.base.encryption.empty()) {
     verified.notes.push_back(DescribeEncryption(verified.base.encryption));
   }
@@ -179,6 +179,26 @@ std::string NewestNode(const ReadableFile& backend) {
         return node.empty() && --left > 0;
       });
   return node;
+}
+
+std::string SignsOfOrigin(const ReadableFile& backend) {
+  constexpr int kRecordsAtEachEnd = 20'000;
+  std::string signs = NewestNode(backend);
+  const auto database = bolt::Database::Open(backend);
+  const auto records =
+      database ? database->FindBucket(AsBytes(etcd::kKeyBucket)) : Fail(database.error());
+  if (!records || !*records) return signs;
+  int count = 0;
+  const auto take = [&](ByteView key, ByteView value, bool) {
+    const auto record = etcd::DecodeKeyRecord(key, value);
+    if (record && AsText(record->key).contains("/configmaps/kube-system/")) {
+      signs += fmt::format("\n{}", AsText(record->key));
+    }
+    return ++count % kRecordsAtEachEnd != 0;
+  };
+  (void)(*records)->ForEach(take);
+  if (count == kRecordsAtEachEnd) (void)(*records)->ForEachBack(take);
+  return signs;
 }
 
 std::uint64_t Source::stored_bytes() const {

@@ -103,12 +103,15 @@ struct Verified : Followed {
   SnapshotFile base;
   std::vector<std::string> notes;  // for people, one line each
   etcd::Findings restored;         // what etcd will find: only the backend is there
-  std::string node;                // NewestNode
+  std::string node;                // SignsOfOrigin
 };
 
 // The newest object that Kubernetes has stored for one of its nodes; "" where none is among the last
 // changes. Kubelet renews it every few minutes.
 std::string NewestNode(const ReadableFile& backend);
+// Returns NewestNode, and the keys of the ConfigMaps in kube-system among the oldest and the newest
+// records, one in each line. An installer writes its own when it creates or upgrades the cluster.
+std::string SignsOfOrigin(const ReadableFile& backend);
 
 // Reads everything and proves it, without writing: digests, the base's tree where its digest does
 // not decide, every event of every delta. Errors: those of Accept and FollowDeltas; kDataDamaged

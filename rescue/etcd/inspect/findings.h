@@ -66,6 +66,16 @@ struct Recovery {
 struct NodeEtcd {
   unsigned minor = 0;           // as MinorOf returns it; 0: unknown
   bool skips_v2_check = false;  // --v2-deprecation=write-only-skip-check
+
+  // These are set only for a restore from a backup.
+  struct Owner {
+    std::uint32_t uid = 0;
+    std::uint32_t gid = 0;
+  };
+  std::optional<Owner> owner = {};  // gets the files that would otherwise be root's
+  // What etcd calls itself if no option and no old data say so.
+  std::string name = {};
+  std::vector<std::string> peer_urls = {};
 };
 
 struct Findings {
@@ -99,6 +109,9 @@ struct Findings {
   std::uint64_t applied_requests = 0;
   // Whether the log continues the backend; absent when either cannot be read.
   std::optional<HistoryVerdict> history;
+  // The database was put in place by hand, and etcd has then begun this WAL below the database's
+  // consistent index. It has skipped every entry, so none of them was acknowledged.
+  bool has_skipped_wal = false;
   std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
   std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
   std::vector<ConfChangeAt> conf_changes;     // the whole log's, ascending index

@@ -249,6 +249,9 @@ Status CompareWithWal(const FileView& data, bool is_thorough, Findings& findings
                    Align(data, log, database, findings.ConsistentIndex(),
                          is_thorough ? kFullComparison : kQuickComparison));
   ASSIGN_OR_RETURN(findings.history, CompareHistory(data, log, database, alignment));
+  findings.has_skipped_wal = WasBegunBesideDatabase(data, log) &&
+                             findings.ConsistentIndex() > log.last_index() &&
+                             findings.history->found == 0;
   if (!is_thorough) return {};
   ASSIGN_OR_RETURN(findings.mismatches,
                    CheckAgainstWal(log, database, *findings.backend, alignment));

@@ -329,7 +329,8 @@ Status BuildNewMember(FileSystem& place, const FileView& data, const Findings& f
   ASSIGN_OR_RETURN(const FileStatus directory, place.Stat(kSnapDirectory));
   RETURN_IF_ERROR(place.MakeDirectory(kLogDirectory, directory.attributes));
   ASSIGN_OR_RETURN(FileStatus like, place.Stat(kBackendPath));
-  like.attributes.mode = 0600;
+  // In a pod, etcd may have access through its group.
+  like.attributes.mode = (like.attributes.mode & 020) != 0 ? 0660 : 0600;
   RETURN_IF_ERROR(BuildLog(place, JoinPath(kLogDirectory, kFirstSegment), like.attributes, data,
                            findings, member));
   const auto& [metadata, store] = member.snapshot;

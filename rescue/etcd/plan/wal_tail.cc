@@ -95,6 +95,7 @@ CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
   CarriedTail carried;
   const std::uint64_t ci = findings.ConsistentIndex();
   carried.through = ci;
+  if (findings.has_skipped_wal) return carried;
   if (const std::string reason = WhyNotCarried(findings); !reason.empty()) {
     NoteLossWithoutLog(findings, reason, carried);
     return carried;

@@ -4,17 +4,55 @@
 
 #include "rescue/live/cluster/etcd_client.h"
 #include "rescue/live/cluster/member_client.h"
+#include "rescue/live/cluster/member_queries.h"
+#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/cluster/probe_result.h"
 
 namespace rescue::live {
 namespace {
 
 constexpr std::size_t kMaxEndpoints = 32;
 
+// With authentication, etcd tells its status and its members only after a login. Its peer port, which
+// is usually 2380, and its metrics need none.
+Peer AskWithoutLogin(const datadir::Target& target, Peer peer) {
+  const std::string url = peer.client_urls.front();
+  http::Server server = http::Server::Of(url);
+  server.port = "2380";
+  const std::vector<std::string> guesses = {"http://" + server.Authority(),
+                                            "https://" + server.Authority()};
+  Peer probed = ProbePeers(target, {}, {{0, url, guesses, {url}}}).front();
+  const auto own = std::ranges::find_if(probed.members, [&](const raftlog::Member& member) {
+    return std::ranges::contains(member.peer_urls, probed.url) ||
+           std::ranges::contains(member.client_urls, url);
+  });
+  // Another etcd of the same machine may have that port.
+  const auto has_same_port = [&](const std::string& its) {
+    return http::Server::Of(its).port == http::Server::Of(url).port;
+  };
+  if (own != probed.members.end() && std::ranges::any_of(own->client_urls, has_same_port)) {
+    probed.member = *own;
+    probed.client_urls = {url};
+    return probed;
+  }
+  peer.contact = Contact::kAnswered;
+  peer.problem = "it asks for a login";
+  const TlsFiles tls = ClientTlsFiles(target);
+  QueryClientPort(
+      {url}, 0,
+      {.tls = LoadTlsForProbe(tls), .limits = {.total = kProbeTime, .max_body = 4 * kMiB}}, tls,
+      [&](std::optional<bool> has_leader) {
+        if (has_leader) peer.has_leader = Fact::Observed(*has_leader);
+      });
+  return peer;
+}
+
 Peer AskEndpoint(const datadir::Target& target, const std::string& url) {
   Peer peer{.member = {0, url, {}, {url}}, .client_urls = {url}};
   EtcdClient client({LoadTlsForProbe(ClientTlsFiles(target)), {}, {}});
   const auto status = client.GetStatus(url);
   auto members = status ? client.ListMembers(url) : Fail(status.error());
+  if (!members && client.lacks_login()) return AskWithoutLogin(target, std::move(peer));
   if (!members) {
     peer.problem = Printable(members.error().message, 120);
     return peer;

@@ -88,6 +88,33 @@ void TakeOwnEntry(const std::vector<Peer>& peers, Member& self) {
   }
 }
 
+// A member that the configuration lists under its name at another address.
+Member AtNewAddress(Member stored, const Member& configured) {
+  const std::string old_host =
+      stored.peer_urls.empty() ? "" : http::Server::Of(stored.peer_urls.front()).host;
+  std::vector<std::string> client_urls;
+  for (const std::string& url : stored.client_urls) {
+    http::Server server = http::Server::Of(url);
+    if (server.host != old_host) continue;
+    server.host = http::Server::Of(configured.peer_urls.front()).host;
+    client_urls.push_back(
+        fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority()));
+  }
+  stored.peer_urls = configured.peer_urls;
+  stored.client_urls = std::move(client_urls);
+  return stored;
+}
+
+// The old addresses are never probed, because they may be those of the cluster that this one was
+// copied from. But member lists still have them.
+void AddFormerAddresses(const std::vector<Member>& moved, std::vector<Peer>& peers) {
+  for (Peer& peer : peers) {
+    const auto former = std::ranges::find(moved, peer.member.id, &Member::id);
+    if (former == moved.end()) continue;
+    std::ranges::copy(former->peer_urls, std::back_inserter(peer.member.peer_urls));
+  }
+}
+
 // Probes the local etcd together with the members, so that the time limit applies once.
 void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool includes_local,
                MemberSurvey& survey) {
@@ -131,18 +158,26 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   const std::string configured_skipped =
       configured.others.empty() ? "" : why_not(configured.self.peer_urls);
   std::vector<Member> members;
+  std::vector<Member> moved;
   if (stored_skipped.empty()) members = stored.others;
   for (const Member& member : configured.others) {
     if (FindAt(members, member)) continue;
     if (configured_skipped.empty()) {
       const Member* const known = FindAt(stored.others, member);
-      members.push_back(known != nullptr ? *known : member);
+      const auto namesake = std::ranges::find(stored.others, member.name, &Member::name);
+      const bool has_moved = known == nullptr && !stored_skipped.empty() &&
+                             namesake != stored.others.end() &&
+                             !FindAt(configured.others, *namesake);
+      if (has_moved) moved.push_back(*namesake);
+      members.push_back(known != nullptr ? *known
+                        : has_moved      ? AtNewAddress(*namesake, member)
+                                         : member);
     } else if (stored.others.empty()) {
       survey.skipped.push_back({.member = member, .problem = configured_skipped});
     }
   }
   for (const Member& member : stored.others) {
-    if (FindAt(members, member)) continue;
+    if (FindAt(members, member) || FindAt(moved, member)) continue;
     survey.skipped.push_back({.member = member, .problem = stored_skipped});
   }
 
@@ -175,9 +210,12 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   const bool includes_local = options.includes_local && may_ask;
   ProbeInto(target, members, includes_local, survey);
   // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
-  if (AddListedMembers(survey.others, own, survey.cluster_id, members)) {
+  std::vector<Member> accounted_for = own;
+  std::ranges::copy(moved, std::back_inserter(accounted_for));
+  if (AddListedMembers(survey.others, accounted_for, survey.cluster_id, members)) {
     ProbeInto(target, members, includes_local, survey);
   }
+  AddFormerAddresses(moved, survey.others);
   const auto is_here = [&](const Member& member) {
     return HasOwnAddress(target, member.peer_urls);
   };

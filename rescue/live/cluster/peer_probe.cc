@@ -174,7 +174,11 @@ class Probe {
     const auto listed = std::ranges::find_if(peer.members, [&](const Member& member) {
       return member.id == peer.member.id || std::ranges::contains(member.peer_urls, peer.url);
     });
-    if (listed != peer.members.end() && (!is_local || urls.empty())) urls = listed->client_urls;
+    // The entry of a member that has moved has its old addresses.
+    const bool is_current =
+        listed != peer.members.end() &&
+        (is_local ? urls.empty() : std::ranges::contains(listed->peer_urls, peer.url));
+    if (is_current) urls = listed->client_urls;
     // On another host, a loopback URL would lead to this node's own etcd.
     const auto is_here = [](const std::string& url) {
       const std::string name = http::Server::Of(url).host;

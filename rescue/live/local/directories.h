@@ -1,6 +1,7 @@
 // Finds and opens the data directories of this machine, with what its etcd processes tell about them.
 #pragma once
 
+#include "rescue/advice/node/data_search.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::live {
@@ -10,16 +11,14 @@ Result<datadir::Target> OpenDirectory(const std::string& data_directory,
                                       const std::string& journal_directory,
                                       const std::string& log_directory = {});
 
-// The data directories that this machine's etcds use, by their paths. Errors: "no-data-directory"
-// when the node names one that is not there; "permission" when this user may not look for them.
-Result<std::vector<std::string>> LocalDataDirectories();
+// For a data directory that does not exist: what the node says about it. The result has no `data`.
+datadir::Target DescribeMissingDirectory(const std::string& data_directory);
 
-// Returns the data directory that this node's etcd is configured to use, on a node that has no
-// data. It is empty if the node has data, or no etcd.
-std::string FindMissingDirectory();
+// Runs node::SearchForData on this machine. The disk is scanned at most once in a run. Error:
+// "permission" if nothing was found, and this user may not look everywhere.
+Result<node::DataSearch> SearchMachine();
 
-// Returns the data directories of all etcds of this machine: also of crash-looping pods, and those
-// that are empty although something starts an etcd on them.
-std::vector<std::string> FindAllDirectories();
+// Returns DataSearch::with_data(), or nothing if the search fails.
+std::vector<std::string> DirectoriesWithData();
 
 }  // namespace rescue::live

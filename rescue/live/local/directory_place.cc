@@ -12,6 +12,7 @@
 #include "rescue/live/local/api_server.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/local_etcd.h"
+#include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/local/restart_watch.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/repair/datadir/changing_files.h"
@@ -78,6 +79,24 @@ bool SeemsWhole(const session::Outcome& outcome) {
          });
 }
 
+Status GiveToEtcd(const std::string& directory, const Attributes& attributes) {
+  // A file system that keeps no owners may refuse even a call that changes nothing.
+  if (attributes.uid == 0 && attributes.mode == 0700) return {};
+  if (::chown(directory.c_str(), attributes.uid, attributes.gid) != 0 ||
+      ::chmod(directory.c_str(), attributes.mode) != 0) {
+    return FailErrno("set the owner of", directory, errno);
+  }
+  return {};
+}
+
+// etcd creates a file in its data directory at each start, which fails in one that root has made.
+Status TakeFromRoot(const datadir::Target& target) {
+  if (::geteuid() != 0 || !target.node || !target.node->layout.user || target.is_copy()) return {};
+  ASSIGN_OR_RETURN(const FileStatus status, target.data->Stat(""));
+  const bool is_roots = status.attributes.uid == 0 && (status.attributes.mode & 022) == 0;
+  return is_roots ? GiveToEtcd(target.name, AttributesForEtcd(target)) : Status();
+}
+
 // A data directory that is not there yet: taken away again unless kept.
 class MadeDirectory {
  public:
@@ -87,12 +106,20 @@ class MadeDirectory {
   MadeDirectory& operator=(const MadeDirectory&) = delete;
 
   Status Make(const std::string& path) {
-    if (::mkdir(path.c_str(), 0700) == 0) {
-      path_ = path;
-    } else if (errno != EEXIST) {
-      return FailErrno("create", path, errno);
+    std::error_code error;
+    if (std::filesystem::exists(path, error)) return {};
+    const Attributes for_etcd = AttributesForEtcd(DescribeMissingDirectory(path));
+    if (::mkdir(path.c_str(), 0700) != 0) {
+      if (errno == EEXIST) return {};
+      auto failure = FailErrno("create", path, errno);
+      if (IsNotFound(failure.error())) {
+        failure.error().hint = "if no disk has to be mounted there first, run: mkdir -p " +
+                               ShellWord(std::filesystem::path(path).parent_path().string());
+      }
+      return failure;
     }
-    return {};
+    path_ = path;
+    return ::geteuid() == 0 ? GiveToEtcd(path, for_etcd) : Status();
   }
   void Keep() { path_.clear(); }
   void Remove() {
@@ -282,6 +309,7 @@ Result<bool> Directory::OpenToWrite(const etcd::Plan* plan) {
   }
   RETURN_IF_ERROR(BeginWriting(context_));
   RETURN_IF_ERROR(TakeOver(plan));
+  if (RestoresBackup(context_.request)) RETURN_IF_ERROR(TakeFromRoot(target_));
   return !was_open || !is_unchanged;
 }
 

@@ -1,28 +1,22 @@
 #include "rescue/live/local/etcd_log.h"
 
 #include <fcntl.h>
-#include <poll.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <ctime>
 #include <filesystem>
 #include <ranges>
 
 #include "rescue/advice/node/flags.h"
-#include "rescue/common/base/unique_fd.h"
+#include "rescue/live/local/container_state.h"
+#include "rescue/live/local/log_record.h"
+#include "rescue/live/local/run_program.h"
 
 namespace rescue::live {
 namespace {
 
-using std::chrono::milliseconds;
-using std::chrono::steady_clock;
-
 constexpr std::uint64_t kMaxLogBytes = 512 * kKiB;
-constexpr milliseconds kJournalTime{2000};
 constexpr std::chrono::seconds kCrashLoopAge{10};
 
 // Where OpenRC and hand-written scripts put it.
@@ -135,49 +129,12 @@ std::vector<std::string> PodLogs(const datadir::Target& target, const node::Node
   return paths;
 }
 
-// Runs a program without a shell, and returns the end of what it has printed within kJournalTime.
-std::string OutputOf(std::vector<std::string> words) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
-  const UniqueFd output(ends[0]);
-  UniqueFd input(ends[1]);
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t actions{};
-  (void)::posix_spawn_file_actions_init(&actions);
-  (void)::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  (void)::posix_spawn_file_actions_adddup2(&actions, input.get(), STDOUT_FILENO);
-  (void)::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  pid_t child = 0;
-  const int error =
-      ::posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), ::environ);
-  (void)::posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return {};
-  input = {};
-  std::string text;
-  std::array<char, 4096> piece;
-  const auto deadline = steady_clock::now() + kJournalTime;
-  for (;;) {
-    // The newest lines come last.
-    if (text.size() > 4 * kMaxLogBytes) text.erase(0, 2 * kMaxLogBytes);
-    const auto left = std::chrono::duration_cast<milliseconds>(deadline - steady_clock::now());
-    pollfd entry{output.get(), POLLIN, 0};
-    if (left.count() <= 0 || ::poll(&entry, 1, static_cast<int>(left.count())) != 1) break;
-    const ssize_t count = ::read(output.get(), piece.data(), piece.size());
-    if (count <= 0) break;
-    text.append(piece.data(), static_cast<std::size_t>(count));
-  }
-  (void)::kill(child, SIGKILL);
-  (void)::waitpid(child, nullptr, 0);
-  return text;
-}
-
+// Without --all, journalctl replaces the tabs of etcd's console format with spaces.
 LogText ReadJournal(std::string_view unit) {
   LogText log;
-  std::string text = OutputOf({"journalctl", fmt::format("--unit={}", unit), "--lines=2000",
-                               "--quiet", "--no-pager", "--output=short-unix"});
+  std::string text = host::OutputOf({"journalctl", fmt::format("--unit={}", unit), "--lines=2000",
+                                     "--all", "--quiet", "--no-pager", "--output=short-unix"},
+                                    kMaxLogBytes);
   if (text.empty()) return log;
   log.command = "journalctl -n 50 -u " + ShellWord(unit);
   // Each record begins with its time in seconds; lines that continue one begin with spaces.
@@ -190,6 +147,41 @@ LogText ReadJournal(std::string_view unit) {
   return log;
 }
 
+// For the log drivers that write no plain file. Only the container's own lines have a timestamp.
+LogText ReadContainerLog(const node::Container& container) {
+  const std::string output = host::OutputOf(
+      {container.runtime, "logs", "--timestamps", "--tail=2000", "--", container.name},
+      kMaxLogBytes, host::Streams::kOutputAndErrors);
+  LogText log;
+  std::string text;
+  for (const auto part : std::views::split(output, '\n')) {
+    const std::string_view line(part);
+    const std::size_t blank = line.find(' ');
+    const std::int64_t time = ReadLogRecord(line.substr(0, blank), node::LogFormat::kEtcd).time;
+    if (time == 0 || blank == std::string_view::npos) continue;
+    text += fmt::format("{} stderr F {}\n", line.substr(0, blank), line.substr(blank + 1));
+    log.written = std::max(log.written, (TimeNs{time} + 1) * kNsPerSecond);
+  }
+  if (text.empty()) return log;
+  log.texts.push_back(std::move(text));
+  log.command = fmt::format("{} logs --tail 50 {}", container.runtime, ShellWord(container.name));
+  return log;
+}
+
+std::string SupervisorCommand(const datadir::Target& target) {
+  const node::NodeKind& kind = *target.places.kind;
+  const node::Container& container = target.node->layout.container;
+  if (kind.supervisor == node::Supervisor::kSystemd) {
+    return "journalctl -n 50 -u " + ShellWord(kind.unit);
+  }
+  if (!container.name.empty()) {
+    return fmt::format("{} events --since 1h --until 0s --filter container={}", container.runtime,
+                       ShellWord(container.name));
+  }
+  const bool is_pod = kind.supervisor == node::Supervisor::kKubelet || target.node->layout.pod;
+  return is_pod ? std::string(kind.procedures.kubelet_log) : "";
+}
+
 LogText FindLog(const datadir::Target& target, const observe::NodeView& node, pid_t process) {
   const node::NodeFiles& files = *node.files();
   LogText log = ReadNewest(node.view(), ConfiguredLogs(target, node, process), /*only_one=*/true);
@@ -198,6 +190,10 @@ LogText FindLog(const datadir::Target& target, const observe::NodeView& node, pi
   const std::string_view unit = node.unit() ? kind.unit : kind.log.journal;
   if (log.texts.empty() && !unit.empty() && !unit.starts_with('/') && !target.is_copy()) {
     log = ReadJournal(unit);
+  }
+  const node::Container& container = target.node->layout.container;
+  if (log.texts.empty() && !container.name.empty() && !target.is_copy()) {
+    log = ReadContainerLog(container);
   }
   if (!log.texts.empty() || target.node->layout.pod) return log;
   std::vector<std::string> usual;
@@ -217,7 +213,9 @@ TimeNs ModifiedAt(const FileView& view, std::string_view path) {
 // Returns when etcd's flags or its program were last changed.
 TimeNs ConfiguredAt(const datadir::Target& target, const observe::NodeView& node) {
   const std::string& manifest = target.node->layout.manifest;
-  TimeNs newest = manifest.empty() ? 0 : ModifiedAt(node.view(), manifest);
+  // Docker rewrites its file whenever the container's state changes. Other flags need a new container.
+  const bool has_flags = !manifest.empty() && LastName(manifest) != "config.v2.json";
+  TimeNs newest = has_flags ? ModifiedAt(node.view(), manifest) : 0;
   const std::string_view settings = target.places.kind->home.settings;
   if (const auto path = settings.empty() ? std::nullopt : node.files()->Find(settings)) {
     newest = std::max(newest, ModifiedAt(node.view(), *path));
@@ -247,30 +245,52 @@ TimeNs DataWrittenAt(const FileView& data) {
   return newest;
 }
 
+// chown changes only the time of a file's status.
+bool WasOwnerChangedAfter(const datadir::Target& target, TimeNs time) {
+  return target.volume == nullptr &&
+         std::ranges::any_of(std::array{"", "/member", "/member/snap/db"}, [&](const char* path) {
+           struct stat status{};
+           return ::stat((target.name + path).c_str(), &status) == 0 &&
+                  status.st_ctim.tv_sec * kNsPerSecond + status.st_ctim.tv_nsec > time;
+         });
+}
+
 }  // namespace
 
 EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node,
                     const LocalProcess& process) {
   if (node.files() == nullptr) return {};
   const LogText found = FindLog(target, node, process.id);
-  if (found.texts.empty()) return {};
+  const ContainerState container = ReadContainerState(node.view(), target.node->layout);
+  if (found.texts.empty() && container.failure.empty()) return {};
   const causes::Process& etcd = process.observed;
   const node::LogFormat format = target.places.kind->log.format;
   EtcdLog log;
   if (etcd.is_running || ConfiguredAt(target, node) <= found.written) {
-    log = ParseEtcdLog(found.texts, {.format = format,
-                                     .is_running = etcd.is_running,
-                                     .is_starting = etcd.age && *etcd.age < kCrashLoopAge,
-                                     .restarts = found.restarts,
-                                     .now = std::time(nullptr)});
+    log = ParseEtcdLog(found.texts.empty() ? std::vector<std::string>(1) : found.texts,
+                       {.format = format,
+                        .is_running = etcd.is_running,
+                        .is_starting = etcd.age && *etcd.age < kCrashLoopAge,
+                        .restarts = found.restarts,
+                        .container_failure = container.failure,
+                        .now = std::time(nullptr)});
   }
   // etcd may still close its files after its last line.
   const TimeNs lag = (format == node::LogFormat::kBuffered ? 20 : 1) * kNsPerSecond;
   if (!etcd.is_running && target.data && DataWrittenAt(*target.data) > found.written + lag) {
     log.log = {};
   }
+  if (!etcd.is_running && log.log.last_fatal.contains("permission denied") &&
+      WasOwnerChangedAfter(target, found.written)) {
+    log.log = {};
+  }
+  log.log.keeps_restarting =
+      log.log.keeps_restarting || (container.is_restarting && !log.log.lines.empty());
   // A pod that the operator has stopped is in no crash loop.
-  if (target.supervision().restarts.is_no()) log.log.keeps_restarting = false;
+  if (target.supervision().restarts.is_no()) {
+    log.log.keeps_restarting = log.log.is_signalled_repeatedly = false;
+  }
+  if (!target.is_copy()) log.log.supervisor_command = SupervisorCommand(target);
   log.log.command = found.command;
   log.written = found.written;
   return log;

@@ -86,6 +86,37 @@ TEST_CASE("AnExitWithoutAFatalLineIsNoticed") {
   CHECK(usage.lines == std::vector<std::string>{"flag provided but not defined: -x"});
 }
 
+TEST_CASE("ShortRunsThatEndOnASignalAreNoticed") {
+  constexpr std::int64_t kThen = 1'767'323'045;
+  const std::string run = "2026-01-02T03:04:05.1Z stderr F Running: \n" + kUp +
+                          R"({"level":"info","msg":"received signal; shutting down"})"
+                          "\n";
+  const causes::Log once = ParseEtcdLog({run}, {.now = kThen}).log;
+  CHECK((once.was_signalled && !once.is_signalled_repeatedly));
+  CHECK(ParseEtcdLog({run}, {.restarts = 5, .now = kThen}).log.is_signalled_repeatedly);
+  CHECK(ParseEtcdLog({run + run + run}, {.now = kThen}).log.is_signalled_repeatedly);
+}
+
+TEST_CASE("AFailureBeforeEtcdIsToldFromOneOfEtcd") {
+  const std::string systemd = "1767323045.6 a systemd[1]: ";
+  const std::string failure =
+      systemd + "etcd.service: Control process exited, code=exited, status=2/INVALIDARGUMENT\n" +
+      systemd + "etcd.service: Failed with result 'exit-code'.\n";
+  const causes::Log script =
+      ParseEtcdLog({kStart + kUp + systemd + "Stopped etcd.service.\n" + systemd +
+                    "Starting etcd.service...\n1767323045.6 a ls[9]: cannot access /x\n" + failure},
+                   {})
+          .log;
+  CHECK(script.has_script_failed);
+  CHECK(script.last_before_exit == "cannot access /x");
+  CHECK(script.supervisor_report.contains("Control process exited"));
+
+  const causes::Log killed =
+      ParseEtcdLog({kStart + kUp}, {.container_failure = "exit code 137"}).log;
+  CHECK_FALSE(killed.has_script_failed);
+  CHECK(killed.supervisor_report == "exit code 137");
+}
+
 TEST_CASE("OnlyRecentShortRunsAreACrashLoop") {
   constexpr std::int64_t kThen = 1'767'323'045;  // 2026-01-02T03:04:05Z
   const std::string run = "2026-01-02T04:04:05.1+01:00 stderr F Running: \n" + kUp;

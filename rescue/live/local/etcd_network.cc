@@ -1,6 +1,10 @@
 #include "rescue/live/local/etcd_network.h"
 
+#include <ranges>
+
 #include "rescue/advice/node/local_members.h"
+#include "rescue/common/base/linked_files.h"
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/live/cluster/live_members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/local_etcd.h"
@@ -34,6 +38,51 @@ pid_t FindOtherMembersProcess(const datadir::Target& target) {
   return 0;
 }
 
+// kubelet writes a line with the pod's address and its host name.
+std::string FindPodAddress(std::string_view hosts, const std::string& pod) {
+  for (const auto line : std::views::split(hosts, '\n')) {
+    const std::vector<std::string> words = WordsOf(std::string(std::string_view(line)));
+    if (words.size() > 1 && words[1].substr(0, words[1].find('.')) == pod) return words[0];
+  }
+  return {};
+}
+
+// The runtime keeps each sandbox's resolv.conf beside a file with its host name.
+std::string FindPodResolver(const node::NodeFiles& files, const node::EtcdPod& pod) {
+  constexpr std::string_view kSandboxes[] = {
+      "/run/containers/storage/overlay-containers/*/userdata",
+      "/var/lib/containerd/io.containerd.grpc.v1.cri/sandboxes/*"};
+  for (const std::string_view pattern : kSandboxes) {
+    for (const std::string& sandbox : files.PathsOf(pattern)) {
+      const auto read = [&](const char* name) {
+        const auto bytes = ReadWhole(files.view(), JoinPath(sandbox, name), kMiB);
+        return bytes ? std::string(AsText(*bytes)) : std::string();
+      };
+      if (Trimmed(read("hostname")) != pod.name) continue;
+      std::string resolver = read("resolv.conf");
+      if (resolver.contains(fmt::format(" {}.svc.", pod.name_space))) return resolver;
+    }
+  }
+  return files.Text("/etc/resolv.conf").value_or("");
+}
+
+// CRI-O starts no pause process, so while etcd is down, no process is in the pod's network.
+std::optional<host::Network> FindNetworkOfIdlePod(const node::EtcdPod& pod) {
+  const auto root = MachineFiles();
+  const node::NodeFiles files(*root, node::KindOf("service"),
+                              pod.directory.starts_with("host/") ? "host" : "");
+  const auto hosts = ReadWhole(*root, JoinPath(pod.directory, "etc-hosts"), kMiB);
+  if (!hosts) return std::nullopt;
+  std::vector<std::string> namespaces;
+  for (const char* const folder : {"/run/netns", "/var/run/netns"}) {
+    for (const std::string& name : files.Names(folder)) {
+      namespaces.push_back("/" + JoinPath(files.PathOf(folder).value_or(""), name));
+    }
+  }
+  return host::NetworkWithAddress(FindPodAddress(AsText(*hosts), pod.name), namespaces,
+                                  AsText(*hosts), FindPodResolver(files, pod));
+}
+
 }  // namespace
 
 std::optional<host::Network> FindEtcdNetwork(const datadir::Target& target, Outlives outlives) {
@@ -43,7 +92,10 @@ std::optional<host::Network> FindEtcdNetwork(const datadir::Target& target, Outl
     const node::EtcdPod& pod = *target.node->layout.pod;
     const std::string hosts = fmt::format("/{}/etc-hosts", pod.directory);
     auto network = host::NetworkOf(process, hosts);
-    return network ? std::move(network) : host::NetworkOf(node::SandboxOf(pod), hosts);
+    if (network) return network;
+    const pid_t sandbox = node::SandboxOf(pod);
+    return sandbox != 0 || process != 0 ? host::NetworkOf(sandbox, hosts)
+                                        : FindNetworkOfIdlePod(pod);
   }
   if (process != 0 && (outlives == Outlives::kNothing || host::SharesNetworkWith(process))) {
     return host::NetworkOf(process);

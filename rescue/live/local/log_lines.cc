@@ -41,6 +41,17 @@ constexpr std::string_view kFlagErrors[] = {"flag provided but not defined", "in
                                             "flag needs an argument"};
 // What systemd logs when a service has ended by itself, or was killed.
 constexpr std::string_view kUnitFailures[] = {"Main process exited", "Failed with result"};
+// Its lines that tell why, the most specific first.
+constexpr std::string_view kUnitReasons[] = {
+    "OOM killer",     "Watchdog timeout",       "operation timed out", "Failed to load environment",
+    "Failed at step", "Control process exited", "Main process exited"};
+constexpr std::size_t kLastAbortReason = 5;
+constexpr std::string_view kUnitEnds[] = {"Failed with result", "Deactivated successfully",
+                                          ": Succeeded.", "Stopped "};
+constexpr std::string_view kUnitStarts[] = {"Starting ", "Started "};
+// How etcd's own lines begin. The third is that of etcd 3.4's Raft library.
+constexpr std::string_view kRecordPrefixes[] = {"{",     "20",        "raft20",
+                                                "time=", "[WARNING]", "WARNING: "};
 
 bool HasOneOf(std::string_view line, std::span<const std::string_view> marks) {
   return std::ranges::any_of(marks, [&](std::string_view mark) { return line.contains(mark); });
@@ -93,15 +104,21 @@ struct LoggedRun {
   bool came_up = false;
   bool was_signalled = false;  // with SIGTERM or SIGINT
   bool has_unit_failed = false;
+  bool has_unit_ended = false;
   bool has_stack_trace = false;
+  std::size_t reason_rank = std::size(kUnitReasons);  // of the line in Log::supervisor_report
 
+  bool has_etcd_lines() const { return has_start_mark || has_listened || came_up; }
+  // A signal that the supervisor has sent because of a timeout is no orderly stop.
+  bool was_aborted() const { return has_unit_failed && reason_rank <= kLastAbortReason; }
   bool has_fatal_line() const {
     return !result.log.last_fatal.empty() || !result.log.foreign_fatal.empty();
   }
   // For a run that is over. A start script that fails logs none of etcd's marks.
   bool has_failed() const {
-    if (has_fatal_line() || has_unit_failed || has_stack_trace)
-      return !was_signalled || has_fatal_line();
+    if (has_fatal_line() || has_unit_failed || has_stack_trace) {
+      return !was_signalled || has_fatal_line() || was_aborted();
+    }
     return !came_up && !was_signalled && (has_start_mark || LowerCase(last_line).contains("error"));
   }
 };
@@ -144,7 +161,9 @@ class RunSplitter {
     // What comes before etcd's first line in the same file, such as a script's output, belongs to it.
     const bool is_taken = run.has_start_mark || run.has_listened || run.came_up || run.has_failed();
     const bool is_flag_error = is_etcd && StartsWithOneOf(line, kFlagErrors);
-    if (((is_mark || is_flag_error) && is_taken) ||
+    const bool is_next_script = is_etcd && run.was_signalled && record.time > run.last_time &&
+                                !StartsWithOneOf(line, kRecordPrefixes);
+    if (((is_mark || is_flag_error) && is_taken) || is_next_script ||
         (listens && (run.has_listened || run.came_up))) {
       BeginRun();
     }
@@ -172,12 +191,21 @@ class RunSplitter {
     return trailer_ != Trailer::kNone;
   }
 
+  void TakeUnitLine(const std::string& line) {
+    if (runs_.back().has_unit_ended && StartsWithOneOf(line, kUnitStarts)) BeginRun();
+    LoggedRun& run = runs_.back();
+    run.has_unit_failed = run.has_unit_failed || HasOneOf(line, kUnitFailures);
+    run.has_unit_ended = run.has_unit_ended || HasOneOf(line, kUnitEnds);
+    for (std::size_t rank = 0; rank < run.reason_rank; ++rank) {
+      if (!line.contains(kUnitReasons[rank])) continue;
+      run.reason_rank = rank;
+      run.result.log.supervisor_report = WithoutControls(line, kMaxShownLength);
+    }
+  }
+
   void Take(const LogRecord& record) {
     const std::string& line = record.text;
-    if (record.source == LogRecord::Source::kSystemd) {
-      if (HasOneOf(line, kUnitFailures)) runs_.back().has_unit_failed = true;
-      return;
-    }
+    if (record.source == LogRecord::Source::kSystemd) return TakeUnitLine(line);
     BeginRunIfMarked(record);
     LoggedRun& run = runs_.back();
     if (run.first_time == 0) run.first_time = record.time;
@@ -224,6 +252,16 @@ bool KeepsRestarting(const std::vector<LoggedRun>& runs, const LogContext& conte
   return runs.size() >= needed && std::ranges::all_of(std::span(runs).last(needed), is_short);
 }
 
+// `runs` are over. kubelet keeps only the last of them, but counts the restarts.
+bool IsSignalledRepeatedly(std::span<const LoggedRun> runs, const LogContext& context) {
+  const auto is_cut_short = [&](const LoggedRun& run) {
+    return run.was_signalled && run.first_time > context.now - kCrashLoopSeconds &&
+           run.last_time - run.first_time < kShortRunSeconds;
+  };
+  const std::size_t needed = context.restarts > 1 ? 1 : 3;
+  return runs.size() >= needed && std::ranges::all_of(runs.last(needed), is_cut_short);
+}
+
 }  // namespace
 
 EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& context) {
@@ -238,9 +276,23 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   const bool takes_previous = is_unfinished && runs.size() > 1 && run[-1].has_failed();
   if (takes_previous) --run;
   causes::Log& log = run->result.log;
-  if ((takes_previous || !context.is_running) && run->has_failed() && !run->has_fatal_line()) {
-    log.last_before_exit = run->last_line.empty() ? "a stack trace" : Summarize(run->last_line);
+  const bool is_over = takes_previous || !context.is_running;
+  const bool has_failed =
+      run->has_failed() || (!context.container_failure.empty() && !run->was_signalled);
+  if (is_over && has_failed && !run->has_fatal_line()) {
+    log.has_script_failed = !run->has_etcd_lines() && !run->has_stack_trace &&
+                            !StartsWithOneOf(run->last_line, kRecordPrefixes);
+    log.last_before_exit = run->last_line.empty() && run->has_stack_trace
+                               ? "a stack trace"
+                               : Summarize(run->last_line);
   }
+  if (!is_over || !has_failed) log.supervisor_report.clear();
+  if (is_over && has_failed && log.supervisor_report.empty()) {
+    log.supervisor_report = context.container_failure;
+  }
+  const auto ended = std::span(runs).first(runs.size() - (context.is_running ? 1 : 0));
+  log.was_signalled = !ended.empty() && ended.back().was_signalled;
+  log.is_signalled_repeatedly = IsSignalledRepeatedly(ended, context);
   log.keeps_restarting = KeepsRestarting(runs, context);
   return std::move(run->result);
 }

@@ -19,8 +19,9 @@ struct LogContext {
   bool is_running = false;
   // An etcd in a crash loop that is starting has not failed yet, so its previous start counts.
   bool is_starting = false;
-  unsigned restarts = 0;  // of a pod's container, by the name of its newest file
-  std::int64_t now = 0;   // in seconds since 1970
+  unsigned restarts = 0;               // of a pod's container, by the name of its newest file
+  std::string container_failure = {};  // as ContainerState::failure
+  std::int64_t now = 0;                // in seconds since 1970
 };
 
 // Takes text in the formats of etcd, CRI, Docker and `journalctl -o short-unix`, oldest first. A pod

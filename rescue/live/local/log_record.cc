@@ -66,7 +66,10 @@ void RemoveEnvelope(std::string_view line, LogRecord& record) {
     if (at == std::string_view::npos) continue;
     record.text = line.substr(at + end.size());
     record.is_partial = end.ends_with(" P ");
-    if (line.substr(0, at).ends_with(" systemd[1")) record.source = LogRecord::Source::kSystemd;
+    // Its child reports under the program's name in parentheses if it cannot execute that.
+    if (line.substr(0, at).ends_with(" systemd[1") || line.substr(0, at).contains(")[")) {
+      record.source = LogRecord::Source::kSystemd;
+    }
     return;
   }
 }

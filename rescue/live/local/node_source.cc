@@ -7,10 +7,12 @@
 #include "rescue/live/cluster/members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/cluster/running_copies.h"
+#include "rescue/live/local/directories.h"
 #include "rescue/live/local/etcd_network.h"
 #include "rescue/live/local/logged_urls.h"
 #include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/local/tls_files.h"
+#include "rescue/live/network/sockets.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/observe.h"
 
@@ -32,10 +34,22 @@ bool IsCpuStarved() {
   return runnable > 2.0 * std::thread::hardware_concurrency();
 }
 
+// A machine that only the configuration lists may have been removed long ago.
 bool HasTimeout(const MemberSurvey& survey) {
   return std::ranges::any_of(survey.others, [](const Peer& peer) {
-    return peer.contact == Contact::kUnknown || peer.contact == Contact::kNoAnswer;
+    return peer.member.id != 0 &&
+           (peer.contact == Contact::kUnknown || peer.contact == Contact::kNoAnswer);
   });
+}
+
+causes::MachineSearch DescribeSearch(const datadir::Target& target) {
+  const node::DataSearch search = SearchMachine().value_or(node::DataSearch());
+  return {.has_found_nothing = target.name.empty(),
+          .missing = search.elsewhere && target.name.empty() ? search.elsewhere->message : "",
+          .copies = search.copies,
+          .network_mounts = search.scan.network_mounts,
+          .stopped_at = search.scan.stopped_at,
+          .addresses = host::OwnAddresses()};
 }
 
 }  // namespace
@@ -133,10 +147,14 @@ void NodeSource::PrepareChoice(Observation& observation) {
   causes::Observations& seen = observation.seen;
   if (observation.options.is_for_apply) return AskRevisionOfSmallCluster(target, survey_, seen);
   AskRevisions(target, survey_, seen);
+  const bool has_leader =
+      std::ranges::contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach);
   if (seen.data.state == causes::DataState::kEmpty) {
     AskRevisionOfSmallCluster(target, survey_, seen);
+    const bool is_of_node = target.node && !target.is_copy();
+    if (target.name.empty() || (is_of_node && !has_leader)) seen.search = DescribeSearch(target);
   }
-  if (std::ranges::contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach)) {
+  if (has_leader && !target.name.empty()) {
     seen.site = ObserveRejoinSite(target, survey_.self.peer_urls);
   }
 }

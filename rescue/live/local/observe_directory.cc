@@ -2,12 +2,16 @@
 
 #include <filesystem>
 
-#include "rescue/common/base/linked_files.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/node_source.h"
 
 namespace rescue::live {
 namespace {
+
+std::string FindMissingDirectory() {
+  const auto search = SearchMachine();
+  return search ? search->MissingDirectory() : "";
+}
 
 Result<observe::Observed> ObserveWithoutData(const std::string& directory, const Error& error,
                                              const observe::Options& options,
@@ -15,19 +19,27 @@ Result<observe::Observed> ObserveWithoutData(const std::string& directory, const
   std::error_code ignored;
   const bool is_missing = IsNotFound(error) && !std::filesystem::exists(directory, ignored);
   if (!is_missing && !IsReadError(error) && error.code != "deleted-files") return Fail(error);
-  node::Layout layout = node::LayoutOnMachine(
-      *MachineFiles(), std::filesystem::absolute(directory, ignored).string());
-  const bool is_of_node = layout.etcd || !layout.sqlite.empty() || !layout.covered_by.empty() ||
-                          !layout.without_etcd.empty() || directory == FindMissingDirectory() ||
-                          !options.access.endpoints.empty();
+  datadir::Target target = DescribeMissingDirectory(directory);
+  const node::Layout& layout = target.node->layout;
+  const bool is_of_node = layout.etcd || layout.pod || !layout.sqlite.empty() ||
+                          !layout.covered_by.empty() || !layout.without_etcd.empty() ||
+                          directory == FindMissingDirectory() || !options.access.endpoints.empty();
   if (is_missing && !is_of_node) return Fail(error);
-  datadir::Target target;
-  target.name = directory;
-  target.argument = ShellWord(directory);
-  target.places.kind = layout.kind;
   target.access = options.access;
-  if (is_of_node) target.node.emplace().layout = std::move(layout);
+  if (!is_of_node) target.node.reset();
   return observe::ObserveUnreadable(target, error, options, source);
+}
+
+// A target without a name stands for the whole machine.
+Result<observe::Observed> ObserveWithoutDirectory(const observe::Options& options,
+                                                  observe::LiveSource& source) {
+  ASSIGN_OR_RETURN(const node::DataSearch search, SearchMachine());
+  datadir::Target target;
+  target.argument = search.usual_place.empty() ? "DIR" : ShellWord(search.usual_place);
+  target.access = options.access;
+  return observe::ObserveUnreadable(
+      target, {ErrorKind::kDataDamaged, "no-data-directory", "no data directory was found", {}},
+      options, source);
 }
 
 }  // namespace
@@ -47,6 +59,7 @@ Result<observe::Observed> ObserveDirectory(const std::string& directory, const s
                                            const std::string& wal_directory,
                                            const observe::Options& options,
                                            observe::LiveSource& source) {
+  if (directory.empty()) return ObserveWithoutDirectory(options, source);
   auto target = OpenDirectory(directory, journal, wal_directory);
   if (!target) return ObserveWithoutData(directory, target.error(), options, source);
   target->access = options.access;

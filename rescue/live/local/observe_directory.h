@@ -12,13 +12,14 @@ observe::Observed Observe(const datadir::Target& target, const observe::Options&
 Result<observe::Observed> ObserveUnopened(const std::string& directory, const Error& error,
                                           const observe::Options& options = {});
 
-// Opens the directory, and observes it even if that fails.
+// Opens the directory, and observes it even if that fails. An empty name stands for a machine on
+// which the search has found no directory.
 Result<observe::Observed> ObserveDirectory(const std::string& directory, const std::string& journal,
                                            const std::string& wal_directory,
                                            const observe::Options& options,
                                            observe::LiveSource& source);
 
-// Observes the directory that FindMissingDirectory returns, if there is one.
+// Observes DataSearch::MissingDirectory(), if there is one.
 std::optional<observe::Observed> ObserveMissingDirectory();
 
 }  // namespace rescue::live

@@ -27,11 +27,7 @@ using causes::RejoinObstacle;
 constexpr std::uint64_t kNewWalBytes = std::uint64_t{2} * 64'000'000;
 constexpr std::uint64_t kNewInodes = 16;
 
-struct EtcdUser {
-  std::string name;
-  std::uint32_t uid = 0;
-  std::uint32_t gid = 0;
-};
+using node::EtcdUser;
 
 std::optional<struct stat> StatusOfPath(const std::string& path) {
   struct stat status{};
@@ -43,35 +39,10 @@ std::string NearestExisting(std::string path) {
   return path.empty() ? "/" : path;
 }
 
-// Reads /etc/passwd itself, because the static binary has no name service.
-std::optional<EtcdUser> UserOfUnit(const datadir::Target& target) {
-  if (target.manifest() == nullptr) return std::nullopt;
-  const auto machine = MachineFiles();
-  const bool is_below_host = target.node->layout.data_directory.starts_with("host/");
-  const node::NodeFiles files(*machine, *target.places.kind, is_below_host ? "host" : "");
-  const auto unit = node::ReadUnit(files, target.places.kind->unit);
-  // The unit's user may only be the one who starts a container.
-  if (!unit || unit->user.empty() || !target.manifest()->mounts.empty()) return std::nullopt;
-  const auto number = [](const std::string& text) {
-    return static_cast<std::uint32_t>(std::strtoul(text.c_str(), nullptr, 10));
-  };
-  const std::string passwd = files.Text("/etc/passwd").value_or("");
-  for (const auto line : std::views::split(passwd, '\n')) {
-    std::vector<std::string> fields;
-    for (const auto field : std::views::split(line, ':')) {
-      fields.emplace_back(std::string_view(field));
-    }
-    if (fields.size() > 3 && (fields[0] == unit->user || fields[2] == unit->user)) {
-      return EtcdUser{fields[0], number(fields[2]), number(fields[3])};
-    }
-  }
-  return std::nullopt;
-}
-
 // Without a unit, etcd's user is the one who owns its files. In a pod, the volume itself may belong
 // to root.
 std::optional<EtcdUser> FindEtcdUser(const datadir::Target& target) {
-  if (auto user = UserOfUnit(target)) return user;
+  if (target.node && target.node->layout.user) return target.node->layout.user;
   const std::string data = datadir::RealPathOf(target);
   for (const std::string& path : {data + "/member", data}) {
     const auto status = StatusOfPath(path);

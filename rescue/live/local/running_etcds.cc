@@ -3,10 +3,14 @@
 #include <filesystem>
 #include <fstream>
 
+#include "rescue/advice/node/data_search.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/local/remote_mounts.h"
 
 namespace rescue::node {
 namespace {
@@ -68,11 +72,6 @@ std::string PathHere(pid_t process, std::string path) {
   }
   path = fs::path(path).lexically_normal();
   if (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  const auto is_it = [&](const std::string& here) {
-    std::error_code error;
-    return fs::equivalent(seen, here, error);
-  };
-  if (is_it(path)) return fs::canonical(path);
   // The last one that covers a path is on top.
   const MountEntry* top = nullptr;
   const auto theirs = MountsIn(fmt::format("/proc/{}/mountinfo", process));
@@ -80,6 +79,15 @@ std::string PathHere(pid_t process, std::string path) {
     const bool covers = After(path, mount.target).has_value();
     if (covers && (top == nullptr || mount.target.size() >= top->target.size())) top = &mount;
   }
+  if (top != nullptr && host::IsRemoteFileSystem(top->type) &&
+      !host::Responds(SeenBy(process, top->target))) {
+    return {};
+  }
+  const auto is_it = [&](const std::string& here) {
+    std::error_code error;
+    return fs::equivalent(seen, here, error);
+  };
+  if (is_it(path)) return fs::canonical(path);
   if (top == nullptr) return {};
   const std::string on_device =
       NormalPath(fmt::format("{}/{}", top->root, *After(path, top->target)));
@@ -104,6 +112,49 @@ std::string FilePathHere(pid_t process, const fs::path& path) {
   const std::string parent =
       FilePathHere(process, path.has_parent_path() ? path.parent_path() : ".");
   return parent.empty() ? "" : (fs::path(parent) / path.filename()).string();
+}
+
+// "1: FLOCK  ADVISORY  WRITE 812 fd:01:1234 0 EOF" (proc_locks(5))
+std::set<pid_t> FindLockHolders() {
+  std::set<pid_t> holders;
+  std::ifstream locks("/proc/locks");
+  for (std::string line; std::getline(locks, line);) {
+    const auto fields = WordsOf(line);
+    if (fields.size() < 5 || fields[1] != "FLOCK" || fields[3] != "WRITE") continue;
+    holders.insert(static_cast<pid_t>(std::strtol(fields[4].c_str(), nullptr, 10)));
+  }
+  return holders;
+}
+
+// Reads only the names of the open files, because their file systems may hang.
+std::vector<std::string> FindOpenDataDirectories(pid_t process) {
+  constexpr std::string_view kDatabase = "/member/snap/db";
+  std::vector<std::string> directories;
+  bool has_wal = false;
+  std::error_code error;
+  for (auto entry = host::EntriesOf(fmt::format("/proc/{}/fd", process));
+       entry != fs::directory_iterator(); entry.increment(error)) {
+    const std::string path = fs::read_symlink(entry->path(), error);
+    has_wal = has_wal || path.ends_with(".wal");
+    if (path.ends_with(kDatabase)) {
+      directories.push_back(path.substr(0, path.size() - kDatabase.size()));
+    }
+  }
+  return has_wal ? directories : std::vector<std::string>();
+}
+
+void ReadMemberFromData(LocalMember& member) {
+  const auto data = RealFileSystem::OpenRoot(member.directory);
+  const auto findings =
+      data ? etcd::Inspect(**data, {.check_backend = false, .progress = {}, .recover = false})
+           : Fail(data.error());
+  const auto identity = findings ? etcd::Identify(*findings, "") : Fail(findings.error());
+  if (!identity) return;
+  member.name = identity->self.name;
+  member.peer_urls = identity->self.peer_urls;
+  for (const raftlog::Member& other : identity->others) {
+    std::ranges::copy(other.peer_urls, std::back_inserter(member.listed_urls));
+  }
 }
 
 }  // namespace
@@ -185,10 +236,29 @@ std::vector<Running> RunningEtcds() {
   return running;
 }
 
+std::vector<std::string> FindLockedDirectories() {
+  std::vector<std::string> directories;
+  for (const pid_t process : FindLockHolders()) {
+    if (host::ProgramOf(process) == "etcd-rescue") continue;
+    for (const std::string& seen : FindOpenDataDirectories(process)) {
+      const std::string here =
+          IsOfThisNode(fmt::format("/proc/{}", process)) ? PathHere(process, seen) : "";
+      if (here.size() > 1) directories.push_back(here);
+    }
+  }
+  return directories;
+}
+
+std::vector<LocalCluster> FindClusters(const std::vector<std::string>& directories) {
+  if (directories.empty()) return {};
+  return FindLocalClusters(*MachineFiles(), directories, RunningEtcds(),
+                           directories.size() > 1 ? MemberReader(ReadMemberFromData) : nullptr);
+}
+
 LocalCluster FindLocalCluster(const std::string& directory) {
   const auto files = MachineFiles();
   const std::vector<Running> running = RunningEtcds();
-  auto directories = FindDataDirectories(*files, running).value_or(std::vector<std::string>());
+  std::vector<std::string> directories = SearchForData(*files, {running}).in_use;
   // The node may know the directory by another path.
   std::error_code error;
   const auto known = std::ranges::find_if(

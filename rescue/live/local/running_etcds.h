@@ -18,12 +18,18 @@ bool IsProxy(pid_t process);
 // Those whose files can be seen from here.
 std::vector<Running> RunningEtcds();
 
+// Returns the data directories in which a program of any name has a database locked and a WAL
+// open. A backup tool locks only the database.
+std::vector<std::string> FindLockedDirectories();
+
 // Returns the oldest process of a pod, which is its sandbox and outlives its containers, or 0.
 pid_t SandboxOf(const EtcdPod& pod);
 
 // A path as a process sees it, for this one to open.
 std::string SeenBy(pid_t process, const std::string& path);
 
+// Groups these data directories of this machine.
+std::vector<LocalCluster> FindClusters(const std::vector<std::string>& directories);
 // Returns the cluster of a data directory of this machine, with that directory's member first.
 LocalCluster FindLocalCluster(const std::string& directory);
 

@@ -123,9 +123,13 @@ void CheckHandshakes(const node::Layout& layout, const MemberSurvey& survey, Pro
           {Kind::kUntrusted, true,
            fmt::format("{} rejects the certificate {}", name, ShownPath(layout, own))});
     } else if (!peer.certificate_problem.empty()) {
-      problems.push_back({Kind::kUntrusted, true,
-                          fmt::format("the certificate of {} is not valid for the CA {}: {}", name,
-                                      ca, peer.certificate_problem)});
+      problems.push_back(
+          {.kind = Kind::kUntrusted,
+           .is_for_peers = true,
+           .text = fmt::format(
+               "the certificate of {} is not valid for its address or for the CA {}: {}", name, ca,
+               peer.certificate_problem),
+           .member = name});
     }
   }
 }

@@ -43,7 +43,7 @@ UniqueFd ConnectToNameServer(const std::string& server) {
   return socket;
 }
 
-// Returns nullopt if the server does not respond.
+// Returns nullopt if the server does not respond, or fails.
 std::optional<std::vector<std::string>> AskNameServer(const UniqueFd& server,
                                                       const std::string& name, int type) {
   std::array<unsigned char, NS_PACKETSZ> query{};
@@ -57,6 +57,9 @@ std::optional<std::vector<std::string>> AskNameServer(const UniqueFd& server,
   const ssize_t received = ::recv(server.get(), response.data(), response.size(), MSG_DONTWAIT);
   // The first two bytes are the ID of the query.
   if (received < NS_HFIXEDSZ || std::memcmp(response.data(), query.data(), 2) != 0) return {};
+  // As in Go and glibc, only an answer and "no such name" are final.
+  const int code = std::to_integer<int>(response[3]) & 0x0f;
+  if (code != ns_r_noerror && code != ns_r_nxdomain) return {};
   return AddressesInDnsResponse(ByteView(response).first(static_cast<std::size_t>(received)));
 }
 

@@ -9,6 +9,8 @@
 #include <future>
 #include <mutex>
 
+#include "rescue/live/network/sockets.h"
+
 namespace rescue::host {
 namespace {
 
@@ -84,6 +86,24 @@ std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file) {
     space = {};
   }
   return Network{std::move(space), std::make_shared<const NameService>(hosts, resolver)};
+}
+
+Network NetworkWithAddress(const std::string& address,
+                           const std::vector<std::string>& namespace_files, std::string_view hosts,
+                           std::string_view resolver) {
+  Network network{{}, std::make_shared<const NameService>(hosts, resolver)};
+  const auto wanted = ParseIpAddress(address);
+  // A pod in the node's own network has the node's address.
+  if (!wanted || IsOfThisMachine(*wanted)) return network;
+  std::async(std::launch::async, [&] {
+    for (const std::string& file : namespace_files) {
+      UniqueFd space(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+      if (!space || ::setns(space.get(), CLONE_NEWNET) != 0 || !IsOfThisMachine(*wanted)) continue;
+      network.space = std::move(space);
+      return;
+    }
+  }).get();
+  return network;
 }
 
 void RunIn(const std::optional<Network>& network, const std::function<void()>& work) {

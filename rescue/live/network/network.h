@@ -22,6 +22,12 @@ bool SharesNetworkWith(pid_t process);
 // read if the process has no /etc/hosts, as a pod's sandbox may not.
 std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file = {});
 
+// For a pod without a process, whose network namespace a file keeps alive: returns the one among
+// `namespace_files` that has the pod's address. Without such a namespace, only the names are the pod's.
+Network NetworkWithAddress(const std::string& address,
+                           const std::vector<std::string>& namespace_files, std::string_view hosts,
+                           std::string_view resolver);
+
 // Runs `work` on a thread in that network. The threads that it starts are there too. Without a
 // network, or without the permission to enter it, `work` runs where the caller is.
 void RunIn(const std::optional<Network>& network, const std::function<void()>& work);

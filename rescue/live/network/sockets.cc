@@ -164,6 +164,22 @@ UniqueFd ConnectUnixSocket(const std::string& path) {
   return {};
 }
 
+std::vector<std::string> OwnAddresses() {
+  std::vector<std::string> addresses;
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return addresses;
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> all(list, &::freeifaddrs);
+  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+    const auto own = AddressOf(one->ifa_addr);
+    if (!own || (one->ifa_flags & IFF_LOOPBACK) != 0) continue;
+    const int family = one->ifa_addr->sa_family;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    (void)::inet_ntop(family, &(*own)[family == AF_INET ? kIpv4At : 0], text.data(), text.size());
+    if (!std::string_view(text.data()).starts_with("fe80:")) addresses.emplace_back(text.data());
+  }
+  return addresses;
+}
+
 bool IsOfThisMachine(const IpAddress& address) {
   ifaddrs* list = nullptr;
   if (::getifaddrs(&list) != 0) return false;

@@ -34,6 +34,9 @@ std::vector<std::string> RemoteHostsAt(unsigned port);
 // Connects to a stream socket in the file system. Sets errno if that fails.
 UniqueFd ConnectUnixSocket(const std::string& path);
 
+// Returns the addresses of this machine's interfaces, apart from loopback.
+std::vector<std::string> OwnAddresses();
+
 // On one of its network cards, or in the range of its loopback.
 bool IsOfThisMachine(const IpAddress& address);
 

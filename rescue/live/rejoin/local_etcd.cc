@@ -124,13 +124,14 @@ Step HowToStart(const datadir::Target& target) {
                 .action = Action::kStart,
                 .is_one_line = true};
   };
-  if (kind.supervisor == node::Supervisor::kWorker) {
+  if (kind.supervisor == node::Supervisor::kWorker && !kind.procedures.start.empty()) {
     return with_command("start etcd without kubelet's back-off of up to 5 minutes");
   }
   if (datadir::StartsPod(target)) {
     return {"kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off"};
   }
-  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+  if (kind.supervisor == node::Supervisor::kStatefulSet ||
+      kind.supervisor == node::Supervisor::kWorker) {
     return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
   }
   if (kind.procedures.start.empty()) {

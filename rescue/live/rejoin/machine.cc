@@ -4,13 +4,13 @@
 
 #include <filesystem>
 
-#include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/cluster/live_members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/etcd_network.h"
 #include "rescue/live/local/rejoin_site.h"
+#include "rescue/live/local/remote_mounts.h"
 #include "rescue/live/rejoin/cluster.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/repair/observe/listed_members.h"
@@ -21,17 +21,17 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<std::string> FindDirectory() {
-  const auto found = live::LocalDataDirectories();
-  if (!found && found.error().code == "permission") return Fail(found.error());
-  if (found && found->size() == 1) return found->front();
-  if (found && !found->empty()) {
+  ASSIGN_OR_RETURN(const node::DataSearch search, live::SearchMachine());
+  if (search.in_use.size() == 1) return search.in_use.front();
+  if (!search.with_data().empty()) {
     return Fail(ErrorKind::kUsage, "no-target",
-                fmt::format("rejoin: this machine has several data directories: {}",
-                            fmt::join(*found, ", ")),
+                fmt::format("rejoin: this machine has {}: {}",
+                            search.in_use.empty() ? "data that no known etcd uses"
+                                                  : "several data directories",
+                            fmt::join(search.with_data(), ", ")),
                 "specify one of the data directories: etcd-rescue rejoin DIR");
   }
-  const auto place = node::FindPlaceForData(*MachineFiles());
-  if (place) return "/" + place->data_directory;
+  if (std::string missing = search.MissingDirectory(); !missing.empty()) return missing;
   return Fail(ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
               "specify etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
               "next` on a running member prints the steps");
@@ -42,16 +42,11 @@ Result<datadir::Target> OpenTarget(const Request& request) {
                                                ? FindDirectory()
                                                : Result<std::string>(request.data_directory));
   std::error_code error;
-  if (fs::exists(path, error) || error) {
+  if (!host::RefuseDeadMount(path) || fs::exists(path, error) || error) {
     return live::OpenDirectory(path, {}, request.wal_directory);
   }
-  datadir::Target target;
-  target.name = path;
-  target.argument = ShellWord(path);
-  node::Layout& layout = target.node.emplace().layout;
-  layout = node::LayoutOnMachine(*MachineFiles(), fs::absolute(path, error).string());
-  target.places.kind = layout.kind;
-  if (layout.etcd || !request.peer_urls.empty()) return target;
+  datadir::Target target = live::DescribeMissingDirectory(path);
+  if (target.manifest() != nullptr || !request.peer_urls.empty()) return target;
   return Fail(ErrorKind::kUsage, "not-found",
               fmt::format("rejoin: {} does not exist, and no etcd is configured to use it", path),
               "specify etcd's --data-dir. To create the directory, add --peer-url");

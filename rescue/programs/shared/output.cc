@@ -92,6 +92,7 @@ void StageLines::Tell(const session::Event& event) const {
 
 void StageLines::Started(session::Stage stage) {
   Tell(session::StageBegan{stage});
+  told_ = std::chrono::steady_clock::now();
   if (stage == session::Stage::kApply || stage == session::Stage::kUndo) SignalsWait::UntilTheEnd();
   if (stage == session::Stage::kStart) {
     console_.Line(
@@ -102,14 +103,7 @@ void StageLines::Started(session::Stage stage) {
 void StageLines::Ended(const session::StageTime& stage) {
   Tell(session::StageEnded{stage});
   if (stage.stage == session::Stage::kApply) HearSignals(stage.stage);
-  if (brief_) {
-    // Who reads this beside the answer would take it for a part of that.
-    if (stage.took >= std::chrono::seconds(1) && console_.is_watched()) {
-      console_.Line(fmt::format("{:<9} {} s", report::Name(stage.stage),
-                                std::chrono::round<std::chrono::seconds>(stage.took).count()));
-    }
-    return;
-  }
+  if (brief_) return;
   console_.Line(fmt::format("{:<9} {:<6} {:>7.2f} s  {}", report::Name(stage.stage),
                             stage.ok ? "ok" : "FAILED",
                             std::chrono::duration<double>(stage.took).count(), stage.text));
@@ -137,7 +131,7 @@ void StageLines::Working(session::Stage stage, std::string_view object, std::uin
                          std::uint64_t total) {
   const auto now = std::chrono::steady_clock::now();
   if (total != total_ || done < first_) began_ = now, first_ = done, total_ = total;
-  if (now - told_ < std::chrono::seconds(5)) return;
+  if (done >= total || now - told_ < std::chrono::seconds(5)) return;
   told_ = now;
   std::string line = fmt::format("{:<9} {}: {} of {}", report::Name(stage), object,
                                  FormatSize(done), FormatSize(total));

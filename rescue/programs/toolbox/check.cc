@@ -4,6 +4,7 @@
 #include "rescue/common/base/json.h"
 #include "rescue/live/check/readiness.h"
 #include "rescue/live/local/directories.h"
+#include "rescue/live/local/running_etcds.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/check_textfile.h"
 #include "rescue/programs/toolbox/check_unit.h"
@@ -105,11 +106,10 @@ struct CheckCommand {
  private:
   // Returns at least one. Any member of this machine may be the one that survives, so each is checked.
   std::vector<CheckedEtcd> LookAtAll() const {
-    const auto directories = places.directories.empty()
-                                 ? live::LocalDataDirectories().value_or(places.directories)
-                                 : std::vector<std::string>();
+    const auto directories =
+        places.directories.empty() ? live::DirectoriesWithData() : std::vector<std::string>();
     if (directories.size() < 2) return {{"", Look(places)}};
-    const std::vector<node::LocalCluster> clusters = FindClusters(directories);
+    const std::vector<node::LocalCluster> clusters = node::FindClusters(directories);
     if (clusters.size() > 1 && !places.request.change.backup.from.empty()) {
       return {{"", Fail(ErrorKind::kUsage, "no-target",
                         "this machine has several etcd clusters, and --from is the backup of one",
@@ -144,14 +144,12 @@ struct CheckCommand {
     }
     here.disks.clear();
     here.secrets.clear();
-    NameTheOnly(here);
-    if (const std::string missing = here.directories.empty() ? live::FindMissingDirectory() : "";
-        !missing.empty()) {
-      here.directories = {missing};
+    const auto search = here.directories.empty() ? live::SearchMachine() : node::DataSearch();
+    if (search && (search->with_data().size() == 1 || !search->MissingDirectory().empty())) {
+      here.directories = {search->All().front()};
     }
     if (here.directories.empty() && locked.disk) {
-      const auto found = live::LocalDataDirectories();
-      const bool has_no_etcd = found && found->empty();
+      const bool has_no_etcd = search && search->All().empty() && !search->elsewhere;
       // Metrics without a member would hide that it is gone.
       if (has_no_etcd && backup.from.empty() && textfile.empty()) {
         return check::CheckSecretOnly(*locked.disk);

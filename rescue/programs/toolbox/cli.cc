@@ -6,7 +6,9 @@
 
 #include "rescue/common/base/exception.h"
 #include "rescue/common/base/json.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/live/local/remote_mounts.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/suggestions.h"
 #include "rescue/programs/toolbox/words.h"
@@ -244,6 +246,7 @@ std::string Complaint(const CLI::App* command, const CLI::Error& error) {
 
 int Main(int argc, const char* const* argv, std::string_view commit) {
   GuardProcess();
+  SetPathGuard(host::MayTouch);
   std::vector<std::string> typed = ReadWords(argc, argv);
   const bool all = std::ranges::contains(typed, "--help-all");
   std::ranges::replace(typed, "--help-all", "--help");

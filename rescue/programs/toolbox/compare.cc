@@ -2,6 +2,7 @@
 
 #include "rescue/advice/causes/names.h"
 #include "rescue/common/base/json.h"
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/programs/toolbox/look.h"
 #include "rescue/repair/report/cluster_plan_text.h"
 #include "rescue/repair/session/survivors.h"
@@ -22,19 +23,39 @@ struct ReportFile {
   std::string stop;
 };
 
+// With `ssh -t`, sudo's prompt and other messages of the terminal surround the document. The line
+// breaks before it are kept, so that an error names the right line.
+std::string WithoutTerminalText(std::string_view text) {
+  std::size_t begin = text.find('{');
+  while (begin != std::string_view::npos && !Trimmed(text.substr(begin + 1, 16)).starts_with('"')) {
+    begin = text.find('{', begin + 1);
+  }
+  const std::size_t end = text.rfind('}');
+  if (begin == std::string_view::npos || end == std::string_view::npos || end < begin) {
+    return std::string(text);
+  }
+  std::string document(static_cast<std::size_t>(std::ranges::count(text.substr(0, begin), '\n')),
+                       '\n');
+  return document.append(text.substr(begin, end + 1 - begin));
+}
+
 // "-" reads standard input.
 Result<ReportFile> ReadReportFile(const std::string& path) {
   constexpr std::size_t kLargest = std::size_t{64} << 20;
   using Pointer = nlohmann::json::json_pointer;
   ASSIGN_OR_RETURN(const auto text, ReadSmallFile(path == "-" ? "/dev/stdin" : path, kLargest));
-  auto document = ParseJson(text ? AsText(*text) : std::string_view());
+  std::string content(text ? AsText(*text) : std::string_view());
+  auto document = ParseJson(content);
+  if (std::string inner = document ? "" : WithoutTerminalText(content); ParseJson(inner)) {
+    content = std::move(inner);
+    document = ParseJson(content);
+  }
   if (!document) return Fail(document.error().Within("read " + path));
   const auto at = [&](const char* pointer) {
     return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : nlohmann::json();
   };
   const auto refuse = [&](std::string_view object, const Error& error) {
-    const std::size_t line =
-        LineOfField(AsText(*text), fmt::format("{}.{}", object, error.message));
+    const std::size_t line = LineOfField(content, fmt::format("{}.{}", object, error.message));
     return Fail(ErrorKind::kUsage, error.code,
                 fmt::format("cannot read {}: {}the file is not valid `diagnose --json` or `inspect "
                             "--json` output of this etcd-rescue version",

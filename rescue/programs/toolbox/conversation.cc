@@ -462,6 +462,15 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
     lines.push_back({"plan", "not needed: " + refusal.message});
     report::SayCure(diagnosis.first(), lines);
   }
+  // The operator may know that this cluster has lost its data.
+  if (!words_.places.request.change.backup.from.empty() && !words_.next.apply.empty()) {
+    const std::string_view stop = outcome_.kind->procedures.stop;
+    Steps steps = {Heading(
+        "to replace its data with the backup, stop etcd on every member, and restore it here")};
+    if (!stop.empty()) steps.push_back({.command = std::string(stop), .action = Action::kStop});
+    steps.push_back({.command = words_.next.apply, .action = Action::kRestore});
+    report::SaySteps("otherwise", steps, lines);
+  }
   (void)Finish({}, /*has_written=*/false, [&](Console& out) { out.Lines(report::ToText(lines)); });
   return static_cast<int>(refusal.kind);
 }

@@ -155,8 +155,7 @@ struct DeletedCommand {
     NameTheOnly(places);
     std::error_code error;
     if (places.directories.empty() && places.disks.empty() &&
-        fs::is_regular_file(backup.from, error) &&
-        live::LocalDataDirectories().transform(&std::vector<std::string>::empty).value_or(true)) {
+        fs::is_regular_file(backup.from, error) && live::DirectoriesWithData().empty()) {
       places.directories.push_back(std::exchange(backup.from, ""));
     }
     if (!since.empty()) {

@@ -3,6 +3,8 @@
 #include "rescue/common/base/json.h"
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/local/directories.h"
+#include "rescue/live/local/expectation.h"
+#include "rescue/live/local/running_etcds.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/access_options.h"
 #include "rescue/programs/toolbox/conversation.h"
@@ -47,10 +49,15 @@ struct DiagnoseCommand {
   PlaceWords places;
   datadir::ClusterAccess access;
   std::string name;
+  std::optional<Expectation> expectation;
 
   void Declare(CLI::App& command) {
     places.Declare(command);
     places.Add(command, session::Option::kJournal | session::Option::kReading);
+    const auto expect = [this](std::size_t word) { expectation = static_cast<Expectation>(word); };
+    AddChoice(command, "--expect",
+              {{std::begin(kExpectationWords), std::end(kExpectationWords)}, expect},
+              "only confirm that etcd is stopped, or also has no data; the exit code is 0 if so");
     AddAccessOptions(command, access);
     Group(command, "Cluster", /*for_experts=*/true);
     command.add_option("--name", name, "etcd's --name, if neither the data nor the node tells it")
@@ -58,6 +65,7 @@ struct DiagnoseCommand {
   }
 
   int Run(const Typed& typed) const {
+    if (expectation) return Confirm();
     const std::vector<DiagnosedCluster> all =
         is_named() ? std::vector{DiagnoseNamed(typed)} : DiagnoseAll(typed);
     const DiagnosedEtcd& worst = all.front().members.front();
@@ -75,6 +83,23 @@ struct DiagnoseCommand {
  private:
   bool is_named() const { return !places.directories.empty() || !places.disks.empty(); }
 
+  int Confirm() const {
+    // kubelet takes up to 20 seconds to notice that a manifest is gone.
+    constexpr std::chrono::seconds kToStop{30};
+    const auto confirmed =
+        !places.disks.empty() || places.directories.size() > 1
+            ? Fail(ErrorKind::kUsage, "no-target",
+                   "--expect takes at most one data directory, and no disk",
+                   "run it on the node itself")
+            : live::ConfirmExpectation(*expectation, is_named() ? places.directories.front() : "",
+                                       kToStop);
+    const Status status = confirmed ? Status() : Fail(confirmed.error());
+    return Finish(status, /*has_written=*/false, [&](Console& out) {
+      if (places.json) return out.Line(JsonText(report::FrameJson("diagnose", status)));
+      if (confirmed) out.Line(*confirmed);
+    });
+  }
+
   DiagnosedCluster DiagnoseNamed(const Typed& typed) const {
     DiagnosedEtcd named{.directory = places.directories.empty() ? "" : places.directories.front()};
     named.status = Diagnose(typed, places, named.outcome);
@@ -91,11 +116,13 @@ struct DiagnoseCommand {
 
   // Returns at least one, the worst first.
   std::vector<DiagnosedCluster> DiagnoseAll(const Typed& typed) const {
+    const auto search = live::SearchMachine();
+    if (!search) return {{.members = {{.status = Fail(search.error())}}}};
     std::vector<DiagnosedCluster> all;
-    for (node::LocalCluster& local : WithPodsApart(FindClusters(live::FindAllDirectories()))) {
+    for (node::LocalCluster& local : WithPodsApart(node::FindClusters(search->All()))) {
       all.push_back(DiagnoseCluster(std::move(local), DiagnoserFor(typed)));
     }
-    if (all.empty()) return {DiagnoseNamed(typed)};
+    if (all.empty()) return {{.members = {DiagnoserFor(typed)("")}}};
     std::ranges::stable_sort(all, IsWorse, [](const DiagnosedCluster& cluster) -> const auto& {
       return cluster.members.front();
     });

@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "rescue/advice/procedures/local_steps.h"
-#include "rescue/common/base/linked_files.h"
 #include "rescue/live/local/running_etcds.h"
 
 namespace rescue::cli {
@@ -38,11 +37,6 @@ report::MemberOutcomes DiagnosedCluster::outcomes() const {
     if (member.outcome.diagnosis) diagnosed.push_back(&member.outcome);
   }
   return diagnosed;
-}
-
-std::vector<node::LocalCluster> FindClusters(const std::vector<std::string>& directories) {
-  if (directories.empty()) return {};
-  return node::FindLocalClusters(*MachineFiles(), directories, node::RunningEtcds());
 }
 
 DiagnosedCluster DiagnoseCluster(node::LocalCluster local, const Diagnoser& diagnose) {

@@ -7,7 +7,7 @@
 namespace rescue::cli {
 
 struct DiagnosedEtcd {
-  std::string directory;
+  std::string directory = {};
   report::Outcome outcome = {};
   Status status = {};
 };
@@ -22,9 +22,6 @@ struct DiagnosedCluster {
 };
 
 using Diagnoser = std::function<DiagnosedEtcd(const std::string& directory)>;
-
-// Groups these data directories of this machine.
-std::vector<node::LocalCluster> FindClusters(const std::vector<std::string>& directories);
 
 // Diagnoses each member, and puts the most urgent one first.
 DiagnosedCluster DiagnoseCluster(node::LocalCluster local, const Diagnoser& diagnose);

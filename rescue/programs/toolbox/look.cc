@@ -124,7 +124,11 @@ int ShowAfterwards(const PlaceWords& words, const char* name,
                    [&](Looking& looking, Found& found) -> Status {
                      PlaceWords here = words;
                      if (here.directories.empty() && here.disks.empty()) {
-                       ASSIGN_OR_RETURN(here.directories, live::LocalDataDirectories());
+                       ASSIGN_OR_RETURN(const auto search, live::SearchMachine());
+                       here.directories = search.with_data();
+                       if (here.directories.empty() && search.elsewhere) {
+                         return Fail(*search.elsewhere);
+                       }
                        if (here.directories.empty()) {
                          return Fail(ErrorKind::kUsage, "no-target",
                                      "no etcd data directory was found on this machine",

@@ -126,6 +126,28 @@ TEST_CASE("CompareRecommendsOneOfTwo") {
   CHECK(Parsed(refused)["compare"]["recommended"].is_null());
 }
 
+TEST_CASE("CompareReadsAReportThatATerminalHasSurroundedWithText") {
+  const Unpacked one;
+  const fs::path file = one.directory.path() / "report.json";
+  const std::string text = "[sudo] password for {ops}: \r\n" +
+                           RunProgram({"inspect", one.data(), "--json"}).output +
+                           "Connection to cp-2 closed.\r\n";
+  rescue::testing::WriteFileBytes(file, AsBytes(text));
+  CHECK(RunProgram({"compare", one.data(), file.string()}).status == 0);
+}
+
+TEST_CASE("DiagnoseConfirmsOnlyWhatHasHappened") {
+  const Unpacked one;
+  const auto expect = [&](const char* state) {
+    return RunProgram({"diagnose", one.data(), "--expect", state, "--json"});
+  };
+  CHECK(expect("stopped").status == 0);
+  CHECK(Parsed(expect("no-data"))["error"]["code"] == "not-as-expected");
+  fs::remove_all(one.data() + "/member");
+  CHECK(expect("no-data").status == 0);
+  CHECK(RunProgram({"diagnose", one.data() + "-mistyped", "--expect", "no-data"}).status != 0);
+}
+
 TEST_CASE("SurvivorsOnOtherMachinesAreComparedByWhatInspectPrinted") {
   const Unpacked one;
   const Unpacked other;

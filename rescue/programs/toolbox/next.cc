@@ -4,6 +4,7 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/observe_directory.h"
 #include "rescue/live/local/rejoin_status.h"
+#include "rescue/live/local/running_etcds.h"
 #include "rescue/programs/toolbox/conversation.h"
 #include "rescue/programs/toolbox/local_diagnosis.h"
 #include "rescue/programs/toolbox/look.h"
@@ -100,9 +101,10 @@ class WayFinder {
 // Returns at least one: one for each cluster of this machine, unless a directory was named.
 std::vector<Progress> FindProgressHere(const PlaceWords& words) {
   if (!words.directories.empty()) return {WayFinder().OfNamed(words)};
-  const auto directories = live::LocalDataDirectories();
+  const auto search = live::SearchMachine();
   std::vector<Progress> all;
-  for (node::LocalCluster& local : FindClusters(directories.value_or(std::vector<std::string>()))) {
+  for (node::LocalCluster& local :
+       node::FindClusters(search ? search->with_data() : std::vector<std::string>())) {
     all.push_back(WayFinder().OfCluster(std::move(local), words));
   }
   if (!all.empty()) return all;
@@ -111,8 +113,9 @@ std::vector<Progress> FindProgressHere(const PlaceWords& words) {
     nothing.diagnosis = std::move(observed->diagnosis);
   }
   nothing.status =
-      !directories
-          ? Fail(directories.error())
+      !search ? Fail(search.error())
+      : search->elsewhere
+          ? Fail(*search->elsewhere)
           : Fail(ErrorKind::kUsage, "no-target", "no etcd data directory was found on this machine",
                  "run `etcd-rescue next` on the node of a voting member to see how to add this "
                  "node again");

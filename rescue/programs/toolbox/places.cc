@@ -4,12 +4,13 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/linked_files.h"
 #include "rescue/live/local/directories.h"
+#include "rescue/live/local/remote_mounts.h"
+#include "rescue/live/local/running_etcds.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/live/network/sockets.h"
 #include "rescue/programs/shared/output.h"
-#include "rescue/programs/toolbox/local_diagnosis.h"
-#include "rescue/repair/session/open_backups.h"
 #include "rescue/unlock/secret/prompt.h"
 
 namespace rescue::cli {
@@ -49,28 +50,62 @@ std::unexpected<Error> NoTarget(std::string message, std::string_view hint) {
   return Fail(ErrorKind::kUsage, "no-target", std::move(message), hint);
 }
 
+// Returns the command that restores a backup to where this machine's etcd will read it.
+std::string PlanBackup(const node::DataSearch& search, const std::string& from) {
+  std::string directory = search.MissingDirectory();
+  if (directory.empty()) directory = search.usual_place;
+  if (search.with_data().size() == 1) directory = search.with_data().front();
+  return fmt::format("etcd-rescue plan {} --from {}",
+                     directory.empty() ? "DIR" : ShellWord(directory), from);
+}
+
+// Returns what to do on a machine without data.
+std::string OfferBackup(const node::DataSearch& search) {
+  const std::optional<node::Layout>& place = search.awaited;
+  if (place && !place->sqlite.empty()) {
+    return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
+                       place->kind->name, place->sqlite, place->kind->procedures.start);
+  }
+  if (!search.copies.empty()) {
+    return fmt::format(
+        "this machine has a data directory that no known etcd uses, possibly an old copy; to "
+        "inspect it, run: etcd-rescue plan {}",
+        ShellWord(search.copies.back()));
+  }
+  // K3s and RKE2 save their own there.
+  const std::string saved =
+      place ? JoinPath(ParentPath(place->data_directory), "snapshots") : std::string();
+  return fmt::format(
+      "specify a data directory (--data-dir) or etcd's disk (--disk); if you have only a backup, "
+      "run: {}",
+      PlanBackup(search, place && MachineFiles()->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
+}
+
 // The data directories of this machine are worth a word to somebody who named none.
 Result<std::string> OfferPlaces(const std::string& backup) {
-  const auto found = live::LocalDataDirectories();
-  if (!found && found.error().code == "permission") return Fail(found.error());
-  if ((!found || found->empty()) && !backup.empty()) {
+  ASSIGN_OR_RETURN(const node::DataSearch search, live::SearchMachine());
+  const std::vector<std::string>& found = search.with_data();
+  if (found.empty() && !backup.empty()) {
     return fmt::format("specify the data directory to restore into: {}",
-                       session::PlanBackup(ShellWord(backup)));
+                       PlanBackup(search, ShellWord(backup)));
   }
-  if (!found) return NoTarget(found.error().message, session::OfferBackup());
-  if (found->empty()) return session::OfferBackup();
-  if (found->size() == 1) {
-    return fmt::format("specify the data directory; this machine has one at {}", found->front());
+  if (found.empty() && search.elsewhere) {
+    return NoTarget(search.elsewhere->message, OfferBackup(search));
+  }
+  if (found.empty()) return OfferBackup(search);
+  if (found.size() == 1) {
+    return fmt::format("specify the data directory; this machine has one at {}", found.front());
   }
   // Recovering one member after the other would make a cluster of each.
-  if (FindClusters(*found).size() < found->size()) {
+  if (node::FindClusters(found).size() < found.size()) {
     return fmt::format(
         "this machine has several members of one cluster; `etcd-rescue diagnose` tells which of "
         "these data directories to use: {}",
-        fmt::join(*found, ", "));
+        fmt::join(found, ", "));
   }
   std::vector<std::string> plans;
-  for (const std::string& path : *found) plans.push_back("etcd-rescue plan " + ShellWord(path));
+  plans.reserve(found.size());
+  for (const std::string& path : found) plans.push_back("etcd-rescue plan " + ShellWord(path));
   return fmt::format("choose one of the data directories on this machine: {}",
                      fmt::join(plans, ", or "));
 }
@@ -220,13 +255,15 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
   session::DiskRequest disk = *std::exchange(common.disk, std::nullopt);
   std::vector<session::Request> requests;
   for (const auto& directory : words.directories) {
+    RETURN_IF_ERROR(host::RefuseDeadMount(directory));
     std::error_code error;
     if (std::filesystem::is_regular_file(directory, error)) {
       return NoTarget(
           directory + " is a file, not a data directory",
           fmt::format(
               "specify the directory that contains member/; if the file is a backup, run: {}",
-              session::PlanBackup(ShellWord(directory))));
+              PlanBackup(live::SearchMachine().value_or(node::DataSearch()),
+                         ShellWord(directory))));
     }
     requests.push_back(common);
     requests.back().data_directory = directory;
@@ -255,8 +292,8 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
 
 void NameTheOnly(PlaceWords& words) {
   if (!words.directories.empty() || !words.disks.empty()) return;
-  auto found = live::LocalDataDirectories();
-  if (found && found->size() == 1) words.directories = *std::move(found);
+  std::vector<std::string> found = live::DirectoriesWithData();
+  if (found.size() == 1) words.directories = std::move(found);
 }
 
 Result<session::Request> MakeRequest(const PlaceWords& words) {

@@ -115,6 +115,7 @@ Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   if (!plan.name.empty() && plan.name == Printable(plan.name, 64)) {
     words.insert(words.begin(), plan.name);
   }
+  if (plan.name == "default") words.insert(words.begin(), "rejoin");
   const std::string loss = plan.loss.needs_consent()
                                ? fmt::format("This gives up this member's writes: {}.\r\n",
                                              rejoin::DescribeBothSides(plan.loss))

@@ -15,7 +15,9 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   if (!observed.error) {
     way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
   }
-  std::string page = kept ? report::Page(*kept, way && way->runs) : "";
+  std::string page = kept ? report::Page(*kept, way && way->runs,
+                                         way && way->runs && report::NextStep(*way).empty())
+                          : "";
   if (page.empty()) {
     return Fail(
         ErrorKind::kRefused, "no-report",

@@ -67,7 +67,7 @@ struct WizardCommand {
     wizard.live = live::ThisNode();
     tui::Setup& setup = wizard.setup;
     if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
-      setup.data_directories = live::LocalDataDirectories().value_or(std::vector<std::string>());
+      setup.data_directories = live::DirectoriesWithData();
       setup.found_here = !setup.data_directories.empty();
     }
     tui::CompleteFromMachine(wizard);

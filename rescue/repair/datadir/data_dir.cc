@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "rescue/advice/node/data_search.h"
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mounted_file_system.h"
@@ -138,21 +139,20 @@ NodeFacts ReadMachineFacts(const fs::path& directory, std::span<const node::Runn
                            std::vector<std::string>& others) {
   const auto files = MachineFiles();
   std::string path = directory;
-  others = node::FindDataDirectories(*files, running).value_or(std::vector<std::string>());
-  std::erase_if(others, [&](const std::string& other) {
+  const node::DataSearch search = node::SearchForData(*files, {running});
+  others = search.in_use;
+  // The node may know it by a link, and a pod's volume by the place that tells its pod.
+  for (const std::string& known : search.All()) {
     std::error_code error;
-    if (fs::canonical(other, error) != directory) return false;
-    path = other;  // the node may know it by a link
-    return true;
-  });
-  for (const std::string& in_pod : node::FindPodDataDirectories(*files)) {
-    std::error_code error;
-    if (!fs::equivalent("/" + in_pod, directory, error)) continue;
-    path = "/" + in_pod;  // the same volume, at the place that tells its pod
-    std::erase(others, path);
+    if (!files->Stat(known.substr(1)) || !fs::equivalent(known, directory, error)) continue;
+    path = known;
+    std::erase(others, known);
   }
   NodeFacts facts;
   facts.layout = node::LayoutOnMachine(*files, path, running);
+  if (facts.layout.instead.empty() && !node::HoldsMember(*files, facts.layout.data_directory)) {
+    facts.layout.instead = PathBelowRoot(node::FindMeantDirectory(search, facts.layout));
+  }
   facts.warnings = facts.layout.unread;
   std::ranges::copy(facts.layout.warnings, std::back_inserter(facts.warnings));
   return facts;
@@ -325,9 +325,9 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   ASSIGN_OR_RETURN(LogPlace log,
                    FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
-  target.places.kind = &KindForData(node.layout, *target.data);
+  target.places.kind = &KindOnMachine(node.layout, KindForData(node.layout, *target.data));
   if (!node.layout.kind->data_directory.empty() || node.layout.etcd ||
-      !node.layout.covered_by.empty()) {
+      !node.layout.covered_by.empty() || !node.layout.instead.empty()) {
     target.node = std::move(node);
   }
   ASSIGN_OR_RETURN(
@@ -385,6 +385,10 @@ Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
   if (exists) return std::string();
   ASSIGN_OR_RETURN(FileStatus parent, volume.Stat(ParentPath(path)));
   parent.attributes.mode = 0700;
+  if (emptied->user) {
+    parent.attributes.uid = emptied->user->uid;
+    parent.attributes.gid = emptied->user->gid;
+  }
   RETURN_IF_ERROR(volume.MakeDirectory(path, parent.attributes));
   RETURN_IF_ERROR(volume.SyncDirectory(ParentPath(path)));
   return path;
@@ -444,6 +448,14 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;
+  if (!on_disk && !target.data->Stat("member")) {
+    return Overridable(
+        Fail(ErrorKind::kRefused, "other-directory",
+             fmt::format("etcd would not read {}: on this node it uses {}", named, used),
+             Offer("specify {}[; or, to use the other directory anyway, add <--accept> "
+                   "other-directory]",
+                   ShellWord(used))));
+  }
   return Overridable(Fail(
       ErrorKind::kRefused, "other-directory",
       fmt::format("cannot rescue {}: this node's etcd uses {}{}", named, used,

@@ -1,6 +1,8 @@
 #include "rescue/repair/datadir/kind_for_data.h"
 
 #include "rescue/advice/node/address.h"
+#include "rescue/advice/node/installed.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/kubernetes/object.h"
@@ -52,8 +54,23 @@ const node::NodeKind& KindForData(const node::Layout& layout, const FileView& da
   const auto set = FindSet(layout, data);
   const bool is_chart =
       set && (kind.name == chart.name || set->service.ends_with(chart.service_suffix));
-  const node::NodeKind& named = is_chart ? WithStatefulSet(chart, set->set, set->name_space) : kind;
-  return layout.pod && !layout.is_mounted ? OnWorker(named, layout.pod->uid) : named;
+  return is_chart ? WithStatefulSet(chart, set->set, set->name_space) : kind;
+}
+
+const node::NodeKind& KindOnMachine(const node::Layout& layout, const node::NodeKind& kind) {
+  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
+  if (layout.is_mounted) return kind;
+  const auto root = MachineFiles();
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+  const char* const variable = std::getenv("PATH");
+  const std::string_view path = variable == nullptr ? "" : variable;
+  // The other StatefulSets have a controller, whose own procedure comes first.
+  const bool is_on_worker =
+      layout.pod && (kind.name == "bitnami" || kind.name.starts_with("statefulset"));
+  return WithInstalledPrograms(
+      *root, layout,
+      is_on_worker ? OnWorker(kind, layout.pod->uid, FindKubelet(*root, layout, path)) : kind,
+      path);
 }
 
 }  // namespace rescue::datadir

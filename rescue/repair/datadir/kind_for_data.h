@@ -9,4 +9,7 @@ namespace rescue::datadir {
 // commands. What cannot be read is left as the row has it.
 const node::NodeKind& KindForData(const node::Layout& layout, const FileView& data);
 
+// For a directory of this machine: the row with the programs and units that are installed here.
+const node::NodeKind& KindOnMachine(const node::Layout& layout, const node::NodeKind& kind);
+
 }  // namespace rescue::datadir

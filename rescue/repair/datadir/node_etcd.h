@@ -7,4 +7,7 @@ namespace rescue::datadir {
 
 etcd::NodeEtcd EtcdOfNode(const Target& target);
 
+// The same with its owner, its name and its peer URLs.
+etcd::NodeEtcd EtcdForRestore(const Target& target);
+
 }  // namespace rescue::datadir

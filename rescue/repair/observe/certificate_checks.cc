@@ -60,7 +60,7 @@ std::vector<causes::CertificateProblem> ListCertificateProblems(
   if (std::ranges::contains(problems, true, &Problem::is_for_peers)) return problems;
   std::ranges::copy(live.not_reloaded, std::back_inserter(problems));
   for (const auto& fault : node::CheckCertificateAddresses(view, target.node->layout, peer_urls)) {
-    problems.push_back({Problem::Kind::kUntrusted, fault.is_for_peers, fault.problem});
+    problems.push_back({Problem::Kind::kUntrusted, fault.is_for_peers, fault.problem, fault.cure});
   }
   std::ranges::copy(live.in_handshakes, std::back_inserter(problems));
   return problems;

@@ -6,6 +6,7 @@
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/linked_files.h"
+#include "rescue/common/base/step_list.h"
 #include "rescue/repair/datadir/full_disk.h"
 
 namespace rescue::observe {
@@ -79,10 +80,19 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
     }
   }
   if (observed.process.overdue) {
+    const std::string restart(kind.supervisor == node::Supervisor::kWorker
+                                  ? kind.procedures.start
+                                  : "systemctl restart kubelet");
     commands.start = {{.sentence = "start etcd by restarting kubelet",
-                       .command = "systemctl restart kubelet",
+                       .command = restart,
                        .action = Action::kStart,
-                       .is_one_line = true}};
+                       .is_one_line = !restart.empty()}};
+  }
+  // A node without a shell is switched off instead, and a StatefulSet's pod is gone once it is stopped.
+  const bool can_confirm =
+      kind.procedures.launcher.empty() && kind.supervisor != node::Supervisor::kStatefulSet;
+  if (!commands.stop.empty() && can_confirm) {
+    commands.confirm_stop = {ConfirmStep(Expectation::kStopped, target.argument, target.options)};
   }
 }
 
@@ -123,6 +133,12 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   commands.renew = node::RenewStep(kind, faults);
   commands.rejoin = procedures::ReplaceMemberStep(
       kind, self, RejoinCommand(target, self, NeedsLogin(observed, backend.users)), healthy);
+  if (target.name.empty()) {
+    // Nothing on this machine starts etcd.
+    commands.start = commands.stop = commands.confirm_stop = {};
+    commands.rejoin = causes::Say(
+        "set this machine up as a new member; `etcd-rescue next` on a running member prints how");
+  }
   if (observed.access.free_bytes) {
     commands.free_disk = datadir::FreeDiskStep(target, *MachineFiles());
   }

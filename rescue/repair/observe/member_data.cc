@@ -69,6 +69,9 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
       keep_first(corruption.database, DescribeDatabaseDamage(findings, damage.text));
     }
   }
+  corruption.skips_writes = findings.log && findings.backend && !HasCorruptRecord(findings) &&
+                            findings.ConsistentIndex() > findings.LastIndex() &&
+                            !findings.received_index;
   if (corruption.any()) return corruption;
   const auto replayed = etcd::Replay(findings, etcd::RuleFor(findings), findings.CommitIndex());
   if (!replayed) corruption.wal = replayed.error().message;

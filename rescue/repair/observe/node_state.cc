@@ -2,8 +2,6 @@
 
 #include <sys/statvfs.h>
 
-#include <ranges>
-
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/quota.h"
 #include "rescue/common/base/linked_files.h"
@@ -14,20 +12,6 @@ namespace {
 
 // etcd preallocates its next WAL segment in full.
 constexpr std::uint64_t kWalSegmentSize = 64'000'000;
-
-// Reads /etc/passwd itself, because the node may be a disk.
-std::optional<std::uint32_t> FindUid(const node::NodeFiles& files, const std::string& user) {
-  const std::string passwd = files.Text("/etc/passwd").value_or("");
-  for (const auto line : std::views::split(passwd, '\n')) {
-    std::vector<std::string> fields;
-    for (const auto field : std::views::split(line, ':'))
-      fields.emplace_back(std::string_view(field));
-    if (fields.size() > 2 && (fields[0] == user || fields[2] == user)) {
-      return static_cast<std::uint32_t>(std::strtoul(fields[2].c_str(), nullptr, 10));
-    }
-  }
-  return std::nullopt;
-}
 
 bool MayReadAndWrite(std::uint32_t uid, const Attributes& file) {
   constexpr std::uint32_t kReadWrite = 06;
@@ -127,13 +111,14 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   configuration.file = kind.procedures.edited_in;
   configuration.is_generated = !kind.procedures.edited_in.empty();
   configuration.checks_own_address = kind.checks_own_address;
+  configuration.is_pod =
+      kind.supervisor == node::Supervisor::kKubelet || (target.node && target.node->layout.pod);
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   configuration.name = etcd->name;
   configuration.lists_only_itself = etcd->initial_cluster.size() == 1;
   configuration.remove_force_flag = FindForceFlag(target, is_running);
-  const std::string& file = target.node->layout.manifest;
-  if (!file.empty() && !configuration.is_generated) configuration.file = "/" + file;
+  if (!configuration.is_generated) configuration.file = node::PlaceOfFlags(target.node->layout);
   const auto origin = etcd->where.find("initial-advertise-peer-urls");
   configuration.is_address_set = origin != etcd->where.end() && origin->second.name == "node-ip";
   // The tag of an image that wraps etcd is not etcd's version.
@@ -142,6 +127,7 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   }
   if (node::CompareAddress(*etcd, self.name, self.peer_urls) == node::Address::kMoved) {
     configuration.new_peer_urls = etcd->initial_advertise_peer_urls;
+    configuration.new_client_urls = etcd->advertise_client_urls;
   }
   return configuration;
 }
@@ -175,11 +161,10 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
       !finished && finished.error().code == "unfinished-journal") {
     access.unfinished_apply = finished.error();
   }
-  if (node.unit() && !node.unit()->user.empty()) {
-    access.etcd_user = node.unit()->user;
-    if (const auto uid = FindUid(*node.files(), access.etcd_user)) {
-      access.unusable = FindUnusableFile(*target.data, access.etcd_user, *uid);
-    }
+  if (target.node && target.node->layout.user) {
+    const node::EtcdUser& user = *target.node->layout.user;
+    access.etcd_user = user.name;
+    access.unusable = FindUnusableFile(*target.data, user.name, user.uid);
   }
   return access;
 }

@@ -70,7 +70,9 @@ class Observer {
     seen().configuration = ReadConfiguration(target_, self, seen().process.is_running);
     live_.CompleteConfiguration(observation_);
     const node::CertificateFaults faults = FindCertificateFaults(target_);
-    seen().certificates = ListCertificateProblems(target_, node_.view(), faults, self.peer_urls,
+    const std::vector<std::string>& moved_to = seen().configuration.new_peer_urls;
+    seen().certificates = ListCertificateProblems(target_, node_.view(), faults,
+                                                  moved_to.empty() ? self.peer_urls : moved_to,
                                                   live_.CheckCertificates(observation_));
     seen().commands = MakeCommands(target_, seen(), findings(), faults);
     if (!options_.is_for_apply) return Diagnose(faults);

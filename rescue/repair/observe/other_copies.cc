@@ -1,5 +1,6 @@
 #include "rescue/repair/observe/other_copies.h"
 
+#include "rescue/advice/node/data_search.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
@@ -97,9 +98,9 @@ class CopyReader {
   std::vector<std::string> FindStoppedNeighbors() const {
     if (target_.volume != nullptr || !MayHaveNeighbors(target_)) return target_.other_directories;
     std::vector<std::string> stopped = target_.other_directories;
-    const auto configured = node::FindDataDirectories(*MachineFiles());
+    const std::vector<std::string> configured = node::SearchForData(*MachineFiles()).in_use;
     std::erase_if(stopped, [&](const std::string& directory) {
-      return !configured || !std::ranges::contains(*configured, directory);
+      return !std::ranges::contains(configured, directory);
     });
     if (!IsContainer(target_)) return stopped;
     return node::FindNeighborVolumes(*MachineFiles(), "/" + target_.node->layout.data_directory,

@@ -30,8 +30,10 @@ std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
 }
 
 std::string SurvivorOf(const Outcome& outcome) {
-  if (outcome.plan && !outcome.plan->survivor.name.empty())
-    return causes::NameOf(outcome.plan->survivor);
+  if (outcome.plan && !outcome.plan->survivor.name.empty()) {
+    return causes::HasOwnName(outcome.plan->survivor) ? causes::NameOf(outcome.plan->survivor)
+                                                      : "etcd";
+  }
   if (outcome.verdict) return NameIn(outcome.verdict->state, outcome.verdict->self);
   if (outcome.findings && outcome.findings->log) {
     const etcd::Findings& findings = *outcome.findings;
@@ -343,6 +345,7 @@ std::vector<std::string> ConfirmingWords(const etcd::Plan& plan) {
     return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
   });
   if (can_be_typed) words.insert(words.begin(), name);
+  if (name == "default") words.insert(words.begin(), "rescue");
   return words;
 }
 

@@ -36,7 +36,7 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
   if (!diagnosis.cluster.empty()) lines.push_back({"cluster", diagnosis.cluster});
   if (!diagnosis.data.empty()) lines.push_back({"data", diagnosis.data});
   for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
-    lines.push_back({"also", cause.summary});
+    if (!cause.is_upgrade_risk()) lines.push_back({"also", cause.summary});
   }
   return lines;
 }
@@ -54,26 +54,34 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
   if (everything) {
     std::erase_if(lines, [](const AnswerLine& line) { return line.label == "also"; });
     for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
-      lines.push_back({"also", cause.summary});
+      lines.push_back({cause.is_upgrade_risk() ? "note" : "also", cause.summary});
       SayEvidence(cause, lines);
       SaySteps("fix", cause.steps, lines);
     }
   }
   if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);
+  for (const causes::Cause& cause : diagnosis.causes) {
+    // In an outage, it would only distract.
+    if (everything || !diagnosis.serves || !cause.is_upgrade_risk()) continue;
+    lines.push_back({"note", cause.summary + " `etcd-rescue check` shows the fix."});
+  }
   if (!diagnosis.launch.empty()) lines.push_back({"run as", diagnosis.launch, true});
   SayCure(diagnosis.first(), lines);
   if (auto wrapped = ToText(lines); everything || wrapped.size() <= kMaxDiagnosisLines)
     return wrapped;
 
   for (AnswerLine& line : lines) line.to_type = true;
-  for (const std::string_view label : {"also", "checked", "cluster"}) {
+  for (const std::string_view label : {"checked", "cluster"}) {
     while (lines.size() > kMaxDiagnosisLines) {
       const auto last = std::ranges::find_last(lines, label, &AnswerLine::label);
       if (last.empty()) break;
       lines.erase(last.begin());
     }
   }
-  if (lines.size() > kMaxDiagnosisLines && lines.back().label != "next") {
+  // Further causes are never dropped, so they do not count.
+  const auto further =
+      static_cast<std::size_t>(std::ranges::count(lines, "also", &AnswerLine::label));
+  if (lines.size() > kMaxDiagnosisLines + further && lines.back().label != "next") {
     lines.erase(std::ranges::find(lines, "next", &AnswerLine::label), lines.end());
     lines.push_back({"next", next_command, true});
   }

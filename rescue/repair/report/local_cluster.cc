@@ -18,8 +18,10 @@ bool DependsOnOthers(const causes::Cause& cause) {
 }
 
 bool ChangesSomething(const Step& step) {
+  if (step.action == Action::kStart) return true;  // also if no command is known for it
   return !step.command.empty() && step.action != Action::kDiagnose &&
-         step.action != Action::kLook && step.action != Action::kCompare;
+         step.action != Action::kLook && step.action != Action::kCompare &&
+         step.action != Action::kConfirm;
 }
 
 // The plan ends with `diagnose` on any node, which here is the command that has printed it.
@@ -66,6 +68,24 @@ std::optional<causes::ClusterPlan> PlanToKeep(std::string_view keep,
   RewriteItems(plan->steps, cluster);
   RewriteItems(plan->later, cluster);
   return plan;
+}
+
+// Returns one of each further cause that the members have and `shown` lacks. Those that only follow
+// from the other members' state are left out.
+std::vector<causes::Cause> FindFurtherCauses(const MemberOutcomes& members,
+                                             const std::vector<causes::Cause>& shown) {
+  std::set<std::string_view> codes = {"quorum-lost", "member-down", "peers-unresolved",
+                                      "undetermined"};
+  for (const causes::Cause& cause : shown) codes.insert(cause.code);
+  for (const Outcome* const member : members) codes.insert(member->diagnosis->first().code);
+  std::vector<causes::Cause> further;
+  for (const Outcome* const member : members) {
+    std::ranges::copy_if(member->diagnosis->causes, std::back_inserter(further),
+                         [&](const causes::Cause& cause) {
+                           return !cause.is_upgrade_risk() && codes.insert(cause.code).second;
+                         });
+  }
+  return further;
 }
 
 void SayOtherChoice(const causes::ClusterPlan& plan, std::vector<AnswerLine>& lines) {
@@ -155,6 +175,7 @@ causes::Diagnosis MergeDiagnoses(const MemberOutcomes& members) {
         std::ranges::contains(merged.causes, cause.summary, &causes::Cause::summary);
     if (!diagnosis.is_healthy() && !only_refers && !is_known) merged.causes.push_back(cause);
   }
+  std::ranges::move(FindFurtherCauses(members, merged.causes), std::back_inserter(merged.causes));
   return merged;
 }
 
@@ -166,6 +187,9 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
     const bool is_first = lines.empty();
     lines.push_back({is_first ? "" : "also", cause.summary});
     if (is_first && !cause.evidence.empty()) lines.push_back({"evidence", cause.evidence});
+  }
+  for (const causes::Cause& cause : FindFurtherCauses(members, {})) {
+    lines.push_back({"also", cause.summary});
   }
   std::vector<AnswerLine> plan = Answer(local.plan, local.plan.comparison);
   plan.front().label = "plan";

@@ -139,7 +139,7 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
   return KeptReport{document ? *std::move(document) : json(), SecondsOf(status->modified), newest};
 }
 
-std::string Page(const KeptReport& report, bool runs) {
+std::string Page(const KeptReport& report, bool runs, bool is_done) {
   const json& document = report.document;
   if (document.is_null()) {
     return fmt::format(
@@ -175,7 +175,10 @@ std::string Page(const KeptReport& report, bool runs) {
   AddParagraph(page, WhatChanged(report, runs));
   AddParagraph(page, "## What is left to do");
   std::size_t number = 0;
-  for (const Steps& item : StepsOf(report, runs)) AddStep(page, ++number, TextOf(item));
+  if (is_done) AddParagraph(page, "Nothing: the cluster works, and no member is missing.");
+  for (const Steps& item : is_done ? std::vector<Steps>() : StepsOf(report, runs)) {
+    AddStep(page, ++number, TextOf(item));
+  }
   std::string text = Joined(page);
   for (const json& other : At(document, "/others")) {
     text += "\n" + Page({other, report.written_at}, runs);

@@ -25,6 +25,7 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
                                                  std::string_view before = {});
 
 // Empty for a report that is of no rescue. `runs`: an etcd has been started on the result.
-std::string Page(const KeptReport& report, bool runs = false);
+// `is_done`: its cluster has all members again.
+std::string Page(const KeptReport& report, bool runs = false, bool is_done = false);
 
 }  // namespace rescue::report

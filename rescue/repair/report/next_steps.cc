@@ -91,10 +91,23 @@ Steps FirstStart(const Outcome& outcome) {
       std::move(steps));
 }
 
+bool IsOfKubernetes(const Outcome& outcome) {
+  const node::NodeKind& kind = *outcome.kind;
+  return outcome.origin != nullptr || !kind.procedures.restart.empty() ||
+         !kind.procedures.manager.name.empty();
+}
+
 // Several directories may be the members of one cluster, of which only one must be recovered.
 Steps RescueOtherEtcd(const Outcome& outcome) {
   const std::vector<std::string>& others = outcome.other_directories;
   if (others.empty() || !outcome.others.empty()) return {};
+  const bool is_configured =
+      outcome.node && (outcome.node->layout.etcd || outcome.node->layout.pod);
+  if (outcome.backup && outcome.plan->former_cluster_id == 0 && !outcome.disk && !is_configured) {
+    return {{.sentence = fmt::format("set etcd's --data-dir to the restored directory: no etcd of "
+                                     "this node reads it yet, but {}",
+                                     fmt::join(others, ", "))}};
+  }
   if (others.size() == 1) {
     return {
         {.sentence = "if the other etcd on this node has also lost quorum, rescue it in the same "
@@ -121,6 +134,14 @@ bool IsFull(const Outcome& outcome) {
          (found != nullptr && found->backend &&
           std::ranges::contains(found->backend->alarms, etcd::AlarmType::kNoSpace,
                                 &etcd::Alarm::type));
+}
+
+bool HadOnlyOneMember(const Outcome& outcome) {
+  const etcd::Findings* const found = outcome.result();
+  if (found == nullptr || !found->backend) return false;
+  const bool expects_others = outcome.node && outcome.node->layout.etcd &&
+                              outcome.node->layout.etcd->initial_cluster.size() > 1;
+  return found->backend->members.size() == 1 && !expects_others;
 }
 
 std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here) {
@@ -178,7 +199,9 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
   std::vector<Member> started = lost;  // the others have no data
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
-  const bool has_old_data = !started.empty() || plan.former_cluster_id != plan.cluster_id;
+  const bool was_alone = lost.empty() && HadOnlyOneMember(outcome);
+  const bool has_old_data =
+      !started.empty() || (plan.former_cluster_id != plan.cluster_id && !was_alone);
   const std::string keep_off =
       fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
@@ -219,10 +242,11 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   }
   if (has_old_data && !unlocks_all) say(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
-  if (!lost.empty() || outcome.backup) add(BringBackLost(outcome, survivor, lost));
+  if (!lost.empty() || (outcome.backup && !was_alone)) add(BringBackLost(outcome, survivor, lost));
   if (plan.misleads_clients) {
-    say("restart the API servers, controllers and kubelets, because their caches may be out of "
-        "date");
+    say(fmt::format("restart {}, because their caches may be out of date",
+                    IsOfKubernetes(outcome) ? "the API servers, controllers and kubelets"
+                                            : "all programs that watch etcd"));
     Append(steps.back(), kind.procedures.restart);
   }
   add(RemoveOldDatabaseStep(outcome));

@@ -18,4 +18,7 @@ std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here
 // The alarm NOSPACE is set, or is cleared with this plan: what it was set for is still there.
 bool IsFull(const Outcome& outcome);
 
+// Whether neither the recovered data nor the node's configuration lists another member.
+bool HadOnlyOneMember(const Outcome& outcome);
+
 }  // namespace rescue::report

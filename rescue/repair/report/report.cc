@@ -302,8 +302,9 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   if (outcome.node) document["node"] = NodeJson(*outcome.node);
   if (!outcome.running.empty()) {
     document["taken_over"]["process"] = outcome.running;
-    if (!outcome.kind->procedures.stop.empty())
+    if (!outcome.kind->procedures.stop.empty()) {
       document["taken_over"]["stop"] = outcome.kind->procedures.stop;
+    }
     if (outcome.leads) document["taken_over"]["leads"] = *outcome.leads;
   }
   document["journal"] = outcome.journal_path;
@@ -336,7 +337,8 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
                             {"repeated_changes", built.repeated},
                             {"base_bytes", built.copied_bytes},
                             {"digest_matches", built.digest_matches},
-                            {"unknown_leases", built.unknown_leases}};
+                            {"unknown_leases", built.unknown_leases},
+                            {"only_member", HadOnlyOneMember(outcome)}};
   }
   if (outcome.undone) {
     document["undone"] = {{"journal", outcome.undone->journal_name},

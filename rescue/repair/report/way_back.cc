@@ -1,5 +1,6 @@
 #include "rescue/repair/report/way_back.h"
 
+#include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/local_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
 #include "rescue/advice/procedures/steps.h"
@@ -49,6 +50,7 @@ Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& ad
   if (member.name.empty()) member.name = added.stands_for;
   Steps steps = JoinOne(name + " was added and has not started", way, survivor, member);
   if (!added.member.name.empty() || !way.kind->procedures.compacts) return steps;
+  Append(steps, procedures::GetEtcdctlStep(*way.kind, survivor));
   steps.push_back({.sentence = "if the member cannot be started at that address",
                    .command = fmt::format("{} member remove {}", way.etcdctl,
                                           raftlog::FormatMemberId(added.member.id)),
@@ -95,10 +97,12 @@ Steps FindNextStep(const WayBack& way) {
                name),
            .action = Action::kWait}};
     }
-    return {{.sentence = fmt::format("promote {} to a voting member", name),
-             .command = fmt::format("{} member promote {}", way.etcdctl,
-                                    raftlog::FormatMemberId(learners.front().id)),
-             .place = StepPlace::Here()}};
+    Steps steps = procedures::GetEtcdctlStep(*way.kind, survivor);
+    steps.push_back({.sentence = fmt::format("promote {} to a voting member", name),
+                     .command = fmt::format("{} member promote {}", way.etcdctl,
+                                            raftlog::FormatMemberId(learners.front().id)),
+                     .place = StepPlace::Here()});
+    return steps;
   }
   if (way.missing.empty()) return {};
   const Member& first = FirstToBringBack(way);

@@ -91,7 +91,7 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   const std::string step = TextOf(NextStep(Rescued("kubeadm")));
   CHECK(step.starts_with(
       "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
-      "there: kubeadm reset -f\nhere:  kubectl "
+      "there: kubeadm reset -f\nthere: etcd-rescue diagnose --expect no-data\nhere:  kubectl "
       "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
   CHECK(!step.contains("etcdctl"));
   WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was

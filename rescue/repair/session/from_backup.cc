@@ -12,6 +12,7 @@
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
@@ -233,8 +234,9 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Place& pla
   const ChangeRequest& change = context.request.change;
   const auto make_plan = [&]() -> Status {
     member.bump_basis = *bump_basis_;
-    ASSIGN_OR_RETURN(restore_, backup::PlanRestoreFrom(*finished, old, source_, member,
-                                                       change.recommend, EtcdOfNode(target)));
+    ASSIGN_OR_RETURN(restore_,
+                     backup::PlanRestoreFrom(*finished, old, source_, member, change.recommend,
+                                             datadir::EtcdForRestore(target)));
     if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
     if (restore_.plan.compaction) member.live_records = restore_.plan.compaction->live;

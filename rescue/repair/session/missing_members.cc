@@ -12,6 +12,7 @@ using raftlog::Member;
 std::vector<Member> Removed(const report::KeptReport& report) {
   static const nlohmann::json::json_pointer kRemoved("/plan/removed_members");
   static const nlohmann::json::json_pointer kRestored("/restored");
+  static const nlohmann::json::json_pointer kOnlyMember("/restored/only_member");
   std::vector<Member> members;
   if (!report.document.contains(kRemoved)) return members;
   for (const auto& entry : report.document.at(kRemoved)) {
@@ -24,7 +25,9 @@ std::vector<Member> Removed(const report::KeptReport& report) {
     }
   }
   // The members of a backup may be unknown, so assume a cluster of three.
-  if (members.empty() && report.document.contains(kRestored)) members.resize(2);
+  const bool was_alone =
+      report.document.contains(kOnlyMember) && report.document.at(kOnlyMember) == true;
+  if (members.empty() && report.document.contains(kRestored) && !was_alone) members.resize(2);
   return members;
 }
 

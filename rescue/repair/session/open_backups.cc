@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <system_error>
 
-#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/repair/session/live_node.h"
@@ -73,43 +72,14 @@ Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
   return listing;
 }
 
-const node::NodeKind* OriginOf(std::string_view node) {
+const node::NodeKind* OriginOf(std::string_view signs) {
   const node::NodeKind* origin = nullptr;
   // A family's plain row is its last.
   for (const node::NodeKind& kind : node::NodeKinds()) {
-    if (!kind.annotation.empty() && node.contains(kind.annotation)) origin = &kind;
+    const auto has = [&](std::string_view sign) { return !sign.empty() && signs.contains(sign); };
+    if (has(kind.annotation) || (origin == nullptr && has(kind.config_map))) origin = &kind;
   }
   return origin;
-}
-
-std::string PlanBackup(const std::string& from) {
-  const auto place = node::FindPlaceForData(*MachineFiles());
-  return fmt::format("etcd-rescue plan {} --from {}",
-                     place ? ShellWord("/" + place->data_directory)
-                           : std::string(node::KindOf("kubeadm").data_directory),
-                     from);
-}
-
-std::string OfferBackup() {
-  const auto files = MachineFiles();
-  const auto place = node::FindPlaceForData(*files);
-  if (place && !place->sqlite.empty()) {
-    return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
-                       place->kind->name, place->sqlite, place->kind->procedures.start);
-  }
-  if (const auto copies = node::FindCopies(*files); !copies.empty()) {
-    return fmt::format(
-        "this machine has a data directory that no known etcd uses, possibly an old copy; to "
-        "inspect it, run: etcd-rescue plan {}",
-        ShellWord("/" + copies.back()));
-  }
-  // K3s and RKE2 save their own there.
-  const std::string saved =
-      place ? JoinPath(ParentPath(place->data_directory), "snapshots") : std::string();
-  return fmt::format(
-      "specify a data directory (--data-dir) or etcd's disk (--disk); if you have only a backup, "
-      "run: {}",
-      PlanBackup(place && files->Stat(saved) ? ShellWord("/" + saved) : "BACKUP"));
 }
 
 namespace {

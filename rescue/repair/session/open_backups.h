@@ -77,13 +77,8 @@ class OpenBackups {
   std::unique_ptr<SignalsWait> until_closed_;  // with a mount
 };
 
-// The kind of node that one of Kubernetes' Node objects speaks of; null where it does not tell.
-const node::NodeKind* OriginOf(std::string_view node);
-
-// The command that restores a backup to where this machine's kind of node will look for data.
-std::string PlanBackup(const std::string& from);
-// What to do on a machine without data of an etcd, as a hint.
-std::string OfferBackup();
+// The kind of node that has written the result of backup::SignsOfOrigin; null where it does not tell.
+const node::NodeKind* OriginOf(std::string_view signs);
 
 using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 

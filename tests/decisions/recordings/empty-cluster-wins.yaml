@@ -133,6 +133,8 @@ commands:
       evidence  m1 lists only itself
                 this disk has 85 writes, and m1 has 17 writes
       data      term 2, index 95; a repair would lose nothing on this disk
+      also      etcd on m3 cannot start: this member was removed from its cluster.
+      also      m3 has writes that its cluster lacks.
       note      if their earlier data is lost for good, stop etcd on m1 and m2 and recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json

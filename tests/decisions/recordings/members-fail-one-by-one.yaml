@@ -211,6 +211,7 @@ commands:
                 leader (etcd logs "lost leader 23284278a2d8a0e6 at term 3")
       cluster   m3 is running without a leader; m2: connection refused
       data      term 3, index 51; a repair would lose nothing on this disk
+      note      diagnose on m3 may show a cause that cannot be seen from here
       next      wait a minute; if there is still no leader, check the disks of all
                 members and the network between them
   - diagnose: m1/4

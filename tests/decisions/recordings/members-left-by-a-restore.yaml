@@ -74,14 +74,16 @@ commands:
           - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, reads, "etcd's log"]
-    advice: {cause: revived-members}
+    advice: {cause: healthy, next: [nothing]}
     apply: allowed
     prints: |
-      An upgrade of m1 to etcd 3.6 would fail: removed members would come back.
-      evidence  the database lists m1, but the Raft configuration does not
+      etcd on m1 is healthy.
       cluster   m1 is the only member
-      next      run etcd 3.5.26 or a later 3.5 on every member first; those releases
-                delete the stale member records
+      checked   database, WAL, alarms, free space, configuration, certificates, reads,
+                etcd's log
+      note      An upgrade of m1 to etcd 3.6 would fail: removed members would come
+                back. `etcd-rescue check` shows the fix.
+      next      nothing to do
   - diagnose: m1/2
     like: m1
     observed:
@@ -127,14 +129,13 @@ commands:
           alone: false
       process: {age: 2}
       configuration: {version: 3006}
-    advice: {cause: revived-members, next: [plan]}
+    advice: {cause: healthy, next: [nothing]}
     apply: allowed
     prints: |
-      etcd on m1 lists members that were removed before its upgrade.
-      evidence  the database lists m1, but the Raft configuration does not
+      etcd on m1 is healthy.
       cluster   m1 is the only member
-      note      `etcdctl member remove` crashes etcd for these members, and etcd 3.7
-                would count them as voters
-      next      stop all members, restore one of them with a new member list, and run
-                rejoin on the others:
-                etcd-rescue plan /srv/m1/etcd --strategy restore
+      checked   database, WAL, alarms, free space, configuration, certificates, reads,
+                etcd's log
+      note      etcd on m1 lists members that were removed before its upgrade.
+                `etcd-rescue check` shows the fix.
+      next      nothing to do

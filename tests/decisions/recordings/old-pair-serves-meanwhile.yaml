@@ -170,6 +170,8 @@ commands:
       evidence  m3 lists only itself
                 this disk has 163 writes, and m3 has 105 writes
       data      term 3, index 176; a repair would lose nothing on this disk
+      also      etcd on m2 cannot start: this member was removed from its cluster.
+      also      m2 has writes that its cluster lacks.
       note      if their earlier data is lost for good, stop etcd on m3 and m1 and recover the best copy
       next      on m3: etcd-rescue diagnose --json > m3.json
                 on m1: etcd-rescue diagnose --json > m1.json
@@ -261,6 +263,8 @@ commands:
       evidence  m3 lists only itself
                 this disk has 163 writes, and m3 has 105 writes
       data      term 3, index 176; a repair would lose nothing on this disk
+      also      etcd on m1 cannot start: this member was removed from its cluster.
+      also      m1 has writes that its cluster lacks.
       note      if their earlier data is lost for good, stop etcd on m3 and m2 and recover the best copy
       next      on m3: etcd-rescue diagnose --json > m3.json
                 on m2: etcd-rescue diagnose --json > m2.json
@@ -284,6 +288,8 @@ commands:
       evidence  m3 lists only itself
                 this disk has 163 writes, and m3 has 105 writes
       data      term 3, index 176; a repair would lose nothing on this disk
+      also      etcd on m2 cannot start: this member was removed from its cluster.
+      also      m2 has writes that its cluster lacks.
       note      if their earlier data is lost for good, stop etcd on m3 and m1 and recover the best copy
       next      on m3: etcd-rescue diagnose --json > m3.json
                 on m1: etcd-rescue diagnose --json > m1.json

@@ -144,5 +144,6 @@ commands:
                 /busy 1.3 MiB (1 key), /first/ 17.7 KiB (40 keys)
       cluster   m1 is the only member
       data      term 4, index 93; a repair would lose nothing on this disk
+      also      etcd on m1 keeps exiting without naming an error.
       also      The disk of etcd on m1 is full or nearly full.
       next      etcd-rescue apply /srv/m1/etcd --compact

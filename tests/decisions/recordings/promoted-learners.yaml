@@ -106,16 +106,16 @@ commands:
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, other members,
                 reads, hashes, "etcd's log"]
-    advice: {cause: stale-learners}
+    advice: {cause: healthy, next: [nothing]}
     apply: in-use
     prints: |
-      An upgrade of m1 to etcd 3.6 would fail: promoted members are still recorded as
-      learners.
-      evidence  m2 and m3 are voters, but the database still records the learner role;
-                etcd 3.6 reads the roles from the database
+      etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      next      run etcd 3.5.26 or a later 3.5 on every member first; those releases
-                correct the member records
+      checked   database, WAL, alarms, free space, configuration, certificates, other
+                members, reads, hashes, etcd's log
+      note      An upgrade of m1 to etcd 3.6 would fail: promoted members are still
+                recorded as learners. `etcd-rescue check` shows the fix.
+      next      nothing to do
   - diagnose: m1/3
     like: m1
     observed:

@@ -69,12 +69,13 @@ commands:
           - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, reads, "etcd's log"]
-    advice: {cause: v2-data}
+    advice: {cause: healthy, next: [nothing]}
     apply: allowed
     prints: |
-      An upgrade of m1 to etcd 3.6 would fail: it has v2 API keys.
-      evidence  the Raft snapshot holds keys of the v2 API
+      etcd on m1 is healthy.
       cluster   m1 is the only member
-      next      delete the v2 keys, and upgrade only after etcd's next snapshot
-                (--snapshot-count):
-                ETCDCTL_API=2 etcdctl ls --recursive
+      checked   database, WAL, alarms, free space, configuration, certificates, reads,
+                etcd's log
+      note      An upgrade of m1 to etcd 3.6 would fail: it has v2 API keys.
+                `etcd-rescue check` shows the fix.
+      next      nothing to do
