@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         suite: [unit, fuzz, torture, peers, symptoms, runbooks, lives, outages, disk, terminal, boot,
-                release, stores, clouds, kubernetes]
+                release, stores, clouds, hosts, kubernetes]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     # ci.yml explains the container and its environment.

@@ -12,8 +12,8 @@ import subprocess
 import sys
 import tempfile
 
-COMMANDS = {"age", "aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "etcd", "etcdctl", "export", "gcloud", "govc",
-            "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh", "virt-fw-vars"}
+COMMANDS = {"age", "aws", "az", "azcopy", "constellation", "cp", "cryptsetup", "ctr", "docker", "etcd", "etcdctl", "export", "gcloud",
+            "govc", "etcd-rescue", "install", "kubeadm", "kubectl", "openstack", "qemu-img", "rm", "scp", "ssh", "talosctl", "virsh", "virt-fw-vars"}
 # {a command: what must come before it}
 NEEDS = {"aws ec2 stop-instances": "aws autoscaling suspend-processes",
          "az vmss disk detach": "az snapshot create",

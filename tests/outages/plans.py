@@ -27,7 +27,6 @@ Platform = collections.namedtuple("Platform", "weight series impossible")
 CHART = Platform(1, ["3.4", "3.5"], {*BY_HAND, *NO_STOP, "learner-added"})
 DISTRIBUTION = Platform(2, ["3.5", "3.6"], {*BY_HAND, "voter-added"})
 PLATFORMS = {
-    "docker": Platform(2, ["3.4", "3.5", "3.6", "3.7"], set()),
     "chart": CHART,
     "upgraded-chart": CHART,
     "k3s": DISTRIBUTION,

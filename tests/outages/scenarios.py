@@ -48,9 +48,6 @@ SCENARIOS = {
         "Expired certificates must be renewed before the damaged members are compared.",
         "kubeadm 3.5 3 short deletions expired:m1+expired:m2+expired:m3 "
         "wal-tail:m1+db-truncated:m2+wal-torn:m3 stopped:m1"),
-    "docker-corrupt": Scenario(
-        "The members advertise the addresses of their hosts, which their containers do not have.",
-        "docker 3.5 3 full page:m2 visit:m2"),
     "chart-corrupt": Scenario(
         "On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.",
         "chart 3.5 3 full page:m2 visit:m2"),
@@ -75,9 +72,6 @@ SCENARIOS = {
     "k3s-without-wal": Scenario(
         "etcd bootstraps a new WAL for a member at localhost, beside the old database.",
         "k3s 3.5 3 full wal-missing:m1+gone:m3"),
-    "docker-quorum-lost": Scenario(
-        "The other containers do not keep their data in /var/lib/etcd, and have to be started.",
-        "docker 3.6 3 full page:m1+gone:m3 visit:m2"),
     "talos-emptied-without-quorum": Scenario(
         "The emptied node does not know its own name, and joins by itself after the recovery.",
         "talos 3.6 3 full page:m3 emptied:m1 visit:m2"),

@@ -23,11 +23,6 @@ def cri(line):
     return f"{_now()} stderr F {line}"
 
 
-def docker(line):
-    return json.dumps({"log": line + "\n", "stream": "stderr", "time": _now()},
-                      separators=(",", ":"))
-
-
 def journal(host, program, line):
     """Returns the line as `journalctl --output=short-unix` prints it."""
     return f"{time.time():.6f} {host} {program}[700]: {line}"

@@ -1,0 +1,115 @@
+"""An operator who types only what etcd-rescue prints. A step that is not understood fails the case."""
+
+import re
+import shutil
+
+from answers import PLACE, Answer, bare, verb_of, without_number
+from cluster import BACKUP
+from etcdlab import LabError, check
+
+MAX_ROUNDS = 8
+PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|ETCDCTL_\S+) "
+COMMAND = re.compile(rf"(?:.*?: )??({PROGRAM}.*)")
+NEEDS_NO_ACTION = re.compile(r"never start |restart all programs that watch |nothing to do"
+                             r"|for a new machine")
+SAVED_FILE = re.compile(r" > (\S+\.json)$")
+ON_THE_OTHERS = "on each of them: "
+WRITING_VERBS = ("apply", "rejoin")
+
+
+class Operator:
+    def __init__(self, cluster, program="etcd-rescue"):
+        """`program` is what the operator types for that word."""
+        self.cluster = cluster
+        self.program = program
+        self.transcript = ""  # of everything since the last call of `forget`
+        self._functions = {}  # by machine
+        self._saved = {}  # the machine that has each file
+
+    def forget(self):
+        self.transcript = ""
+
+    def has_read(self, words):
+        return words in " ".join(self.transcript.split())
+
+    def type(self, machine, command):
+        """Returns the exit status and the answer."""
+        line = re.sub(r"^etcd-rescue ", lambda _: self.program + " ", command)
+        status, output = machine.type(self._functions.get(machine, "") + line.replace("BACKUP", BACKUP))
+        self.transcript += output
+        # A command that has asked has printed its plan before that.
+        return status, Answer(re.split(r"Type \S+ to write.*\n", output)[-1])
+
+    def repair(self, machine):
+        """Follows diagnose until it exits with 0."""
+        self._repeat(machine, "etcd-rescue diagnose", lambda status, _: status == 0)
+
+    def complete_cluster(self, machine):
+        """Follows `next` until nothing is left to do."""
+        self._repeat(machine, "etcd-rescue next",
+                     lambda _, answer: "nothing is left to do" in answer.text(""))
+
+    def _repeat(self, machine, command, is_done):
+        for _ in range(MAX_ROUNDS):
+            status, answer = self.type(machine, command)
+            if is_done(status, answer):
+                return
+            check(status in (0, 1), f"{command} exits with {status}")
+            self._follow(machine, answer)
+        raise LabError(f"{MAX_ROUNDS} rounds of {command} do not lead to the end")
+
+    def run(self, machine, command):
+        """Types a command, and follows the steps that it prints."""
+        if command.startswith("etcdctl()"):
+            self._functions[machine] = command + "; "
+            return
+        status, answer = self.type(machine, command)
+        verb = verb_of(command)
+        if saved := SAVED_FILE.search(command):
+            self._saved[saved[1]] = machine
+        elif verb in (*WRITING_VERBS, "compare") or verb == "diagnose" and "--expect" not in command:
+            check(status == 0 or answer["next"] or answer["override"], f"{command} has failed")
+            # These two end with a diagnose, which the next round runs anyway.
+            if verb != "diagnose" or status != 0:
+                self._follow(machine, answer, skips_diagnose=verb != "diagnose")
+        else:
+            check(status == 0, f"{command} exits with {status}")
+
+    def _follow(self, machine, answer, skips_diagnose=False):
+        items = answer["next"] or answer["override"]
+        if answer["if yes"] and self._is_true(answer.text("question")):
+            items = answer["if yes"]
+        for item in items:
+            if item.startswith(ON_THE_OTHERS):
+                for member in self.cluster.members:
+                    if member.machine is not machine and member.machine.is_on:
+                        self._do(member.machine, item.removeprefix(ON_THE_OTHERS))
+                continue
+            text = bare(item)
+            placed = PLACE.match(without_number(item))
+            member = placed and placed["machine"] and self._member(placed["machine"])
+            if (member and not member.machine.is_on) or (skips_diagnose and text == "etcd-rescue diagnose"):
+                continue
+            self._do(member.machine if member else machine, text)
+
+    def _member(self, name):
+        return next(member for member in self.cluster.members if member.name == name)
+
+    def _is_true(self, question):
+        named = [member for member in self.cluster.members if re.search(rf"\b{member.name}\b", question)]
+        if "or empty" in question:
+            return not any(member.machine.path(member.data + "/member").exists()
+                           for member in self.cluster.members if not member.is_lost)
+        return bool(named) and all(member.is_lost for member in named)
+
+    def _do(self, machine, text):
+        if text.startswith("copy the files"):
+            for name, source in self._saved.items():
+                if source is not machine:
+                    shutil.copy(source.path("/root/" + name), machine.path("/root"))
+        elif command := COMMAND.fullmatch(text):
+            self.run(machine, command[1])
+        elif text.startswith("wait"):
+            self.cluster.write()
+        else:
+            check(text.endswith(":") or NEEDS_NO_ACTION.match(text), "not understood: " + text)
