@@ -116,7 +116,8 @@ Kubelet FindServiceOfKubelet(const InstalledPrograms& installed) {
 // The host's etcdctl reaches a static pod, which has the node's network.
 const NodeKind& WithoutCrictl(const InstalledPrograms& installed, const Layout& layout,
                               const NodeKind& kind) {
-  const NodeKind& lacking = WithMissingProgram(kind, std::string(kInstallCrictl));
+  const std::string install(kInstallCrictl);
+  const NodeKind& lacking = WithMissingProgram(kind, install);
   const std::string etcdctl = installed.Find("etcdctl");
   if (etcdctl.empty() || !IsStaticPod(kind) || !layout.etcd ||
       kind.procedures.told != Told::kInContainer) {
