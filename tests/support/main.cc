@@ -59,6 +59,8 @@ int main(int argc, char** argv) {
     if (::ioctl(any, SIOCSIFFLAGS, &loopback) != 0) return 1;
     ::close(any);
   }
+  // The search for etcd's data ignores processes with other mounts, such as the other tests.
+  (void)::unshare(CLONE_NEWNS);
   Catch::Session session;
   if (const char* const seed = std::getenv("ETCD_RESCUE_SEED")) {
     session.configData().rngSeed = static_cast<std::uint32_t>(std::strtoull(seed, nullptr, 10));
