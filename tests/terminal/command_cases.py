@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import time
 
@@ -114,7 +115,7 @@ def who_has_only_a_backup_is_led(bench):
     os.makedirs(os.path.dirname(data))
     check(bench.run("snapshot", "save", "--data-dir", bench.survivor(), "--out", backup).returncode == 0, "snapshot save")
     said = bench.run("plan", backup).stdout
-    check("etcd-rescue plan /var/lib/etcd --from " + backup in said, said)
+    check("etcd-rescue plan DIR --from " + backup in said, said)
     said = bench.run("plan", data, "--from", backup).stdout
     check("--name $(hostname) --peer-url https://ADDRESS:2380" in said, said)
     said = bench.run("apply", data, "--from", backup, "--name", "cp-1", "--peer-url", "https://10.0.0.1:2380", "--yes").stdout
@@ -140,10 +141,14 @@ def who_has_to_wait_is_told(bench):
             check(b"to keep undo possible, stop it first" in line.record, "%r" % line.record)
             check(server.process.poll() is None, "etcd is down while somebody thinks")
             line.send(name + "\n")
+            # An unknown supervisor starts etcd again, which then takes its time.
+            server.process.wait(60)
+            server.start()
+            server.process.send_signal(signal.SIGSTOP)
             line.wait("Written and verified. Waiting up to a minute for etcd to start; Ctrl-C is safe.")
             line.send("\x03")
             check(line.ended() == 0, "Ctrl-C is not safe: %r" % line.record[-500:])
-        server.start()
+        server.process.send_signal(signal.SIGCONT)
         server.wait_ready(60)
         for words in ("apply", "report"):
             said = bench.run(words, data).stdout
