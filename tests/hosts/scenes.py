@@ -149,12 +149,12 @@ def restore_over_data(operator):
     _check_restored(operator)
 
 
-def named_cause(operator, spoil, mend, words):
+def named_cause(operator, spoil, repair, words):
     """`spoil` keeps etcd from running, for a reason that only a person can remove."""
     cluster = operator.cluster
     cluster.first.machine.run(spoil)
     _wait_for_cause(operator, cluster.first.machine, words)
-    cluster.first.machine.must(mend)
+    cluster.first.machine.must(repair)
     cluster.check_serves(cluster.members)
 
 
