@@ -32,6 +32,13 @@ struct LogTail {
   std::uint64_t may_write = 0;     // requests that may have taken a revision
   std::map<RequestKind, std::uint64_t> requests;
   std::uint64_t undecodable = 0;
+  std::vector<std::uint64_t> write_indexes;  // of the entries that may write or are undecodable
+
+  // Returns an upper bound for the writes in the entries above `index`.
+  std::uint64_t WritesAfter(std::uint64_t index) const {
+    return static_cast<std::uint64_t>(write_indexes.end() -
+                                      std::ranges::upper_bound(write_indexes, index));
+  }
 };
 
 // What a recovered database lacks, measured on the result.
@@ -109,9 +116,6 @@ struct Findings {
   std::uint64_t applied_requests = 0;
   // Whether the log continues the backend; absent when either cannot be read.
   std::optional<HistoryVerdict> history;
-  // The database was put in place by hand, and etcd has then begun this WAL below the database's
-  // consistent index. It has skipped every entry, so none of them was acknowledged.
-  bool has_skipped_wal = false;
   std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
   std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
   std::vector<ConfChangeAt> conf_changes;     // the whole log's, ascending index

@@ -155,7 +155,9 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
 void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) {
   const auto request = DecodeRequest(entry.data);
   if (!request) {
-    if (in_tail) ++findings.tail.undecodable;
+    if (!in_tail) return;
+    ++findings.tail.undecodable;
+    findings.tail.write_indexes.push_back(entry.index);
     return;
   }
   if (request->v2_key) findings.v2_keys_in_log = true;
@@ -175,7 +177,10 @@ void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) 
   if (!in_tail) return;
   if (request->downgrade) findings.tail_downgrade = request->downgrade;
   ++findings.tail.requests[request->kind];
-  if (request->MayWrite()) ++findings.tail.may_write;
+  if (request->MayWrite()) {
+    ++findings.tail.may_write;
+    findings.tail.write_indexes.push_back(entry.index);
+  }
   if (request->alarm) findings.alarm_requests.push_back({entry.index, *request->alarm});
 }
 
@@ -249,9 +254,6 @@ Status CompareWithWal(const FileView& data, bool is_thorough, Findings& findings
                    Align(data, log, database, findings.ConsistentIndex(),
                          is_thorough ? kFullComparison : kQuickComparison));
   ASSIGN_OR_RETURN(findings.history, CompareHistory(data, log, database, alignment));
-  findings.has_skipped_wal = WasBegunBesideDatabase(data, log) &&
-                             findings.ConsistentIndex() > log.last_index() &&
-                             findings.history->found == 0;
   if (!is_thorough) return {};
   ASSIGN_OR_RETURN(findings.mismatches,
                    CheckAgainstWal(log, database, *findings.backend, alignment));

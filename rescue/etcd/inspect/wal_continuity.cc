@@ -355,20 +355,6 @@ bool BeganWithARestore(const raftlog::Log& log) {
   });
 }
 
-bool WasBegunBesideDatabase(const FileView& files, const raftlog::Log& log) {
-  constexpr std::uint32_t kForOthers = 077;
-  const bool has_snapshot =
-      std::ranges::any_of(log.marks, [](const auto& mark) { return mark.index > 0; });
-  if (log.entries.empty() || log.entries.front().index != 1 || has_snapshot ||
-      log.end.kind != raftlog::LogEndKind::kClean) {
-    return false;
-  }
-  const auto snap = files.Stat(kSnapDirectory);
-  const auto wal = files.Stat(kLogDirectory);
-  return snap && wal && (snap->attributes.mode & kForOthers) != 0 &&
-         (wal->attributes.mode & kForOthers) == 0;
-}
-
 Result<HistoryVerdict> CompareHistory(const FileView& files, const raftlog::Log& log,
                                       const bolt::Database& backend, const Alignment& alignment) {
   return HistoryComparison(files, log, backend, alignment).Run();

@@ -41,11 +41,6 @@ struct HistoryVerdict {
 // stand for a whole database: it says so by a snapshot record at the last of them.
 bool BeganWithARestore(const raftlog::Log& log);
 
-// Returns whether etcd has bootstrapped this WAL beside a member/snap that was already there. The
-// contents do not tell that from a database that was copied in afterwards, but the directories do: etcd
-// creates its own with the mode 0700.
-bool WasBegunBesideDatabase(const FileView& files, const raftlog::Log& log);
-
 // Any log with any backend, a snapshot file's database among them; `files` is what the log was read
 // from. It says nothing about whether the log reaches back to the backend: see Log::CanReplayAfter.
 // Damaged pages are passed over. Fails only when something could not be read.

@@ -2,7 +2,6 @@
 #include "rescue/etcd/inspect/wal_continuity.h"
 
 #include <catch2/catch_test_macros.hpp>
-#include <filesystem>
 
 #include "rescue/etcd/inspect/findings.h"
 #include "tests/support/fixtures.h"
@@ -43,23 +42,6 @@ TEST_CASE("ABackendOfAnotherClusterIsOfAnotherPast") {
     INFO(kSurvivorNames[i] << ": " << history.reason);
     CHECK(history.answer == Continuity::kDiffers);
   }
-}
-
-TEST_CASE("OnlyASnapDirectoryThatEtcdDidNotCreateShowsACopiedSnapshot") {
-  namespace fs = std::filesystem;
-  const Unpacked survivor("3516-leader");
-  const auto files = survivor.Files();
-  auto log = raftlog::ReadLog(*files, kLogDirectory).value();
-  const auto with_modes = [&](unsigned snap, unsigned wal) {
-    fs::permissions(survivor.data() + "/member/snap", static_cast<fs::perms>(snap));
-    fs::permissions(survivor.data() + "/member/wal", static_cast<fs::perms>(wal));
-    return WasBegunBesideDatabase(*files, log);
-  };
-  CHECK(with_modes(0755, 0700));
-  CHECK_FALSE(with_modes(0700, 0700));
-  CHECK_FALSE(with_modes(0755, 0755));
-  log.entries.erase(log.entries.begin());
-  CHECK_FALSE(with_modes(0755, 0700));
 }
 
 }  // namespace

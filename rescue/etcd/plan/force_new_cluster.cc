@@ -2,6 +2,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/compaction.h"
+#include "rescue/etcd/plan/other_voters.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/etcd/raftlog/continuation.h"
@@ -246,11 +247,14 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   // Other losses are said where they are found.
   if (plan.loss.none()) ExplainNoLoss(findings, plan);
   const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
-  if (above > 0 && log.hard_state && log.last_term() < log.hard_state->term) {
+  const std::uint64_t writes = findings.tail.WritesAfter(plan.commit_before) -
+                               findings.tail.WritesAfter(log.last_index() - plan.loss.chosen);
+  if (writes > 0 && log.hard_state && log.last_term() < log.hard_state->term &&
+      OthersMayHaveContinued(findings)) {
     plan.warnings.push_back(
-        Offer("the last {} writes were in flight during a leader election, so the new leader may "
-              "have discarded them[ (<--commit> known drops them)]",
-              above));
+        Offer("{} in flight during a leader election, and may have been discarded by the new "
+              "leader[ (<--commit> known drops such writes)]",
+              writes == 1 ? "1 write was" : fmt::format("{} writes were", writes)));
   } else if (above > 0) {
     plan.kept.push_back(
         fmt::format("{} WAL entries above the last known commit index {}; they were in flight when "

@@ -4,6 +4,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/compaction_tail.h"
 #include "rescue/etcd/plan/loss.h"
+#include "rescue/etcd/plan/other_voters.h"
 #include "rescue/etcd/plan/wal_tail.h"
 
 namespace rescue::etcd {
@@ -18,29 +19,6 @@ Bytes EncodeAlarmKey(const Alarm& alarm) {
   if (alarm.member_id != 0) writer.add_uint64(1, alarm.member_id);
   if (alarm.type != AlarmType::kNone) writer.add_enum(2, static_cast<std::int32_t>(alarm.type));
   return TextBytes(encoded);
-}
-
-// Other voters that may have acknowledged writes without the survivor. Of one or two voters none:
-// each write needed this one, whoever led. A change of the membership that nobody knows to be
-// committed may have been replaced by the others.
-std::optional<std::vector<raftlog::Member>> OthersThatCouldGoOn(const Findings& findings) {
-  if (!findings.log) return std::nullopt;
-  const auto state = Replay(findings, RuleFor(findings), findings.LastIndex());
-  if (!state) return std::nullopt;
-  const std::uint64_t self = findings.log->metadata.node_id;
-  const bool changing = std::ranges::any_of(findings.conf_changes, [&](const ConfChangeAt& at) {
-    return at.index > findings.CommitIndex();
-  });
-  std::vector<raftlog::Member> others;
-  if (state->voters.contains(self) && state->voters.size() <= 2 && !changing) return others;
-  for (const std::uint64_t id : state->voters) {
-    if (id == self) continue;
-    const auto member = state->store.members.find(id);
-    others.push_back(member == state->store.members.end() ? raftlog::Member() : member->second);
-  }
-  if (others.empty()) others.emplace_back();
-  std::ranges::stable_sort(others, {}, &raftlog::Member::name);
-  return others;
 }
 
 // "cp-0 and cp-2"; of many, or of one without a name, how many.
@@ -69,16 +47,28 @@ bool IsDoubtful(const Findings& findings) {
 
 // No other member has acknowledged anything that this disk lacks.
 bool HasAllThatWasAcknowledged(const Findings& findings) {
-  const auto others = OthersThatCouldGoOn(findings);
-  return others && others->empty() && findings.newer_past.empty() && !IsDoubtful(findings) &&
-         findings.log->end.kind == raftlog::LogEndKind::kClean;
+  return !OthersMayHaveContinued(findings) && findings.newer_past.empty() &&
+         !IsDoubtful(findings) && findings.log->end.kind == raftlog::LogEndKind::kClean;
 }
 
-bool ClientsMayKnowMore(const Findings& findings, const Plan& plan) {
-  if (!plan.loss.none()) return true;
-  // Who leads alone already has decided before what counts.
-  return !SimulateBoot(findings, RuleFor(findings)).leads_alone &&
-         !HasAllThatWasAcknowledged(findings);
+// Returns whether the WAL shows a revision bump that an outdated database lacks.
+Result<bool> PredatesBump(const FileView& data, const Findings& findings) {
+  if (findings.tail.entries == 0 || Replay(findings, RuleFor(findings), findings.LastIndex()))
+    return false;
+  const raftlog::Log& log = *findings.log;
+  const std::uint64_t applied = findings.ConsistentIndex();
+  const std::uint64_t term = log.Find(std::max(applied, log.entries.front().index))->term;
+  if (findings.LedAloneFrom() > applied || log.last_term() >= term + kTermUnit) return true;
+  return WasRaisedSince(data, findings);
+}
+
+Result<bool> ClientsMayKnowMore(const FileView& data, const Findings& findings, const Plan& plan) {
+  // Dropping entries that write nothing changes no revision.
+  if (plan.loss != Loss{.entries = plan.loss.chosen, .chosen = plan.loss.chosen}) return true;
+  // A single-member cluster has already settled which writes count.
+  if (SimulateBoot(findings, RuleFor(findings)).leads_alone) return false;
+  if (!HasAllThatWasAcknowledged(findings)) return true;
+  return PredatesBump(data, findings);
 }
 
 // `above` was the newest revision, and is raised. What has its new number already was written after a
@@ -260,7 +250,7 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   const auto latest = std::max<std::uint64_t>({backend.latest.main, backend.compacted, 1});
   plan.revision_before = plan.revision_after = latest;
   plan.renumbering = FormerRaise(findings);
-  plan.misleads_clients = ClientsMayKnowMore(findings, plan);
+  ASSIGN_OR_RETURN(plan.misleads_clients, ClientsMayKnowMore(data, findings, plan));
   plan.bumps_term =
       plan.misleads_clients || !plan.removed.empty() || options.bump_basis.predates_rescues;
   const bool clients_may_be_ahead = plan.misleads_clients || options.bump_basis.predates_rescues;
@@ -421,7 +411,8 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
   const std::uint64_t known =
       std::min(last, std::max({findings.CommitIndex(), findings.ConsistentIndex(),
                                findings.recovery.applied_index}));
-  loss.entries = loss.chosen = loss.revisions = last - known;
+  loss.entries = loss.chosen = last - known;
+  loss.revisions = findings.tail.WritesAfter(known);
   if (last > known) {
     lost.push_back(
         Offer("{} entries above the last known commit index {} are dropped, as requested[ with "

@@ -262,10 +262,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   member.tail_bytes = carried.bytes;
   plan.loss = carried.loss;
   plan.lost = carried.lost;
-  if (findings.has_skipped_wal) {
-    plan.warnings.emplace_back(
-        "the WAL is dropped: etcd has skipped all of its entries, so none was acknowledged");
-  } else if (LogIsForeign(findings)) {
+  if (LogIsForeign(findings)) {
     plan.drops_entries_after = 0;
   } else if (carried.through < findings.LastIndex()) {
     plan.drops_entries_after = carried.through;

@@ -36,7 +36,8 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
   const bool foreign = findings.log && LogIsForeign(findings);
   if (findings.log && !foreign && last > ci) {
     carried.loss.entries = last - ci;
-    carried.loss.revisions = last - ci;
+    // Each entry that cannot be read may be a write.
+    carried.loss.revisions = last - ci - findings.tail.entries + findings.tail.WritesAfter(ci);
     carried.lost.push_back(
         fmt::format("{} entries after entry {}, because {}", last - ci, ci, reason));
     return;
@@ -95,7 +96,6 @@ CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
   CarriedTail carried;
   const std::uint64_t ci = findings.ConsistentIndex();
   carried.through = ci;
-  if (findings.has_skipped_wal) return carried;
   if (const std::string reason = WhyNotCarried(findings); !reason.empty()) {
     NoteLossWithoutLog(findings, reason, carried);
     return carried;
