@@ -12,6 +12,7 @@ import pathlib
 import pty
 import random
 import re
+import shlex
 import shutil
 import subprocess
 import threading
@@ -292,8 +293,115 @@ def earlier_secrets(bench, version):
     return "an overwritten Secret and a Helm release record are back"
 
 
+def save_snapshot(server, path):
+    content = server.client.snapshot()
+    pathlib.Path(path).write_bytes(content + hashlib.sha256(content).digest())
+    return path
+
+
+def run_offered(bench, listing, label, folder="DIR"):
+    """Runs the etcd-rescue command that a listing offers under this label, and returns its output."""
+    offered = re.search(r"^%s +etcd-rescue ([^|\n]*)" % label, listing, re.MULTILINE)
+    check(offered, "no command is offered as `%s`: %s" % (label, listing))
+    return bench.tool(bench.program, *(folder if word == "DIR" else word for word in shlex.split(offered[1])))
+
+
+def passwords_in(documents):
+    return {item["metadata"]["name"]: base64.b64decode(item["data"]["password"])
+            for item in map(json.loads, documents.splitlines())}
+
+
+def given_up_objects(bench, version):
+    """After a rollback, the offered commands print the objects of the old data, and none of the cluster's own deletions."""
+    server = Member(bench, version, "server")
+    server.start()
+    secrets = Secrets(server)
+    for name in ("same", "changed", "deleted"):
+        secrets.write(name, {"password": b"old"})
+    backup, revisions = save_snapshot(server, bench.path("backup.db")), dict(secrets.revisions)
+    secrets.write("added", {"password": b"new"})
+    unproven = save_snapshot(server, bench.path("unproven.db"))
+    secrets.write("changed", {"password": b"new"})
+    newest = save_snapshot(server, bench.path("newest.db"))
+    server.stop()
+    whole = bench.copy(server.data_dir, "whole")
+    bench.tool(bench.program, "apply", server.data_dir, "--from", backup, "--accept-loss", "--yes",
+               "--bump-revision=1000", "--mark-compacted")
+    look = functools.partial(bench.tool, bench.program, "deleted", "--data-dir", server.data_dir, "--from")
+
+    def check_copies():
+        for copy in (server.data_dir + "/member.before-restore", whole, newest):
+            listing = look(copy)
+            for label, name in (("bring back", "added"), ("overwrite", "changed")):
+                found = passwords_in(run_offered(bench, listing, label))
+                check(found == {name: b"new"}, "%s from %s gives %s" % (label, copy, found))
+
+    check_copies()
+    server.start()
+    secrets.revisions = revisions
+    secrets.change("deleted", "request_delete_range")
+    check_copies()
+    versions_listed = look(whole, "shop/changed", "--older")
+    check(passwords_in(run_offered(bench, versions_listed, "bring back")) == {"changed": b"new"}, versions_listed)
+    check("--diverged" in look(unproven), "a snapshot that may have diverged is taken for a backup without a note")
+    found = passwords_in(run_offered(bench, look(unproven, "--diverged"), "bring back"))
+    check(found == {"added": b"new"}, "--diverged gives %s" % found)
+    found = passwords_in(run_offered(bench, look(backup), "bring back"))
+    check(found == {"deleted": b"old"}, "an ordinary backup gives %s" % found)
+    os.makedirs(bench.path("store", "v2"))
+    shutil.copy(newest, bench.path("store", "v2", "Full-00000000-00000006-1766000000"))
+    for source, code in ((bench.path("store"), "other-past"), (server.data_dir, "data-directory")):
+        error = json.loads(look(source, "--json", accept=(2,)))["error"]
+        check(error["code"] == code, "%s is refused with %s" % (source, error))
+    return "a member directory, a data directory and a snapshot give the same objects"
+
+
+def given_up_keys(bench, version):
+    """After a new bootstrap, the old keys come back as etcd last served them, also those that were only in the WAL."""
+    server = Member(bench, version, "server")
+    server.start()
+    client = server.client
+    revoked, alive = (client.call("/v3/lease/grant", {"TTL": "600"})["ID"] for _ in range(2))
+    client.put(b"/lock", b"held", revoked)
+    for key in (b"/range/a", b"/range/b", b"/kept", b"/touched", b"/both"):
+        client.put(key, b"stored")
+    server.stop()
+    shutil.copy(server.backend, bench.path("db"))
+    server.start()
+    client.call("/v3/lease/revoke", {"ID": revoked})
+    client.call("/v3/kv/deleterange", {"key": b64(b"/range/"), "range_end": b64(b"/range0")})
+    client.call("/v3/kv/put", {"key": b64(b"/touched"), "ignore_value": True})
+    client.put(b"/leased", b"logged", alive)
+    with contextlib.suppress(EtcdError):
+        client.put(b"/rejected", b"wrong", revoked)
+    revision = client.put(b"/guarded", b"first")
+    for value in (b"second", b"wrong"):
+        client.txn(compare(b"/guarded", revision), [{"request_put": {"key": b64(b"/guarded"), "value": b64(value)}}])
+
+    def served():
+        return {key: state["value"] for key, state in client.range_all()[1].items()}
+
+    expected = served()
+    server.stop()
+    shutil.copy(bench.path("db"), server.backend)
+    old = shutil.move(server.data_dir, server.data_dir + ".old")
+    server.start()
+    client.put(b"/both", b"other")
+    look = functools.partial(bench.tool, bench.program, "deleted", "--data-dir", server.data_dir, "--from", old)
+    for label, wanted in (("bring back", {**expected, b"/both": b"other"}), ("overwrite", expected)):
+        bench.tool("bash", "-ec", run_offered(bench, look(), label, bench.path("values")))
+        check(served() == wanted, "after `%s`, etcd has %s" % (label, served()))
+    check("Nothing to restore from" in look(), "a difference is left")
+    os.remove(old + "/member/snap/db")
+    client.delete(b"/guarded")
+    check(look("--prefix", "/guarded", "--older", "--value") == "second", "the WAL alone is not read")
+    check("incomplete" in look(), "a copy without a database counts as complete")
+    return "%d keys are back" % len(expected)
+
+
 def groups():
     cases = {"deleted-beside-writes": beside_writes, "deleted-keys": plain_keys, "deleted-from-store": from_store,
-             "deleted-secrets": earlier_secrets, "deleted-rejected": rejected_writes}
+             "deleted-secrets": earlier_secrets, "deleted-rejected": rejected_writes,
+             "deleted-given-up-objects": given_up_objects, "deleted-given-up-keys": given_up_keys}
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
             for name, case in cases.items()]

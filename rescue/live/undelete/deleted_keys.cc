@@ -20,6 +20,25 @@ MissingObject RowOfKey(const LostValues& values, const std::string& key) {
   return row;
 }
 
+Status AddDivergedKeys(const LostValues& values, const WantsKey& wants,
+                       const std::function<Status(const MissingObject&, ByteView)>& take,
+                       Missing& missing) {
+  const DivergedCopy& diverged = *values.source().diverged;
+  ASSIGN_OR_RETURN(const KeyDifferences differences, diverged.ReadDifferences(wants));
+  for (const auto& [key, difference] : differences) {
+    MissingObject& row = (difference.exists ? missing.recreated : missing.objects).emplace_back();
+    row.kind = "key";
+    row.place = row.key = key;
+    row.is_from_copy = true;
+    row.revision = difference.state.modified;
+    row.had_lease = difference.state.lease != 0;
+    const bool needs_consent = difference.exists || diverged.WasDeleted(key, values.HistoryOf(key));
+    row.state = needs_consent ? ObjectState::kOlder : ObjectState::kLast;
+    RETURN_IF_ERROR(take(row, difference.value));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Missing> FindMissingKeys(
@@ -30,6 +49,11 @@ Result<Missing> FindMissingKeys(
                    LostValues::Find(source, {.wants = wants, .includes_leased_keys = true}));
   Missing missing;
   missing.scope = {.prefix = prefix, .coverage = values->coverage()};
+  if (source.diverged != nullptr) {
+    RETURN_IF_ERROR(AddDivergedKeys(*values, wants, take, missing));
+    FinishListing(missing, *values, prefix);
+    return missing;
+  }
   KeyCopies copies;
   for (const DeletedKey& key : values->wal().keys) {
     if (key.lives.empty()) continue;

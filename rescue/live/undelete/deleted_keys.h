@@ -6,6 +6,7 @@
 namespace rescue::undelete {
 
 // Lists the deleted keys that begin with `prefix`, and passes each value that was found to `take`.
+// With a diverged copy, it lists the differences, and passes the values of existing keys as kOlder.
 Result<Missing> FindMissingKeys(
     const DataSource& source, const std::string& prefix,
     const std::function<Status(const MissingObject& key, ByteView value)>& take);

@@ -17,6 +17,8 @@ using kubernetes::TextAt;
 using nlohmann::json;
 
 constexpr std::size_t kMaxPrefixes = 1000;
+// API servers write this key outside their prefix.
+constexpr std::string_view kCompactionKey = "compact_rev_key";
 
 // A restore depends on the current state of these objects, whether or not they were deleted.
 constexpr std::string_view kWatchedPaths[] = {"namespaces/", "persistentvolumes/",
@@ -63,9 +65,13 @@ Result<std::unique_ptr<DeletedObjects>> DeletedObjects::Find(const DataSource& s
   found->prefix_ = std::move(prefix);
   RETURN_IF_ERROR(found->ReadWal());
   if (found->prefix_.empty()) RETURN_IF_ERROR(found->ChoosePrefix());
-  for (const DeletedKey& key : found->values_->wal().keys) found->AddFromWal(key);
-  RETURN_IF_ERROR(found->values_->Search(found->copies_));
-  found->AddFromCopies();
+  if (source.diverged != nullptr) {
+    RETURN_IF_ERROR(found->AddFromDiverged());
+  } else {
+    for (const DeletedKey& key : found->values_->wal().keys) found->AddFromWal(key);
+    RETURN_IF_ERROR(found->values_->Search(found->copies_));
+    found->AddFromCopies();
+  }
   for (DeletedObject& object : found->objects) found->Describe(object);
   LinkObjects(*found);
   return found;
@@ -117,6 +123,11 @@ Status DeletedObjects::ChoosePrefix() {
       return seen_prefixes_.size() < kMaxPrefixes;
     }));
     seen_prefixes_.erase("");
+  }
+  // The WAL of a member that was just restored shows no prefix.
+  if (const DivergedCopy* const diverged = source_.diverged) {
+    RETURN_IF_ERROR(diverged->copy.ForEachValue([](std::string_view) { return true; },
+                                                std::bind_front(&DeletedObjects::Observe, this)));
   }
   const auto is_usual = [](const std::string& it) { return kubernetes::PrefixIn(it) == it; };
   if (seen_prefixes_.empty() || std::ranges::any_of(seen_prefixes_, is_usual)) return {};
@@ -189,13 +200,17 @@ DeletedObject& DeletedObjects::Add(std::string_view key) {
   return object;
 }
 
+// Another cluster's prefix may be below this one's.
+bool DeletedObjects::IsOfOtherCluster(std::string_view key) const {
+  const std::size_t own_length = kubernetes::PrefixIn(key, prefix_).size();
+  return std::ranges::any_of(seen_prefixes_, [&](const std::string& seen) {
+    return seen.size() > own_length && key.starts_with(seen);
+  });
+}
+
 void DeletedObjects::AddFromWal(const DeletedKey& key) {
   const bool is_ending = !key.present.empty() && IsBeingDeleted(key.key, key.present.back());
-  // Another cluster's prefix may be below this one's.
-  const std::size_t own_length = kubernetes::PrefixIn(key.key, prefix_).size();
-  const bool is_foreign = std::ranges::any_of(seen_prefixes_, [&](const std::string& seen) {
-    return seen.size() > own_length && key.key.starts_with(seen);
-  });
+  const bool is_foreign = IsOfOtherCluster(key.key);
   if (is_foreign && !key.lives.empty()) {
     ++other_deletions_;
     other_example_ = key.key;
@@ -241,6 +256,36 @@ void DeletedObjects::AddFromCopies() {
   }
 }
 
+Status DeletedObjects::AddFromDiverged() {
+  const DivergedCopy& diverged = *source_.diverged;
+  std::set<std::string, std::less<>> others;
+  has_only_plain_differences_ = true;
+  const auto wants = [&](std::string_view key) {
+    if (kubernetes::PrefixIn(key, prefix_).empty() || IsOfOtherCluster(key)) {
+      if (key != kCompactionKey) others.emplace(key);
+      return false;
+    }
+    has_only_plain_differences_ = false;
+    return kubernetes::IsObjectKey(key, prefix_);
+  };
+  ASSIGN_OR_RETURN(KeyDifferences differences, diverged.ReadDifferences(wants));
+  leases_.clear();
+  other_deletions_ = others.size();
+  if (!others.empty()) other_example_ = *others.begin();
+  for (auto& [key, difference] : differences) {
+    DeletedObject& object = Add(key);
+    object.row.is_from_copy = true;
+    KeyCopy& copy = copies_[key];
+    copy.found = object.row.revision = difference.state.modified;
+    copy.value = std::move(difference.value);
+    copy.is_last = difference.exists || !diverged.WasDeleted(key, values_->HistoryOf(key));
+    if (!difference.exists) continue;
+    object.presence = Presence::kRecreated;
+    current_[key] = std::move(difference.current);
+  }
+  return {};
+}
+
 Result<json> DeletedObjects::Load(const DeletedObject& object) const {
   const std::string& key = object.row.key;
   const auto copy = copies_.find(key);
@@ -256,8 +301,11 @@ Result<json> DeletedObjects::Load(const DeletedObject& object) const {
 
 std::optional<json> DeletedObjects::LoadCurrent(std::string_view key) const {
   const DeletedKey* const history = values_->HistoryOf(key);
-  if (history == nullptr || history->present.empty()) return std::nullopt;
-  auto object = Decode(key, history->present.back());
+  const auto current = current_.find(key);
+  const bool differs = current != current_.end();
+  if (!differs && (history == nullptr || history->present.empty())) return std::nullopt;
+  auto object =
+      differs ? OpenObject(keys_, key, current->second) : Decode(key, history->present.back());
   return object ? std::optional<json>(std::in_place, *std::move(object)) : std::nullopt;
 }
 
@@ -302,6 +350,8 @@ void DeletedObjects::Describe(DeletedObject& object) {
     const auto current = LoadCurrent(row.key);
     if (current && !IsTerminating(*current)) object.presence = Presence::kUninstalled;
     row.detail = current ? DescribeWait(*current) : "";
+  } else if (row.is_from_copy) {
+    CompareWithDiverged(object, value ? &*value : nullptr);
   } else if (object.omission != &kubernetes::kRecreated) {
     CompareWithPresent(object, value ? &*value : nullptr);
   }
@@ -354,6 +404,20 @@ void DeletedObjects::CompareWithPresent(DeletedObject& object, const json* delet
     if (now && deleted != nullptr) {
       object.row.detail = DescribeFields(kubernetes::ChangedFields(*deleted, *now));
     }
+  }
+}
+
+// An object that differs only in its status, or in what a restore cannot keep, is not listed.
+void DeletedObjects::CompareWithDiverged(DeletedObject& object, const json* theirs) const {
+  if (!object.exists() || theirs == nullptr) return;
+  const auto ours = LoadCurrent(object.row.key);
+  if (!ours) return;
+  const std::vector<std::string> fields = kubernetes::ChangedFields(*theirs, *ours);
+  const bool is_recreated = TextAt(*ours, "metadata.uid") != object.uid;
+  if (fields.empty() || (is_recreated && kubernetes::HasContentOf(*ours, *theirs))) {
+    object.presence = Presence::kRestored;
+  } else {
+    object.row.detail = DescribeFields(fields);
   }
 }
 

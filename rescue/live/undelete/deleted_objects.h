@@ -1,5 +1,6 @@
 // The Kubernetes objects that were deleted from one cluster: the value that each had before its
-// deletion began, and what has become of it since.
+// deletion began, and what has become of it since. With a diverged copy, they are instead the
+// objects of that copy which the cluster lacks, or has with another value.
 #pragma once
 
 #include "rescue/live/undelete/deleted_values.h"
@@ -80,7 +81,8 @@ class DeletedObjects {
   // Returns the value from before the deletion.
   Result<nlohmann::json> Load(const DeletedObject& object) const;
   // Returns the object that a key has now. The WAL has it for keys that were deleted, and for recently
-  // written namespaces, CRDs, volumes and claims. Otherwise it returns nullopt.
+  // written namespaces, CRDs, volumes and claims. It is also known if a diverged copy differs.
+  // Otherwise it returns nullopt.
   std::optional<nlohmann::json> LoadCurrent(std::string_view key) const;
   // Returns the key with this path below the same prefix as the key `neighbor`.
   std::string KeyOf(std::string_view neighbor, std::string_view path) const;
@@ -91,6 +93,8 @@ class DeletedObjects {
   const std::string& prefix() const { return prefix_; }  // "" for the usual ones
   // The keys of deleted Leases. Their values are not read, because they are renewed all the time.
   const std::set<std::string, std::less<>>& leases() const { return leases_; }
+  // Returns true for a diverged copy that differs in no key under the Kubernetes prefix.
+  bool has_only_plain_differences() const { return has_only_plain_differences_; }
   // Describes the prefix and the period that were searched, and the deletions outside that prefix.
   Scope DescribeScope() const;
 
@@ -108,6 +112,9 @@ class DeletedObjects {
   DeletedObject& Add(std::string_view key);
   void AddFromWal(const DeletedKey& key);
   void AddFromCopies();
+  Status AddFromDiverged();
+  bool IsOfOtherCluster(std::string_view key) const;
+  void CompareWithDiverged(DeletedObject& object, const nlohmann::json* theirs) const;
   void Describe(DeletedObject& object);
   void CompareWithPresent(DeletedObject& object, const nlohmann::json* deleted) const;
   std::vector<nlohmann::json> EarlierLives(const DeletedKey& key) const;
@@ -121,6 +128,8 @@ class DeletedObjects {
   std::string other_example_;
   std::unique_ptr<LostValues> values_;
   KeyCopies copies_;
+  std::map<std::string, Bytes, std::less<>> current_;  // of the keys that differ in a diverged copy
+  bool has_only_plain_differences_ = false;
   std::map<std::string, std::size_t, std::less<>> by_resource_;
   std::map<std::string, std::size_t, std::less<>> by_kind_;
 };

@@ -1,16 +1,9 @@
 #include "rescue/live/undelete/deleted_values.h"
 
-#include <ranges>
-
-#include "rescue/etcd/backup/events.h"
-#include "rescue/etcd/backup/past.h"
-#include "rescue/etcd/backup/snapshot_file.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_request.h"
 #include "rescue/etcd/mvcc/stable_read.h"
-#include "rescue/live/local/this_node.h"
 #include "rescue/live/undelete/doubtful_writes.h"
-#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::undelete {
 namespace {
@@ -23,21 +16,6 @@ bool HasAll(const KeyCopies& copies) {
   return std::ranges::all_of(copies, [](const auto& it) {
     return it.second.is_last || (it.second.wanted == 0 && it.second.found != 0);
   });
-}
-
-// Revisions tell nothing when they are those of another cluster, or of a past that was given up.
-Status RefuseOtherPast(const FileView& data, const ReadableFile& snapshot, std::string_view name) {
-  ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(snapshot));
-  ASSIGN_OR_RETURN(const auto file, data.Open(etcd::kBackendPath));
-  ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*file));
-  const auto kinship = backup::Compare(ours, theirs);
-  // What etcd writes meanwhile may be in the way; then nothing speaks against it.
-  if (!kinship || *kinship == backup::Kinship::kSamePast) return {};
-  return Fail(ErrorKind::kUsage, "other-past",
-              fmt::format("cannot use {}: the backup is from another cluster, or from a history "
-                          "that was discarded by an earlier restore",
-                          name),
-              "specify a backup of this cluster");
 }
 
 // Returns nullopt for a database that cannot be read.
@@ -84,44 +62,10 @@ class SnapshotView final : public FileView {
   const ReadableFile& snapshot_;
 };
 
-Status VisitFull(const FileView& data, const session::OpenBackups& backups, const std::string& path,
-                 const BackupVisitor& visitor) {
-  ASSIGN_OR_RETURN(const auto snapshot, backup::OpenFull(backups.files(), path));
-  RETURN_IF_ERROR(RefuseOtherPast(data, *snapshot, backups.label()));
-  return visitor.snapshot(*snapshot);
-}
-
-Status VisitStore(const FileView& data, const session::OpenBackups& backups,
-                  const BackupVisitor& visitor) {
-  ASSIGN_OR_RETURN(auto catalogue,
-                   backup::ListStore(backups.files(), backups.path(), backups.label()));
-  ASSIGN_OR_RETURN(const auto store, backup::OnlyStore(std::move(catalogue)));
-  for (const backup::StoreObject& object : store.objects | std::views::reverse) {
-    if (visitor.is_done()) break;
-    if (object.name.kind == backup::ObjectKind::kFull) {
-      RETURN_IF_ERROR(VisitFull(data, backups, object.path, visitor));
-      continue;
-    }
-    RETURN_IF_ERROR(backup::ForEachEvent(backups.files(), object, [&](const backup::Event& event) {
-      if (!event.tombstone) visitor.put(event.key, event.main, AsBytes(event.value));
-      return Status();
-    }));
-  }
-  return {};
-}
-
 }  // namespace
 
 std::unique_ptr<FileView> ViewOfSnapshot(const ReadableFile& snapshot) {
   return std::make_unique<SnapshotView>(snapshot);
-}
-
-Status VisitBackups(const DataSource& source, const BackupVisitor& visitor) {
-  if (source.backup.from.empty()) return {};
-  ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(source.backup, live::ThisNode()));
-  RETURN_IF_ERROR(backups.is_file() ? VisitFull(source.data, backups, backups.path(), visitor)
-                                    : VisitStore(source.data, backups, visitor));
-  return backups.Close();
 }
 
 Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source,
@@ -194,8 +138,8 @@ Status LostValues::Search(KeyCopies& copies) const {
     const auto copy = copies.find(key);
     if (copy != copies.end()) copy->second.Offer(revision, value);
   };
-  return VisitBackups(source_,
-                      {search_snapshot, offer, [&] { return has_compared && HasAll(copies); }});
+  return source_.visit_backups(
+      {search_snapshot, offer, [&] { return has_compared && HasAll(copies); }});
 }
 
 // Each later request has added one revision at most.

@@ -2,16 +2,29 @@
 // database, or backups. It locks and writes nothing, so etcd may be running.
 #pragma once
 
+#include "rescue/live/undelete/diverged_copy.h"
 #include "rescue/live/undelete/old_values.h"
 #include "rescue/live/undelete/wal_deletions.h"
-#include "rescue/repair/session/options.h"
 
 namespace rescue::undelete {
 
+// Visits backups, newest first, until `is_done` returns true.
+struct BackupVisitor {
+  std::function<Status(const ReadableFile& database)> snapshot;
+  // Receives the puts of a delta.
+  std::function<void(std::string_view key, std::uint64_t revision, ByteView value)> put;
+  std::function<bool()> is_done;
+};
+
 struct DataSource {
-  const FileView& data;                // a data directory
-  bool has_wal = true;                 // false for a snapshot file
-  session::BackupOptions backup = {};  // `from` is empty if there is none
+  const FileView& data;  // a data directory
+  bool has_wal = true;   // false for a snapshot file
+  // Errors: those of reading; kUsage "other-past" for a store with a diverged history.
+  std::function<Status(const BackupVisitor&)> visit_backups = [](const BackupVisitor&) {
+    return Status();
+  };
+  // If this is set, the copy's differences are listed instead of the deletions.
+  const DivergedCopy* diverged = nullptr;
 };
 
 // Presents a snapshot file as a data directory without a WAL. The file must outlive the view.
@@ -31,6 +44,7 @@ class LostValues {
   static Result<std::unique_ptr<LostValues>> Find(const DataSource& source,
                                                   const WalFilter& filter);
 
+  const DataSource& source() const { return source_; }
   const Deletions& wal() const { return wal_; }
   // Returns null for a key that the WAL neither deletes nor has a watched write of.
   const DeletedKey* HistoryOf(std::string_view key) const;
@@ -63,15 +77,5 @@ class LostValues {
   Deletions wal_;
   std::map<std::string_view, const DeletedKey*> by_name_;
 };
-
-// Visits the backups of a source, newest first, until `is_done` returns true.
-struct BackupVisitor {
-  std::function<Status(const ReadableFile& database)> snapshot;
-  std::function<void(std::string_view key, std::uint64_t revision, ByteView value)>
-      put;  // in a delta
-  std::function<bool()> is_done;
-};
-// Errors: those of reading; kUsage "other-past" for a backup of another cluster.
-Status VisitBackups(const DataSource& source, const BackupVisitor& visitor);
 
 }  // namespace rescue::undelete

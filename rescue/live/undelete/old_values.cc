@@ -224,6 +224,31 @@ Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,
   return current;
 }
 
+Status ForEachState(const FileView& data, std::string_view path, std::uint64_t last,
+                    const std::function<void(const etcd::HeldRecord&)>& visit) {
+  return ForEachRecordBeside(
+      data, path, 0, last, [](ByteView, ByteView) { return true; },
+      [](const etcd::KeyRecord& record) {
+        // A revision bump leaves a record without a key.
+        return record.key.empty() ? std::nullopt : std::optional(etcd::HeldOf(record));
+      },
+      visit);
+}
+
+Status ForEachPut(const FileView& data, std::string_view path, std::uint64_t last,
+                  const std::function<bool(const etcd::KeyRecord&)>& wants,
+                  const std::function<void(std::string_view key, ByteView value)>& visit) {
+  using Put = std::pair<std::string, Bytes>;
+  return ForEachRecordBeside(
+      data, path, 0, last,
+      [](ByteView key, ByteView) { return key.size() != etcd::kTombstoneSize; },
+      [&](const etcd::KeyRecord& record) -> std::optional<Put> {
+        if (!wants(record)) return std::nullopt;
+        return Put(AsText(record.key), ToBytes(record.value));
+      },
+      [&](const Put& put) { visit(put.first, put.second); });
+}
+
 Status FindInHistory(const FileView& data, std::string_view path, const LogReach& log,
                      const WantsKey& wants, KeyCopies& copies) {
   ASSIGN_OR_RETURN(const etcd::RevisionBounds bounds, ReadBoundsBeside(data, path));

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/file.h"
-#include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::undelete {
 
@@ -32,6 +32,13 @@ Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,
 // Returns the newest value of each wanted key that exists.
 Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,
                                     const WantsKey& wants);
+
+// These visit the records of a database in their order, up to the revision `last`.
+Status ForEachState(const FileView& data, std::string_view path, std::uint64_t last,
+                    const std::function<void(const etcd::HeldRecord&)>& visit);
+Status ForEachPut(const FileView& data, std::string_view path, std::uint64_t last,
+                  const std::function<bool(const etcd::KeyRecord&)>& wants,
+                  const std::function<void(std::string_view key, ByteView value)>& visit);
 
 // What a log has of a backend, at least.
 struct LogReach {

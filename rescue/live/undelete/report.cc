@@ -27,6 +27,12 @@ struct Row {
 
 std::string Describe(const MissingObject& object) {
   const std::string_view lease = object.had_lease ? "; it had a lease" : "";
+  if (object.is_from_copy && object.state == ObjectState::kLast) {
+    return fmt::format("only in the copy{}", lease);
+  }
+  if (object.is_from_copy && object.state == ObjectState::kOlder) {
+    return fmt::format("deleted in this cluster{}; --older restores the copy's version", lease);
+  }
   switch (object.state) {
     case ObjectState::kLast:
       return fmt::format("latest version found{}", lease);
@@ -44,15 +50,30 @@ std::string Describe(const MissingObject& object) {
                      object.revision == 0 ? "" : fmt::format(" (revision {})", object.revision));
 }
 
+std::string DescribeExisting(const MissingObject& object) {
+  if (object.is_from_copy) {
+    return object.detail.empty() ? "the copy has another value"
+                                 : "the copy differs in " + object.detail;
+  }
+  return object.detail.empty()
+             ? "the object was deleted and recreated; its old content is not available for "
+               "comparison"
+             : "the object was deleted and recreated with different content: " + object.detail;
+}
+
 std::string DescribeGroup(std::span<const MissingObject* const> members) {
   const auto count = [&](ObjectState state) {
     return std::ranges::count(members, state, &MissingObject::state);
   };
   std::string text = fmt::format("{} objects, ", members.size());
-  if (count(ObjectState::kLast) == std::ssize(members)) return text + "all in their latest version";
-  text += fmt::format("{} in their latest version", count(ObjectState::kLast));
+  const bool is_from_copy = members.front()->is_from_copy;
+  const std::string last = is_from_copy ? "only in the copy" : "in their latest version";
+  if (count(ObjectState::kLast) == std::ssize(members)) return text + "all " + last;
+  text += fmt::format("{} {}", count(ObjectState::kLast), last);
   const std::pair<ObjectState, const char*> others[] = {
-      {ObjectState::kOlder, "found only in an older version (add --older to restore them)"},
+      {ObjectState::kOlder, is_from_copy
+                                ? "deleted in this cluster (add --older to restore them)"
+                                : "found only in an older version (add --older to restore them)"},
       {ObjectState::kAbsent, "not found (add --from to search an earlier snapshot)"},
       {ObjectState::kClosed, "unreadable (-v shows why)"}};
   for (const auto& [state, words] : others) {
@@ -90,12 +111,7 @@ std::vector<Row> RowsOf(const Missing& missing) {
     }
   }
   for (const MissingObject& it : missing.recreated) {
-    rows.push_back(
-        {&it, it.Title(),
-         it.detail.empty()
-             ? "the object was deleted and recreated; its old content is not available for "
-               "comparison"
-             : "the object was deleted and recreated with different content: " + it.detail});
+    rows.push_back({&it, it.Title(), DescribeExisting(it)});
   }
   std::ranges::stable_sort(rows, std::greater(),
                            [](const Row& row) { return row.first->incident; });
@@ -180,6 +196,25 @@ bool Overlaps(const RangeDeletion& range, std::string_view prefix) {
          (range.from < prefix && (is_open_ended || prefix < range.end));
 }
 
+void FinishComparison(Missing& missing, const DivergedCopy& diverged) {
+  Scope& scope = missing.scope;
+  scope.copy = diverged.label;
+  missing.gaps = diverged.gaps;
+  if (scope.other_deletions > 0 && !scope.is_selection) {
+    missing.notes.push_back(fmt::format(
+        "the copy also differs in keys outside {}, such as {}: list them with --prefix KEY",
+        Printable(scope.prefix), Printable(scope.other_example)));
+  }
+  if (missing.objects.empty()) return;
+  if (!diverged.copy.SharesKeysWith(diverged.cluster)) {
+    missing.notes.emplace_back(
+        "no key is identical in both, so check that the copy is from the right cluster");
+  } else if (diverged.cluster.has_compacted()) {
+    missing.notes.emplace_back(
+        "a key that is only in the copy may also have been deleted on purpose");
+  }
+}
+
 }  // namespace
 
 std::string_view Name(ObjectState state) {
@@ -202,6 +237,9 @@ std::string DescribeFields(std::span<const std::string> fields) {
 }
 
 void FinishListing(Missing& missing, const LostValues& values, std::string_view key_prefix) {
+  if (const DivergedCopy* const diverged = values.source().diverged) {
+    return FinishComparison(missing, *diverged);
+  }
   for (auto* const rows : {&missing.objects, &missing.recreated, &missing.terminating}) {
     std::ranges::stable_sort(*rows, std::greater(), &MissingObject::deleted_at);
   }
@@ -252,8 +290,11 @@ std::string NothingMissing(const Missing& missing) {
   const std::string_view claim = scope.is_selection ? "Nothing to restore for this selection"
                                  : scope.other_deletions > 0 ? "No objects to restore"
                                                              : "Nothing to restore";
-  return fmt::format("{} among the deletions under {} since {}{}.", claim,
-                     scope.prefix.empty() ? "any prefix" : Printable(scope.prefix), since,
+  const std::string prefix = scope.prefix.empty() ? "any prefix" : Printable(scope.prefix);
+  const std::string searched =
+      scope.copy.empty() ? fmt::format("among the deletions under {} since {}", prefix, since)
+                         : fmt::format("from {} under {}", Printable(scope.copy, 400), prefix);
+  return fmt::format("{} {}{}.", claim, searched,
                      has_exceptions ? ", except what is left out" : "");
 }
 
@@ -286,6 +327,7 @@ nlohmann::json ToJson(const Missing& missing) {
            std::ranges::count(missing.left_out, &kubernetes::kRecreated, &LeftOut::omission)},
           {"scope",
            {{"prefix", scope.prefix},
+            {"copy", scope.copy},
             {"since", scope.coverage.since},
             {"first_index", scope.coverage.first_index}}},
           {"gaps", missing.gaps},

@@ -29,6 +29,8 @@ struct MissingObject {
   ObjectState state = ObjectState::kAbsent;
   std::uint64_t revision = 0;  // of the deleted value; 0 if unknown
   bool had_lease = false;
+  // The value is that of a diverged copy. kOlder then means that the cluster has deleted the key, or has its own value.
+  bool is_from_copy = false;
   std::string written_at;  // kOlder: the time of that value, or ""
   std::string problem;     // kClosed: half a sentence
   std::string hint;        // kClosed: what helps, or ""
@@ -49,6 +51,7 @@ struct Scope {
   std::uint64_t other_deletions = 0;  // of keys outside the prefix
   std::string other_example = {};
   bool is_selection = false;  // only some of the deletions were considered
+  std::string copy = {};  // the diverged copy, if its differences are listed instead of deletions
 };
 
 struct Missing {

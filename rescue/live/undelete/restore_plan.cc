@@ -38,6 +38,7 @@ class Planner {
   }
 
   void List(const DeletedObject& object);
+  void AddReplacement(const DeletedObject& object);
   void NoteEarlierIncidents();
   void NoteBlockers(const DeletedObject& container);
   std::set<const DeletedObject*> OwnersAbove(const DeletedObject& object) const;
@@ -74,11 +75,20 @@ void Planner::List(const DeletedObject& object) {
     case Presence::kTerminating:
       return missing.terminating.push_back(object.row);
     case Presence::kRecreated:
+      if (object.row.is_from_copy) AddReplacement(object);
       return missing.recreated.push_back(object.row);
     case Presence::kUninstalled:
     case Presence::kRestored:
       return;
   }
+}
+
+void Planner::AddReplacement(const DeletedObject& object) {
+  if (object.row.state == ObjectState::kClosed) return;
+  plan_.replacements.push_back(
+      fmt::format("{} {} --kind {} --at {} | kubectl replace -f -", request_.command,
+                  ShellWord(Printable(object.row.place, 400)),
+                  ShellWord(Printable(object.name.resource)), kVersionOfCopy));
 }
 
 void Planner::ListLeases() {
@@ -97,7 +107,7 @@ void Planner::NoteEarlierIncidents() {
     const DeletedObject& object = deleted_.objects[index];
     if (!object.exists() && !IsLeftOut(object)) titles.push_back(object.row.Title());
   }
-  if (titles.empty()) return;
+  if (titles.empty() || deleted_.source().diverged != nullptr) return;
   Note(request_.selector.empty()
            ? "earlier deletions may have been deliberate: select them by name, or with --incident "
              "NUMBER"
@@ -315,7 +325,8 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
         "`kubectl patch` restores them{}",
         object.row.Title(),
         object.Is("serviceaccounts") ? ", but only for pods that are created afterwards" : ""));
-  } else if (is_recreated || object.presence == Presence::kUninstalled) {
+  } else if ((is_recreated && !object.row.is_from_copy) ||
+             object.presence == Presence::kUninstalled) {
     Note(fmt::format("{} {}; to get the object's old content back, run: {}", object.row.Title(),
                      is_recreated ? "was recreated" : "marks its Helm release as uninstalled",
                      versions));

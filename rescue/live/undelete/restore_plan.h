@@ -28,9 +28,11 @@ struct RestorePlan {
   // everything below are those of the newest one.
   Missing missing;
   bool matches_nothing = false;
-  std::uint64_t incident = 0;        // the newest one, if there is no selector
-  std::size_t creatable = 0;         // the number of documents
-  std::vector<Document> documents;   // in the order of creation
+  std::uint64_t incident = 0;       // the newest one, if there is no selector
+  std::size_t creatable = 0;        // the number of documents
+  std::vector<Document> documents;  // in the order of creation
+  // For the listed objects that differ in a diverged copy: commands that put its versions in place.
+  std::vector<std::string> replacements;
   std::vector<std::string> waiting;  // objects for the next run, one line each
 };
 

@@ -66,7 +66,7 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
     is_done = count > before;
     return read;
   };
-  RETURN_IF_ERROR(VisitBackups(source, {keep_snapshot, keep, [&] { return is_done; }}));
+  RETURN_IF_ERROR(source.visit_backups({keep_snapshot, keep, [&] { return is_done; }}));
 
   auto found = std::make_unique<KeyVersions>();
   ASSIGN_OR_RETURN(
@@ -80,7 +80,18 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
     found->Merge(in_wal, std::move(of_key), history);
     if (!history.values.empty()) found->histories_[key] = std::move(history);
   }
+  if (source.diverged != nullptr) RETURN_IF_ERROR(found->AddValuesOf(*source.diverged, wants));
   return found;
+}
+
+// The copy's value has no place in this history. It is listed directly after the current one.
+Status KeyVersions::AddValuesOf(const DivergedCopy& diverged, const WantsKey& wants) {
+  return diverged.copy.ForEachValue(wants, [&](std::string_view key, ByteView value) {
+    History& history = histories_[std::string(key)];
+    if (std::ranges::contains(history.values, kVersionOfCopy, &Stored::id)) return;
+    history.values.insert(history.values.end() - (history.exists ? 1 : 0),
+                          Stored{std::string(kVersionOfCopy), 0, ToBytes(value)});
+  });
 }
 
 // The WAL has the newest values. Copies give them their revisions, and supply the older ones.
@@ -178,6 +189,12 @@ std::vector<VersionList> KeyVersions::List(const DeletedObjects* cluster) const 
 }
 
 Result<std::pair<std::string, Bytes>> KeyVersions::ReadStored(const std::string& id) const {
+  if (id == kVersionOfCopy && histories_.size() > 1) {
+    return Fail(
+        ErrorKind::kUsage, "not-one-key",
+        fmt::format("--at requires exactly one object, but {} have this name", histories_.size()),
+        "choose one with --kind");
+  }
   for (const auto& [key, history] : histories_) {
     const auto stored = std::ranges::find(history.values, id, &Stored::id);
     if (stored == history.values.end()) continue;
@@ -220,9 +237,10 @@ report::TextLines ToText(std::span<const VersionList> lists, std::string_view co
     const std::size_t shown =
         verbose ? list.versions.size() : std::min(list.versions.size(), kMaxVersionRows);
     for (const Version& version : std::span(list.versions).first(shown)) {
-      const std::string_view newest = is_snapshot   ? "the newest in this snapshot"
-                                      : list.exists ? "current"
-                                                    : "deleted";
+      const std::string_view newest = version.id == kVersionOfCopy ? "only in the copy"
+                                      : is_snapshot                ? "the newest in this snapshot"
+                                      : list.exists                ? "current"
+                                                                   : "deleted";
       lines.push_back(fmt::format("  {:>9}  {:<16}  {}{}{}", version.id, ShortTime(version.written),
                                   version.is_newest ? newest : "",
                                   version.is_newest && !version.description.empty() ? ", " : "",

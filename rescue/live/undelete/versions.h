@@ -7,7 +7,7 @@ namespace rescue::undelete {
 
 struct Version {
   // The argument of --at: the revision, or "w" and the Raft index if only the WAL has the value and
-  // no request names its revision.
+  // no request names its revision, or kVersionOfCopy.
   std::string id;
   std::int64_t written = 0;  // seconds since 1970; 0 if unknown
   bool is_newest = false;
@@ -32,7 +32,7 @@ class KeyVersions {
 
   // Lists the versions as Kubernetes objects, or as plain values if `cluster` is null.
   std::vector<VersionList> List(const DeletedObjects* cluster) const;
-  // These return one version: as stored, or for kubectl. Error: kUsage "no-such-version".
+  // These return one version: as stored, or for kubectl. Error: kUsage "no-such-version", "not-one-key".
   Result<std::pair<std::string, Bytes>> ReadStored(const std::string& id) const;
   Result<Document> MakeDocument(const DeletedObjects& cluster, const std::string& id) const;
 
@@ -49,6 +49,7 @@ class KeyVersions {
   using Copies = std::map<std::uint64_t, Bytes>;  // by revision
 
   void Merge(const DeletedKey* key, Copies copies, History& history) const;
+  Status AddValuesOf(const DivergedCopy& diverged, const WantsKey& wants);
   Result<Bytes> Read(const Stored& stored) const;
   Result<nlohmann::json> Open(const DeletedObjects& cluster, const std::string& key,
                               const Stored& stored) const;

@@ -8,6 +8,8 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/undelete/deleted_keys.h"
 #include "rescue/live/undelete/encryption_config.h"
+#include "rescue/live/undelete/listing.h"
+#include "rescue/live/undelete/other_source.h"
 #include "rescue/live/undelete/versions.h"
 #include "rescue/programs/toolbox/look.h"
 #include "rescue/repair/session/open_file.h"
@@ -21,8 +23,7 @@ namespace fs = std::filesystem;
 constexpr std::string_view kSelectionOptions[] = {
     "NAME",      "--kind",  "--since",    "--until",  "--incident", "--all",
     "--list",    "--older", "--at",       "--prefix", "--value",    "--to",
-    "--verbose", "--json",  "--data-dir", "--from",   "--progress"};
-constexpr std::size_t kMaxListedCommands = 4;
+    "--verbose", "--json",  "--data-dir", "--from",   "--progress", "--diverged"};
 
 // Tells a data directory or a snapshot file from the name of an object.
 bool IsPlace(const std::string& word) {
@@ -40,6 +41,8 @@ bool IsPlace(const std::string& word) {
 struct OpenedData {
   undelete::DataSource source;
   const datadir::Target* target;  // null for a snapshot file
+  std::string command;            // reads the same data in the same way
+  std::vector<std::string> notes = {};
 
   std::string Etcdctl() const {
     return target == nullptr ? "etcdctl"
@@ -54,6 +57,7 @@ struct DeletedCommand {
   std::string until;
   bool only_lists = false;
   bool older = false;
+  bool is_diverged = false;
   std::string version;
   std::string etcd_prefix;
   std::string encryption;
@@ -65,7 +69,7 @@ struct DeletedCommand {
 
   // Set by Prepare.
   session::BackupOptions backup;
-  std::string command;
+  std::string repeated;
 
   void Declare(CLI::App& app) {
     parsed = &app;
@@ -102,7 +106,15 @@ struct DeletedCommand {
                      "select all incidents (groups of deletions), not only the latest")};
     app.add_flag("--list", only_lists, "list the selected objects instead of printing manifests");
     places.Add(app, session::Option::kBackupPlace);
+    CLI::Option* const from = app.get_option("--from");
+    from->description(
+        "a backup, or old data that was given up; a snapshot file, backup directory or object "
+        "store as for apply, or a data directory such as member.before-restore");
     Group(app, "Selection");
+    app.add_flag("--diverged", is_diverged,
+                 "list what the snapshot of --from has and this cluster lacks, instead of the "
+                 "deletions; default: if the two are proven to have diverged")
+        ->needs(from);
     app.add_flag(
         "--older", older,
         "list the earlier versions of an object; also restore values that may not be the latest");
@@ -128,7 +140,7 @@ struct DeletedCommand {
         ->excludes(value)
         ->type_name("DIR");
     // The short help must fit on a screen. The command prints most of these when they are needed.
-    for (const char* const name : {"--etcd-prefix", "--until", "--all", "--at",
+    for (const char* const name : {"--etcd-prefix", "--until", "--all", "--at", "--diverged",
                                    "--encryption-config", "--show-secrets", "--value", "--to"}) {
       CLI::Option* const option = app.get_option(name);
       option->group(std::string(kForExperts) + option->get_group());
@@ -150,14 +162,8 @@ struct DeletedCommand {
     const auto [named, end] = std::ranges::stable_partition(selector.names, std::not_fn(IsPlace));
     places.directories.insert(places.directories.end(), named, end);
     selector.names.erase(named, end);
-    command = RepeatedCommand();
-    // On a machine without an etcd, the snapshot is all there is.
-    NameTheOnly(places);
-    std::error_code error;
-    if (places.directories.empty() && places.disks.empty() &&
-        fs::is_regular_file(backup.from, error) && live::DirectoriesWithData().empty()) {
-      places.directories.push_back(std::exchange(backup.from, ""));
-    }
+    repeated = RepeatedCommand();
+    if (places.directories.empty() && places.disks.empty()) ChooseDirectory();
     if (!since.empty()) {
       ASSIGN_OR_RETURN(const auto period, undelete::ParseTimeOption(since, std::time(nullptr)));
       selector.since = period.first;
@@ -172,6 +178,19 @@ struct DeletedCommand {
                   "list an object's versions with `etcd-rescue deleted NAMESPACE/NAME --older`");
     }
     return {};
+  }
+
+  void ChooseDirectory() {
+    std::error_code error;
+    std::vector<std::string> found = live::DirectoriesWithData();
+    // On a machine without an etcd, the snapshot is all there is.
+    if (found.empty() && !is_diverged && fs::is_regular_file(backup.from, error))
+      found = {std::exchange(backup.from, "")};
+    std::erase_if(found, [&](const std::string& it) {
+      return fs::equivalent(it, backup.from, error) ||
+             fs::equivalent(it + "/member", backup.from, error);
+    });
+    if (found.size() == 1) places.directories = std::move(found);
   }
 
   std::string RepeatedCommand() const {
@@ -191,15 +210,33 @@ struct DeletedCommand {
 
   // Reads a snapshot file, a disk, or a data directory whose etcd may be running.
   Status Read(const std::function<Status(const OpenedData&)>& read) const {
+    const auto read_with_other = [&](OpenedData data) -> Status {
+      undelete::OtherSource other;
+      RETURN_IF_ERROR(other.Open(backup, is_diverged || version == undelete::kVersionOfCopy,
+                                 data.target, data.source));
+      // Later writes can erase the proof that a snapshot has diverged, and --all would then select the cluster's own deletions.
+      std::error_code error;
+      if (data.source.diverged != nullptr && !fs::is_directory(backup.from, error))
+        data.command += " --diverged";
+      if (other.has_unexplained_keys()) {
+        data.notes.push_back(
+            fmt::format("the snapshot has keys that this cluster lacks. If a restore or a rescue "
+                        "gave them up, run: {} --diverged",
+                        repeated));
+      }
+      RETURN_IF_ERROR(read(data));
+      return other.Close();
+    };
     if (!OnlyFile(places).empty()) {
       return session::LookAtFile(OnlyFile(places), [&](const ReadableFile& file) {
-        return read({{*undelete::ViewOfSnapshot(file), /*has_wal=*/false, backup}, nullptr});
+        return read_with_other(
+            {{*undelete::ViewOfSnapshot(file), /*has_wal=*/false}, nullptr, repeated});
       });
     }
     Console talk(STDERR_FILENO);
     StageLines lines(talk, /*brief=*/true, !places.progress.empty());
     return Looking{lines}.Beside(places, [&](const datadir::Target& target) -> Result<std::string> {
-      RETURN_IF_ERROR(read({{*target.data, /*has_wal=*/true, backup}, &target}));
+      RETURN_IF_ERROR(read_with_other({{*target.data, /*has_wal=*/true}, &target, repeated}));
       return std::string("read");
     });
   }
@@ -247,45 +284,19 @@ struct DeletedCommand {
     });
   }
 
-  report::TextLines ListingOf(const undelete::Missing& missing) const {
-    report::TextLines lines = undelete::ToText(missing, places.verbose);
-    if (missing.proves_nothing_missing())
-      lines.insert(lines.begin(), undelete::NothingMissing(missing));
-    return lines;
-  }
-
-  // Lists the incidents, and offers the command that restores the newest one.
-  report::TextLines ListingOf(const undelete::RestorePlan& plan) const {
-    report::TextLines lines = ListingOf(plan.missing);
-    if (plan.creatable > 0 && selector.empty()) {
-      report::Gap(lines);
-      report::Row(lines, "bring back", "{} --incident {}{} | kubectl create -f -", command,
-                  plan.incident, older ? " --older" : "");
-      if (!plan.waiting.empty()) {
-        report::Row(lines, "",
-                    "then run the same command again to restore {} objects that need their CRD or "
-                    "owner first",
-                    plan.waiting.size());
-      }
-    }
-    report::TextLines then = plan.missing.then;
-    if (then.size() > kMaxListedCommands && !places.verbose) {
-      then.resize(kMaxListedCommands);
-      then.push_back(fmt::format("and {} more commands (use -v to list them)",
-                                 plan.missing.then.size() - kMaxListedCommands));
-    }
-    report::List(lines, "then", then);
-    return lines;
-  }
-
   int RunObjects() const {
     const bool lists = selector.empty() || only_lists || places.json;
     undelete::RestorePlan plan;
+    std::string command;
+    bool has_only_plain_keys = false;
     std::vector<undelete::VersionList> versions;
     const Status status =
         ReadCluster([&](const OpenedData& data, const undelete::DeletedObjects& cluster) -> Status {
+          command = data.command;
+          has_only_plain_keys = cluster.has_only_plain_differences();
           ASSIGN_OR_RETURN(plan, undelete::PlanRestore(
                                      cluster, {selector, older, !lists, command, data.Etcdctl()}));
+          std::ranges::copy(data.notes, std::back_inserter(plan.missing.notes));
           const auto is_namespaced = [](const std::string& name) { return name.contains('/'); };
           const bool may_name_object = plan.matches_nothing || !plan.missing.recreated.empty() ||
                                        !selector.kinds.empty() ||
@@ -296,6 +307,11 @@ struct DeletedCommand {
           }
           return plan.matches_nothing && versions.empty() ? NothingMatches(plan.missing) : Status();
         });
+    if (status && has_only_plain_keys && selector.empty() && etcd_prefix.empty()) {
+      DeletedCommand all_keys = *this;
+      all_keys.prefix = "";
+      return all_keys.RunKeys();
+    }
     // Next to documents, a list of versions is worth its space only if there is a choice.
     if (!plan.matches_nothing) {
       std::erase_if(versions, [](const auto& list) { return list.versions.size() < 2; });
@@ -304,7 +320,10 @@ struct DeletedCommand {
         undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
     const bool has_only_versions = !versions.empty() && plan.missing.objects.empty();
     if (status && !lists && !has_only_versions) return PrintDocuments(plan, version_lines);
-    report::TextLines lines = has_only_versions ? report::TextLines() : ListingOf(plan);
+    report::TextLines lines =
+        has_only_versions
+            ? report::TextLines()
+            : undelete::ListObjects(plan, selector.empty(), {command, older, places.verbose});
     lines.insert(lines.end(), version_lines.begin(), version_lines.end());
     nlohmann::json result = places.json ? undelete::ToJson(plan.missing) : nlohmann::json();
     if (older) result["versions"] = undelete::ToJson(versions);
@@ -313,6 +332,14 @@ struct DeletedCommand {
 
   Status NothingMatches(const undelete::Missing& missing) const {
     const std::string names = Printable(fmt::format("{}", fmt::join(selector.names, " ")));
+    if (!missing.scope.copy.empty()) {
+      return Fail(
+          ErrorKind::kUsage, "nothing-deleted",
+          fmt::format("no object that differs in {} matches {}", Printable(missing.scope.copy, 400),
+                      names.empty() ? "this selection" : names),
+          missing.gaps.empty() ? "omit the selection to list all differences"
+                               : missing.gaps.front());
+    }
     return Fail(
         ErrorKind::kUsage, "nothing-deleted",
         fmt::format("no deleted object under {} matches {}", Printable(missing.scope.prefix),
@@ -340,6 +367,7 @@ struct DeletedCommand {
       });
       report::TextLines lines = undelete::ToText(rest, places.verbose);
       report::List(lines, "then", rest.then);
+      undelete::ListCommands(lines, "overwrite", plan.replacements, places.verbose);
       talk.Lines(lines);
       talk.Lines(versions);
     });
@@ -412,6 +440,7 @@ struct DeletedCommand {
 
   int RunKeys() const {
     undelete::Missing missing;
+    std::string command;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
     nlohmann::json written = nlohmann::json::array();
@@ -437,6 +466,8 @@ struct DeletedCommand {
         return {};
       };
       ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(data.source, *prefix, take));
+      command = data.command;
+      std::ranges::copy(data.notes, std::back_inserter(missing.notes));
       // A key that is named in full wins over the keys that begin with it.
       if (values.contains(*prefix)) values = {{*prefix, values[*prefix]}};
       if (older && !show_value && !files) {
@@ -456,13 +487,8 @@ struct DeletedCommand {
     }
     report::TextLines lines =
         versions.empty()
-            ? ListingOf(missing)
+            ? undelete::ListKeys(missing, folder.empty(), {command, older, places.verbose})
             : undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
-    if (versions.empty() && !missing.objects.empty() && folder.empty()) {
-      report::Gap(lines);
-      report::Row(lines, "bring back", "{} --prefix {}{} --to DIR", command, ShellWord(*prefix),
-                  older ? " --older" : "");
-    }
     nlohmann::json result = places.json ? undelete::ToJson(missing) : nlohmann::json();
     if (!folder.empty()) result["files"] = std::move(written);
     if (older) result["versions"] = undelete::ToJson(versions);
