@@ -60,11 +60,11 @@ struct ApplyCommand {
 }  // namespace
 
 const Command kApplyCommand = {.name = "apply",
-                               .help = "recover this node as a single-member cluster",
+                               .help = "recover this member, or restore a backup with --from",
                                .examples = R"(
   etcd-rescue apply /var/lib/etcd
   etcd-rescue apply plan.json
-  etcd-rescue apply --data-dir /var/lib/etcd --strategy restore --yes
+  etcd-rescue apply /var/lib/etcd --from snapshot.db
   etcd-rescue apply --disk auto --strategy restore --from LABEL=BACKUP:/etcd-main --yes)",
                                .declare = Own<ApplyCommand>};
 
