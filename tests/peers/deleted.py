@@ -396,6 +396,14 @@ def given_up_keys(bench, version):
     client.delete(b"/guarded")
     check(look("--prefix", "/guarded", "--older", "--value") == "second", "the WAL alone is not read")
     check("incomplete" in look(), "a copy without a database counts as complete")
+    server.stop()
+    # With --wal-dir, rejoin keeps the old WAL apart from the old database.
+    wal = shutil.move(server.data_dir + "/member/wal", bench.path("wal"))
+    kept = shutil.move(old, server.data_dir + "/before-rejoin-1")
+    shutil.move(kept + "/member/wal", wal + "/before-rejoin-1")
+    shutil.copy(bench.path("db"), kept + "/member/snap/db")
+    said = bench.tool(bench.program, "deleted", server.data_dir, "--wal-dir", wal, "--from", kept)
+    check("/guarded" in said and "incomplete" not in said, "the separate WAL is not read: " + said)
     return "%d keys are back" % len(expected)
 
 
