@@ -317,7 +317,8 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
   cause.cure = Cure::kRejoin;
   const bool finds_cluster = is_unambiguous || !s.commands.access.empty();
-  cause.steps = RejoinSteps(s.commands.rejoin, finds_cluster ? nullptr : listed);
+  cause.steps = GetPastHiddenAlarm(FactsForRejoin(s));
+  Append(cause.steps, RejoinSteps(s.commands.rejoin, finds_cluster ? nullptr : listed));
   if (!s.self.member.peer_urls.empty() || !cause.Does(Action::kRejoin)) return cause;
   cause.cure = Cure::kManual;
   cause.steps.back().sentence = "nothing here tells which member this is, so add etcd's own values";

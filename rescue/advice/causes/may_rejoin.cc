@@ -170,7 +170,8 @@ Status CheckQuorumWithoutMember(const RejoinFacts& facts) {
 // `rejoin` on the leader needs a quorum without it, and so may have to wait for this member.
 Steps GetPastCorruptLeader(const RejoinFacts& facts, const ClusterPeer& leader) {
   const ClusterPeer* const successor = FindOther(facts, [](const ClusterPeer& other) {
-    return VotesInRaft(other) && other.follows_leader.is_yes() && !other.has_corrupt_alarm;
+    return VotesInRaft(other) && other.follows_leader.is_yes() && !other.is_leader &&
+           !other.has_corrupt_alarm;
   });
   const bool can_hand_over = successor != nullptr && facts.has_etcdctl &&
                              facts.is_etcdctl_portable && facts.etcdctl_on == NameOf(leader.member);
@@ -366,6 +367,17 @@ Status MayRejoinOnNode(const RejoinFacts& facts) {
     return RefuseRejoin("force-new-cluster", forces->reason, "", ThenRejoin(facts, forces->cure));
   }
   return {};
+}
+
+Steps GetPastHiddenAlarm(const RejoinFacts& facts) {
+  const ClusterPeer* const leader = FindOther(facts, &ClusterPeer::is_leader);
+  if (!facts.is_corrupt_member_hidden || leader == nullptr) return {};
+  Step step = GetPastCorruptLeader(facts, *leader).front();
+  if (step.action == Action::kDiagnose) return {};
+  // etcdctl prints the member of an alarm as a decimal number.
+  step.sentence = fmt::format("if `etcdctl alarm list` shows CORRUPT for the leader {} ({}), {}",
+                              NameOf(leader->member), leader->member.id, step.sentence);
+  return {std::move(step)};
 }
 
 Status MayRejoin(const RejoinFacts& facts) {

@@ -68,6 +68,8 @@ struct RejoinFacts {
   std::uint64_t data_id = 0;  // the member ID in this directory's WAL; 0 without one
   Fact is_healthy = {};       // it follows the leader, and has the same data
   Fact has_no_space_alarm = {};
+  // Without a login, late releases of etcd 3.5 report a CORRUPT alarm, but not its member.
+  bool is_corrupt_member_hidden = false;
   std::optional<std::uint64_t> leader_db_size = {};
   unsigned cluster_version = 0;  // 3005 for etcd 3.5; 0 if unknown
   RejoinSite site = {};
@@ -114,6 +116,10 @@ Status MayRejoinOnNode(const RejoinFacts& facts);
 // kMemberInTheWay. Error::steps has the way on, where one is known. After RejoinPhase::kReplace,
 // only those of MayRejoinOnNode remain.
 Status MayRejoin(const RejoinFacts& facts);
+
+// Returns the step that replaces the leader if a CORRUPT alarm turns out to be its own. It is empty
+// unless the alarm's member is hidden, and another member can take over.
+Steps GetPastHiddenAlarm(const RejoinFacts& facts);
 
 // Returns the peer URLs of the new member. etcd ignores --initial-advertise-peer-urls after its
 // first start, so that flag may be outdated, and the member's own URLs are taken if only they work.

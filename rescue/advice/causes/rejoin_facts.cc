@@ -77,6 +77,9 @@ RejoinFacts FactsForRejoin(const Situation& s) {
   RejoinFacts facts = GatherRejoinFacts(local, cluster, FindOwnEntry(local, cluster));
   const bool asks_leader = s.home->is_leader && !s.commands.etcdctl_of_leader.empty();
   facts.etcdctl = asks_leader ? s.commands.etcdctl_of_leader : s.commands.etcdctl_of_others;
+  facts.is_corrupt_member_hidden =
+      cluster.state.needs_login.is_yes() && cluster.state.alarms && s.data.alarms.corrupt.empty() &&
+      std::ranges::contains(*cluster.state.alarms, etcd::Alarm{0, etcd::AlarmType::kCorrupt});
   facts.has_etcdctl = s.commands.has_etcdctl;
   facts.is_etcdctl_portable = s.commands.is_etcdctl_portable;
   facts.etcdctl_on = NameOf(s.home->member);
