@@ -305,7 +305,10 @@ NodeKind SetFamily() {
            .others = {Command("kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL"),
                       Command("kubectl delete pvc data-NAME"),
                       Sentence("then patch `replicas` and `ordinals.start` again so that the new "
-                               "member's pod also runs, with --initial-cluster-state=existing")}}};
+                               "member's pod also runs, with --initial-cluster-state=existing"),
+                      // In a cluster without writes, etcd 3.6 waits for a Raft entry.
+                      Explained("if the new member logs \"too many requests\"",
+                                "kubectl exec SURVIVOR -- etcdctl alarm list")}}};
 }
 
 // Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.

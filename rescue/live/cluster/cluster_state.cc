@@ -28,11 +28,11 @@ std::uint64_t LeadingNumber(std::string_view text, int base) {
 }
 
 // Prometheus prints large numbers with an exponent.
-std::optional<std::uint64_t> ParseDatabaseSize(std::string_view metrics) {
+std::optional<std::uint64_t> ParseSizeMetric(std::string_view metrics, std::string_view name) {
   constexpr std::size_t kLongestNumber = 32;
   constexpr double kLargestSize = 1e18;
   const std::string number(
-      TextAfter(metrics, "\netcd_mvcc_db_total_size_in_bytes ").substr(0, kLongestNumber));
+      TextAfter(metrics, fmt::format("\n{} ", name)).substr(0, kLongestNumber));
   const double size = std::strtod(number.c_str(), nullptr);
   if (size > 0 && size < kLargestSize) return static_cast<std::uint64_t>(size);
   return std::nullopt;
@@ -76,7 +76,7 @@ std::vector<etcd::Alarm> ParseAlarms(const std::vector<std::string>& errors) {
 causes::ClusterState ParseClusterState(std::string_view health, std::string_view metrics) {
   constexpr std::size_t kLongestVersion = 16;
   causes::ClusterState state;
-  state.db_size = ParseDatabaseSize(metrics);
+  state.db_size = ParseSizeMetric(metrics, "etcd_mvcc_db_total_size_in_bytes");
   state.version = etcd::MinorOf(std::string(
       TextAfter(metrics, "\netcd_server_version{server_version=\"").substr(0, kLongestVersion)));
   if (health.contains(R"("health":"true")")) {
@@ -91,6 +91,16 @@ causes::ClusterState ParseClusterState(std::string_view health, std::string_view
   }
   if (!alarms.empty()) state.alarms = std::move(alarms);
   return state;
+}
+
+std::optional<std::uint64_t> AskQuota(const datadir::Target& target, const std::string& url) {
+  constexpr std::chrono::seconds kToTellQuota{5};
+  http::Client client(
+      {.tls = LoadTlsForProbe(ClientTlsFiles(target)),
+       .limits = {.connect = kToTellQuota, .total = kToTellQuota, .max_body = kMaxMetricsBytes}});
+  const auto metrics = client.Send({.origin = url, .path = "/metrics"});
+  if (!metrics) return std::nullopt;
+  return ParseSizeMetric(metrics->body, "etcd_server_quota_backend_bytes");
 }
 
 causes::ClusterState AskClusterState(const datadir::Target& target, const Peer& peer) {

@@ -1,6 +1,7 @@
 #include "rescue/live/rejoin/new_member.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/live/cluster/cluster_state.h"
 #include "rescue/live/rejoin/local_etcd.h"
 
 namespace rescue::rejoin {
@@ -8,6 +9,7 @@ namespace {
 
 // Reading the WAL takes time, and the client port usually answers sooner.
 constexpr std::chrono::seconds kBetweenWalReads{2};
+constexpr std::chrono::milliseconds kBetweenProposals{500};
 // Without the bump, `apply` finds nothing to do on a single member.
 std::vector<CommandOption> RestoreInPlace() {
   return {{"--strategy", "restore"}, {"--keep-ids"}, {"--bump-revision", "1"}};
@@ -89,12 +91,22 @@ void NewMember::NoteProgress(std::uint64_t now, std::uint64_t& most) {
 std::uint64_t NewMember::LastIndexInWal() {
   if (std::chrono::steady_clock::now() - wal_read_at_ >= kBetweenWalReads) {
     const auto log = raftlog::ReadLog(*target_.data, etcd::kLogDirectory);
-    // Once the goal is reached, the leader's further writes are no progress.
-    const std::uint64_t enough = goal_ ? goal_->commit_index : log ? log->last_index() : 0;
+    // Later entries, such as those of ProposeEntry, are no progress.
+    const std::uint64_t enough = goal_ ? goal_->commit_index : first_commit_index_;
     if (log) NoteProgress(std::min(log->last_index(), enough), last_index_);
     wal_read_at_ = std::chrono::steady_clock::now();
   }
   return last_index_;
+}
+
+// After a snapshot, etcd 3.6 and 3.7 update their applied index only with the next Raft entry. Until
+// then, a member that seems to be 5,000 entries behind rejects its own proposals with "too many
+// requests", and so cannot publish its name. Listing the alarms goes through Raft, changes nothing,
+// and works under every alarm.
+void NewMember::ProposeEntry(const Cluster& cluster) {
+  if (std::chrono::steady_clock::now() - proposed_at_ < kBetweenProposals) return;
+  (void)client_.ListAlarms(cluster.leader().endpoint);  // The next attempt repeats it.
+  proposed_at_ = std::chrono::steady_clock::now();
 }
 
 Status NewMember::CheckIsRunning() {
@@ -110,11 +122,16 @@ Status NewMember::CheckIsRunning() {
   return NotYet("etcd is not running: " + TextOf(start), start);
 }
 
-// The quota of an etcd in another container is not known beforehand.
-Status NewMember::CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+// The quota of an etcd in another container is not known beforehand. A member that has received
+// a snapshot raises NOSPACE only at the next write, so the absence of an alarm proves nothing.
+Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
                              bool always_list_alarms) {
   const MemberStatus& leader = *cluster.leader().status;
-  bool is_too_small = own && own->quota != 0 && own->quota <= leader.db_size;
+  if (own.status && quota_ == 0) {
+    quota_ = own.status->quota;
+    if (quota_ == 0) quota_ = live::AskQuota(target_, own.endpoint).value_or(0);
+  }
+  bool is_too_small = quota_ != 0 && quota_ <= leader.db_size;
   if (!is_too_small && (!leader.errors.empty() || always_list_alarms)) {
     ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(cluster.leader().endpoint));
     is_too_small = std::ranges::contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
@@ -133,15 +150,17 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
   const MemberStatus& leader = *cluster.leader().status;
   const std::uint64_t bytes = ReceivedBytes(*target_.data);
+  if (first_commit_index_ == 0) first_commit_index_ = leader.commit_index;
   if (!goal_) NoteProgress(bytes, most_bytes_);
-  RETURN_IF_ERROR(CheckQuota(cluster, std::nullopt));
+  RETURN_IF_ERROR(CheckQuota(cluster, own));
   RETURN_IF_ERROR(CheckIsRunning());
+  if (!goal_ || most_applied_ < goal_->commit_index) ProposeEntry(cluster);
   // etcd publishes its name through the leader, and then begins to serve clients.
   if (!own.member.name.empty()) {
     if (!goal_) goal_ = leader;
     NoteProgress(std::min(bytes, goal_->db_size), most_bytes_);
     if (!own.status) watcher_.AskMember(own);
-    RETURN_IF_ERROR(CheckQuota(cluster, own.status));
+    RETURN_IF_ERROR(CheckQuota(cluster, own));
   }
   if (own.status) {
     NoteProgress(std::min(own.status->applied_index, goal_->commit_index), most_applied_);
@@ -173,7 +192,7 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
 
 Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
   ASSIGN_OR_RETURN(const ClusterMember own, FindIn(cluster));
-  RETURN_IF_ERROR(CheckQuota(cluster, std::nullopt));
+  RETURN_IF_ERROR(CheckQuota(cluster, own));
   if (own.member.is_learner) {
     // etcd would promote a learner that has just died, and a cluster of one would lose its quorum.
     RETURN_IF_ERROR(CheckIsRunning());
@@ -203,7 +222,7 @@ Result<std::size_t> NewMember::Verify() {
   RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) -> Result<bool> {
     ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
     if (!own.status) watcher_.AskMember(own);
-    RETURN_IF_ERROR(CheckQuota(cluster, own.status));
+    RETURN_IF_ERROR(CheckQuota(cluster, own));
     if (own.error) return Fail(*own.error);
     ClusterMember reference = cluster.leader();
     voters = 0;
@@ -224,7 +243,7 @@ Result<std::size_t> NewMember::Verify() {
     ASSIGN_OR_RETURN(const bool matches, watcher_.HashesMatch(own.endpoint, reference.endpoint));
     if (matches) {
       // etcd raises NOSPACE in the background, after it has applied the write.
-      RETURN_IF_ERROR(CheckQuota(cluster, own.status, /*always_list_alarms=*/true));
+      RETURN_IF_ERROR(CheckQuota(cluster, own, /*always_list_alarms=*/true));
       return true;
     }
     return Fail(ErrorKind::kVerificationFailed, "hash-mismatch",

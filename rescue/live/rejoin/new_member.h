@@ -30,8 +30,9 @@ class NewMember {
   Result<bool> IsCaughtUp(const Cluster& cluster);
   Result<bool> IsPromoted(const Cluster& cluster);
   Status CheckIsRunning();
-  Status CheckQuota(const Cluster& cluster, const std::optional<MemberStatus>& own,
+  Status CheckQuota(const Cluster& cluster, const ClusterMember& own,
                     bool always_list_alarms = false);
+  void ProposeEntry(const Cluster& cluster);
   std::uint64_t LastIndexInWal();
   void NoteProgress(std::uint64_t now, std::uint64_t& most);
 
@@ -43,11 +44,14 @@ class NewMember {
 
   bool has_run_ = false;
   int times_behind_ = 0;  // its revision was below the goal although it had applied the entries
-  std::optional<MemberStatus> goal_;  // the leader's state when the member first connected
+  std::optional<MemberStatus> goal_;      // the leader's state when the member first connected
+  std::uint64_t first_commit_index_ = 0;  // the leader's, when the wait began
+  std::uint64_t quota_ = 0;               // of the new member; 0 while it is unknown
   std::uint64_t most_bytes_ = 0;
   std::uint64_t most_applied_ = 0;
   std::uint64_t last_index_ = 0;
   std::chrono::steady_clock::time_point wal_read_at_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point proposed_at_;
 };
 
 }  // namespace rescue::rejoin
