@@ -29,8 +29,8 @@ set(test_batch_2 inspect backup causes procedures report decisions datadir clust
 
 # These check a decision or a repair on every case of a model, which takes minutes under sanitizers.
 # CI runs a sample of them under sanitizers, and all of it with the libraries as they are shipped.
-set(model_checks causes/worlds_test inspect/reconstruct_test inspect/recovery_test plan/read_error_test
-                 session/cases_test session/interrupted_apply_test)
+set(model_checks causes/worlds_test inspect/forks_test inspect/reconstruct_test inspect/recovery_test
+                 plan/read_error_test session/cases_test session/interrupted_apply_test)
 set(model_check_helpers session/survivor_damage_test)
 
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is

@@ -180,8 +180,8 @@ std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
   return causes::SortedByName(std::move(voters));
 }
 
-const etcd::WriteCount& WritesOnlyOn(const Assessment& assessment, std::size_t other,
-                                     std::size_t kept) {
+const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t other,
+                                  std::size_t kept) {
   return assessment.comparison.Lost(PositionInCluster(assessment, kept),
                                     PositionInCluster(assessment, other));
 }
@@ -194,7 +194,7 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
   for (const std::size_t i : assessment.cluster) {
     if (i != assessment.chosen) others.push_back(all[i].data);
   }
-  return restored ? session::KeepBackup(restored->revision, std::move(others)).lines
+  return restored ? session::KeepBackup(*restored, std::move(others)).lines
                   : session::KeepCopy(all[assessment.chosen].data, std::move(others)).lines;
 }
 

@@ -48,8 +48,8 @@ std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
 
 // Returns the writes that only the disk `other` has, if the disk `kept` is kept. Both are in
 // Assessment::cluster.
-const etcd::WriteCount& WritesOnlyOn(const Assessment& assessment, std::size_t other,
-                                     std::size_t kept);
+const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t other,
+                                  std::size_t kept);
 
 // Returns a line for each group of disks with writes that the chosen disk will not have afterwards.
 // `unread` are the disks that could not be compared, and `restored` is a backup that replaces the

@@ -152,12 +152,14 @@ Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
   if (task.replaces_keys) unlocked_.Clear();
   const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
   const auto request_for = [&](const Place& place) { return MakeRequest(place, secret); };
+  has_several_places_ = task.places.size() > 1;
   finished_.examined = Examine(task.places, request_for, observer);
   return {};
 }
 
 Status Engine::Do(const RunTask& task, session::Observer& observer) {
   session::Request request = MakeRequest(task.place, task.secret ? &*task.secret : nullptr);
+  request.reads_keys = has_several_places_;
   request.command = task.command;
   request.change = task.change;
   if (task.base) {

@@ -111,7 +111,8 @@ class Engine {
   std::optional<Result<secret::Secret>> read_;  // by the running task
   std::optional<secret::Secret> unsealed_;
   Finished finished_;
-  session::Worker worker_;  // last: it ends first
+  bool has_several_places_ = false;  // A backup is then compared with all of them.
+  session::Worker worker_;           // last: it ends first
 };
 
 }  // namespace rescue::tui

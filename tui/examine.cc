@@ -73,7 +73,7 @@ bool IsSameVolume(const Examined& a, const Examined& b) {
          a.look.disk->found.path == b.look.disk->found.path;
 }
 
-// Hashes need all members open at once. Without them, the members' samples are compared.
+// Hashes need all members open at once. That run also reads the keys, which one disk does not need.
 void AddHashes(std::vector<Examined>& all, const RequestFor& request_for,
                session::Observer& observer) {
   std::vector<session::Request> requests;

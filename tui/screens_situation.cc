@@ -32,11 +32,11 @@ std::string DescribeState(const Model& model, std::size_t position) {
                                                       : "corrupt";
   const bool is_comparable = model.chosen().has_data() && !model.chosen().is_interrupted();
   if (position == assessment.chosen || !is_comparable) return state;
-  const etcd::WriteCount& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
-  const etcd::WriteCount& behind = WritesOnlyOn(assessment, assessment.chosen, position);
+  const etcd::OwnPart& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
+  const etcd::OwnPart& behind = WritesOnlyOn(assessment, assessment.chosen, position);
   if (ahead.none() && behind.none()) return state;
   if (!ahead.none() && !behind.none()) return fmt::format("{}, diverged", state);
-  const etcd::WriteCount& lead = ahead.none() ? behind : ahead;
+  const etcd::WriteCount& lead = ahead.none() ? behind.writes : ahead.writes;
   const char* const direction = ahead.none() ? "behind" : "ahead";
   return lead.at_most ? fmt::format("{}, {} {}", state, Describe(lead), direction)
                       : fmt::format("{}, may be {}", state, direction);

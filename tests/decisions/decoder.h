@@ -132,6 +132,12 @@ class Decoder {
     return {};
   }
 
+  static Status Read(const Tree& tree, std::shared_ptr<const etcd::KeyIndex>& keys) {
+    const auto document = ParseJson(tree.is_string() ? tree.get<std::string>() : "");
+    keys = document ? etcd::KeysFromJson(*document) : nullptr;
+    return keys || tree == "none" ? Status() : Expected("the keys as a report has them");
+  }
+
   Status Read(const Tree& tree, raftlog::Member& member) const {
     member = {};
     if (!tree.is_string()) return ReadFields(tree, member);

@@ -82,6 +82,11 @@ class Encoder {
     return object;
   }
 
+  // As in a report.
+  static Tree Encode(const std::shared_ptr<const etcd::KeyIndex>& keys) {
+    return keys ? etcd::KeysToJson(*keys).dump() : "none";
+  }
+
   // Evenly spaced samples of one history are joined: {"2-40/2": 1, "41-87": 2}.
   static Tree Encode(const etcd::HistorySamples& samples) {
     const auto history_of = [](const auto& sample) {

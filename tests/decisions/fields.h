@@ -3,6 +3,7 @@
 
 #include "rescue/advice/causes/observations.h"
 #include "rescue/common/base/json.h"
+#include "rescue/etcd/plan/keys_json.h"
 
 namespace rescue::decisions {
 
@@ -33,19 +34,21 @@ RESCUE_FIELDS(raftlog::Member, id, name, peer_urls, client_urls, is_learner);
 
 RESCUE_FIELDS(etcd::Alarm, member_id, type);
 RESCUE_FIELDS(etcd::TermRun, term, first, last, leads_alone, writes_since);
+RESCUE_FIELDS(etcd::FollowerProgress, id, match, next);
 RESCUE_FIELDS(etcd::RevisionBump, from, to);
 RESCUE_FIELDS(etcd::KeySpaceHash, hash, revision, compact_revision, latest_revision,
               compaction_pending, records);
 RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name, cluster_version,
               server_version, has_log, is_log_intact, term, last_term, last_index, commit, terms,
-              has_backend, consistent_index, revision, compact_revision, hash, samples, bumps,
-              unapplied_writes, differs_from, repair_loss, is_beyond_repair, learner, removed,
-              alone, damage, corrupt_members);
+              entry_samples, origin, serves, is_running, followers, has_backend, consistent_index,
+              revision, compact_revision, hash, keys, samples, bumps, unapplied_writes,
+              differs_from, repair_loss, is_beyond_repair, learner, removed, alone, damage,
+              corrupt_members);
 
 RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
-              is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash);
+              is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
               is_wal_missing, is_wal_older, skips_writes);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
@@ -56,7 +59,7 @@ RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is
               alarms, upgrade, usage, beyond_compaction, summary, repair, can_undo,
               removed_by_rescue);
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
-              is_given_up, put_back);
+              is_given_up, put_back, is_outside);
 RESCUE_FIELDS(causes::Access, unreadable, needs_root, unusable, etcd_user, deleted_files,
               unfinished_apply, rejoin_markers, has_rejoin_guard, remove_guard, refusals, no_volume,
               unmounted, other_directory, without_etcd, sqlite, is_sqlite_recent, lacks_inodes,
@@ -86,6 +89,8 @@ RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access,
 inline std::string_view WordOf(Action action) { return Name(action); }
 
 inline std::string_view WordOf(etcd::AlarmType type) { return Name(type); }
+
+inline std::string_view WordOf(etcd::LogOrigin origin) { return Name(origin); }
 
 inline std::string_view WordOf(StepPlace::Kind kind) {
   return WordFor(kind, {"local", "here", "there", "member", "other"});

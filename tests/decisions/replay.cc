@@ -45,6 +45,7 @@ void ReplayCompare(Command& command, const Recording& recording) {
       reports.size() == command.compare.size() ? causes::PlanCluster(reports) : std::nullopt;
   command.apply.clear();
   command.advice = {.keep = plan && !plan->kept.empty() ? plan->kept : "nothing"};
+  if (plan && plan->needs_choice) command.advice.keep = "choice";
   if (!plan) {
     command.prints = "There is no plan for the whole cluster.\n";
     return;

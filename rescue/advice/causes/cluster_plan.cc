@@ -117,7 +117,10 @@ Steps On(const NodeReport& node, Steps steps) {
 class Planner {
  public:
   Planner(Nodes nodes, std::string_view keep)
-      : nodes_(std::move(nodes)), compared_(WithData(nodes_)), best_(nodes_.front()) {
+      : nodes_(std::move(nodes)),
+        compared_(WithData(nodes_)),
+        best_(nodes_.front()),
+        is_chosen_(!keep.empty()) {
     plan_.comparison = CompareNodes(compared_);
     const std::vector<std::size_t>& ranking = plan_.comparison.ranking;
     const auto kept = std::ranges::find_if(ranking, [&](std::size_t copy) {
@@ -144,6 +147,10 @@ class Planner {
       AskForReports(unreported);
     } else if (!with_better_copy.empty()) {
       AskToPutBack(*with_better_copy.front());
+    } else if (plan_.comparison.needs_choice && !is_chosen_ && !plan_.choices.empty()) {
+      plan_.summary = "Only one of these histories can be kept, and you have to choose.";
+      plan_.needs_choice = true;
+      plan_.kept.clear();
     } else if (intact.empty() ? ready.empty() : !IsMajority(ready)) {
       RemoveObstacle(**std::ranges::find_if(
           needed, [](const NodeReport* node) { return !node->member.obstacle.empty(); }));
@@ -172,8 +179,8 @@ class Planner {
   bool HasBetterCopyAside(const NodeReport& node) const {
     const std::uint64_t writes = node.member.set_aside_writes;
     if (writes == 0 || history_.empty() || &node == best_) return writes > 0;
-    return etcd::Compare({CopyOf(*best_), etcd::CopyAtRevision("", writes + 1)})
-        .HasMoreWrites(1, 0);
+    // Only its node has compared that copy. Beside a serving member, it has compared it with that.
+    return best_->member.serves || writes > StandingOf(best_).writes;
   }
 
   // The voters, as the best copy has them.
@@ -266,16 +273,20 @@ class Planner {
     Add(fmt::format("stop {}, and wait until etcd has exited", which), std::move(steps));
   }
 
+  // This plan has stated the loss. Without the consent, rejoin would refuse, or lead back here.
+  bool NeedsConsentToReplace(const NodeReport* node) const {
+    if (history_.empty() || !node->member.has_data || !node->member.is_repairable) return false;
+    const etcd::Parting& parting = plan_.comparison.Between(NumberOf(node), NumberOf(best_));
+    return etcd::IsFirstPreferred(parting) || (parting.first.keys && parting.first.keys->any());
+  }
+
   Steps Replace(const Nodes& nodes) {
     Steps steps;
     for (const NodeReport* node : nodes) {
       Steps rejoin = RejoinSteps(node->member.rejoin, &best_->member.member);
-      // Without the consent, rejoin would send a member with more writes back to this plan.
-      const bool has_more = !history_.empty() && node->member.has_data &&
-                            node->member.is_repairable &&
-                            plan_.comparison.HasMoreWrites(NumberOf(node), NumberOf(best_));
+      const bool needs_consent = NeedsConsentToReplace(node);
       for (Step& step : rejoin) {
-        if (!has_more || step.action != Action::kRejoin) continue;
+        if (!needs_consent || step.action != Action::kRejoin) continue;
         step.command.options.push_back({"--accept-loss"});
         plan_.accepts_loss = true;
       }
@@ -342,19 +353,7 @@ class Planner {
 
   std::string ExplainChoice() const {
     if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
-    const Nodes rivals = Select(Outsiders(), [&](const NodeReport& node) {
-      return CanBeKept(NumberOf(&node)) && !node.data.removed &&
-             StandingOf(&node).writes == StandingOf(best_).writes &&
-             !plan_.comparison.Lost(NumberOf(best_), NumberOf(&node)).none() &&
-             !std::ranges::contains(best_->data.corrupt_members, node.data.member_id);
-    });
     const std::string best = NameOfNode(*best_);
-    if (!rivals.empty()) {
-      return fmt::format(
-          "{} has as many writes as {}, but different ones. Follow this plan only if {} has the "
-          "data that you want to keep.",
-          best, NamesOf(MembersOf(rivals)), best);
-    }
     return NumberOf(best_) == plan_.comparison.ranking.front()
                ? fmt::format("{} has the best copy, and has to be recovered.", best)
                : fmt::format("To keep the data of {}, that member has to be recovered.", best);
@@ -422,6 +421,7 @@ class Planner {
   const Nodes compared_;  // in the order of the comparison's survivors
   Nodes history_;         // the one that is kept, best first; empty if no data is usable
   const NodeReport* best_;
+  const bool is_chosen_;  // by the operator
   ClusterPlan plan_;
 };
 
@@ -432,6 +432,7 @@ etcd::Copy CopyOf(const NodeReport& report) {
   if (copy.label.empty()) copy.label = NameOfNode(report);
   if (report.member.is_unreadable) copy.unreadable = "its data cannot be read";
   copy.is_beyond_repair = !report.member.is_repairable;
+  copy.serves = report.member.serves;
   copy.differs_from = report.member.differs_from;
   return copy;
 }
@@ -453,10 +454,15 @@ nlohmann::json ToJson(const ClusterPlan& plan) {
   };
   nlohmann::json choices = nlohmann::json::array();
   for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
-  return {{"summary", plan.summary},       {"kept", plan.kept},
-          {"choices", std::move(choices)}, {"lost", plan.lost},
-          {"question", plan.question},     {"accepts_loss", plan.accepts_loss},
-          {"steps", flatten(plan.steps)},  {"later", flatten(plan.later)}};
+  return {{"summary", plan.summary},
+          {"kept", plan.kept},
+          {"needs_choice", plan.needs_choice},
+          {"choices", std::move(choices)},
+          {"lost", plan.lost},
+          {"question", plan.question},
+          {"accepts_loss", plan.accepts_loss},
+          {"steps", flatten(plan.steps)},
+          {"later", flatten(plan.later)}};
 }
 
 }  // namespace rescue::causes

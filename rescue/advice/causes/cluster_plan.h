@@ -2,7 +2,7 @@
 //
 // It keeps the history that etcd::Compare ranks first, unless the operator names another. Within
 // it, an intact majority is started, and otherwise the best copy is recovered. All other members are
-// replaced.
+// replaced. Where the operator has to choose, there is no plan until they have.
 #pragma once
 
 #include "rescue/advice/causes/member_report.h"
@@ -17,9 +17,10 @@ struct NodeReport {
 };
 
 struct ClusterPlan {
-  std::string summary;                // a sentence
-  etcd::Comparison comparison;        // of the members that have data
-  std::string kept;                   // the label of the best copy; empty if no data is usable
+  std::string summary;          // a sentence
+  etcd::Comparison comparison;  // of the members that have data
+  std::string kept;             // the label of the best copy; empty if no data is usable
+  bool needs_choice = false;    // Nothing is kept then, and the caller adds the steps to choose.
   std::vector<std::string> started;   // the labels of an intact majority, which needs no rescue
   std::vector<etcd::Choice> choices;  // if no copy has all writes
   std::vector<std::string> lost;

@@ -68,10 +68,10 @@ TEST_CASE("AStaleCopyWinsIfTheRepairLosesMoreAndTheLossIsStated") {
   reports[1].data.terms = {{2, 14, 16}};
   const auto plan = PlanCluster(reports);
   CHECK(StepsOfPlan(*plan) == "m2: stop; m0: etcd-rescue apply /data --accept-loss; ");
-  CHECK(plan->lost == std::vector<std::string>{"6 writes that only m2 has"});
+  CHECK(plan->lost == std::vector<std::string>{"6 keys that only m2 has"});
   CHECK(plan->accepts_loss);
   REQUIRE(plan->choices.size() == 2);
-  CHECK(plan->choices[0].text == "keeping m0 loses 6 writes that only m2 has");
+  CHECK(plan->choices[0].text == "keeping m0 loses 6 keys");
   CHECK(plan->choices[1].text == "keeping m2 loses at least 11 writes by its repair");
 }
 
@@ -96,15 +96,16 @@ TEST_CASE("AMistakenRescueDoesNotReplaceAMajorityWithNewerWrites") {
   CHECK((plan->lost.empty() && plan->choices.empty()));
 }
 
-TEST_CASE("WhereBothSidesHaveWritesTheOperatorSeesBothNumbersAndChooses") {
+TEST_CASE("WhereBothSidesHaveKeysTheOperatorSeesBothLossesAndChooses") {
   const auto reports = ReportsOfDisks({RescuedWith(10), OfThree({320}), OfThree({320})});
   const auto plan = PlanCluster(reports);
-  CHECK(plan->lost == std::vector<std::string>{"10 writes that only m0 has"});
+  CHECK((plan->needs_choice && plan->kept.empty() && plan->steps.empty()));
   REQUIRE(plan->choices.size() == 2);
-  CHECK(plan->choices[1].text == "keeping m0 loses 300 writes that only m1 and m2 have");
+  CHECK(plan->choices[0].text.starts_with("keeping m1 loses 10 keys"));
+  CHECK(plan->choices[1].text.starts_with("keeping m0 loses 300 keys"));
 
   const auto chosen = PlanCluster(reports, "m0");
-  CHECK(chosen->lost == std::vector<std::string>{"300 writes that only m1 and m2 have"});
+  CHECK(chosen->lost.at(0).starts_with("300 keys that only m1 and m2 have"));
   CHECK(StepsOfPlan(*chosen).starts_with("m1: stop; m2: stop; m0: start; m1: etcd-rescue rejoin"));
   CHECK((chosen->accepts_loss && StepsOfPlan(*chosen).ends_with(" --accept-loss; ")));
   CHECK(!plan->accepts_loss);
@@ -120,20 +121,20 @@ TEST_CASE("DataThatCannotBeReadIsStatedAsAPossibleLoss") {
 }
 
 TEST_CASE("AMajorityThatWasBootstrappedAgainDoesNotOutvoteTheOldData") {
-  const auto plan =
-      PlanCluster(ReportsOfDisks({OfThree({0, 1, 6}), OfThree({0, 1, 6}), OfThree({12})}));
+  const auto reports = ReportsOfDisks({OfThree({0, 1, 6}), OfThree({0, 1, 6}), OfThree({12})});
+  CHECK(PlanCluster(reports)->needs_choice);
+  const auto plan = PlanCluster(reports, "m2");
   CHECK(StepsOfPlan(*plan) == "m0: stop; m1: stop; m2: etcd-rescue apply /data --accept-loss; ");
-  CHECK(plan->lost.at(0).starts_with("6 writes that only m0 and m1 have"));
+  CHECK(plan->lost.at(0).starts_with("6 keys that only m0 and m1 have"));
 }
 
 TEST_CASE("ATieBetweenDifferentHistoriesIsStatedAndDoesNotDependOnTheOrder") {
   auto reports = ReportsOfDisks({OfThree({6, 1, 6}), OfThree({6, 2, 6})});
   for (const auto& plan : {PlanCluster(reports), PlanCluster({reports[1], reports[0]})}) {
-    CHECK(plan->summary.starts_with("m0 has as many writes as m1, but different ones."));
-    CHECK(StepsOfPlan(*plan) == "m1: stop; m0: etcd-rescue apply /data --accept-loss; ");
+    CHECK((plan->needs_choice && plan->choices.at(0).text.starts_with("keeping m0")));
   }
   reports[0].data.damage = {"page 4"};
-  CHECK(PlanCluster(reports)->summary.starts_with("m1 has as many writes as m0"));
+  CHECK(PlanCluster(reports)->choices.at(0).text.starts_with("keeping m1"));
 }
 
 TEST_CASE("ACorruptAlarmDecidesBetweenDifferentHistoriesUnlessAMajorityAgrees") {
@@ -145,7 +146,7 @@ TEST_CASE("ACorruptAlarmDecidesBetweenDifferentHistoriesUnlessAMajorityAgrees") 
 
   reports = ReportsOfDisks({OfThree({6, 1, 6}), OfThree({6, 2, 6}), OfThree({6, 2, 6})});
   reports[0].data.corrupt_members = {reports[1].data.member_id, reports[2].data.member_id};
-  CHECK(PlanCluster(reports)->lost.at(0).starts_with("6 writes that only m0 has"));
+  CHECK(PlanCluster(reports)->choices.at(0).text.starts_with("keeping m1 loses 6 keys"));
 }
 
 TEST_CASE("NothingIsRecoveredWhileAMachineThatIsUpHasNoReport") {

@@ -17,8 +17,8 @@ Steps WhileStopped(const Situation& s, const Steps& moves) {
 Steps PutBack(const Situation& s, const BetterLocalCopy& better) {
   Steps steps = WhileStopped(s, better.copy->put_back);
   if (better.given_up.none()) return steps;
-  steps.insert(steps.begin(), Heading(fmt::format("put it back, which loses {} of the current data",
-                                                  etcd::Describe(better.given_up))));
+  steps.insert(steps.begin(), Heading("put it back, which loses " +
+                                      etcd::DescribeLoss(better.given_up, "that copy")));
   return steps;
 }
 
@@ -67,10 +67,13 @@ Detected BetterCopy(const Situation& s) {
     cause.steps = Say(fmt::format("mount the disk, and swap {} with member/", label));
     return cause;
   }
-  if (!better->given_up.none()) {
-    cause.note = Say("to keep the current data instead, move that copy to another place");
-  }
   cause.steps = PutBack(s, *better);
+  if (!better->given_up.matters()) return cause;
+  cause.summary = fmt::format(
+      "{} has other data in a directory that was set aside, and only one can be kept.", s.name);
+  cause.question = fmt::format("do you want the data in {} instead of the current data?", label);
+  cause.if_yes =
+      std::exchange(cause.steps, Say("to keep the current data, move that copy to another place"));
   return cause;
 }
 
@@ -99,7 +102,15 @@ Detected RemovedMemberReturned(const Situation& s) {
   for (const MemberState& other : s.others) {
     const bool is_up = other.reach > Reach::kDown || std::ranges::contains(s.stopped, other.member);
     if (!s.WasRemovedByRescue(other) || !is_up) continue;
-    const Balance weighed = s.WeighAgainst(other);
+    const Balance& weighed = s.WeighAgainst(other);
+    if (s.data.summary.origin == etcd::LogOrigin::kRestore) {
+      // A restore stands, unless the old cluster has gone on with a quorum of its own.
+      if (other.reach != Reach::kHasLeader || weighed.parting.second.total_writes == 0) continue;
+      return WithComparison(
+          s,
+          {.summary = fmt::format("{} was restored, but its old cluster is still running.", s.name),
+           .evidence = weighed.text});
+    }
     // Without a leader, a member does not apply the last writes that it has acknowledged.
     const bool may_have_tail = other.reach != Reach::kHasLeader && weighed.has_more.is_no() &&
                                other.cluster_id == s.data.cluster_id;

@@ -26,7 +26,8 @@ Machine JustRescued() {
 TEST_CASE("TheOldDataOfARejoinIsOfferedIfTheOthersAreLost") {
   const Cause cause = AnswerIn(WorldWith({.aside = MemberWith(6), .has_marker = true}));
   CHECK(cause.code == "unfinished-repair");
-  CHECK(cause.details.front() == "aside has 6 writes, and the current data has none");
+  CHECK(cause.details.front() ==
+        "keeping aside loses nothing. Keeping the current data loses 6 keys");
   CHECK(TextOf(cause.if_yes) == "stop\nmv\netcd-rescue diagnose /data");
 }
 
@@ -51,11 +52,11 @@ TEST_CASE("DataThatWasMovedAsideComesBeforeABackup") {
   CHECK(TextOf(cause.steps) == "stop\nmv\netcd-rescue diagnose /data");
 }
 
-TEST_CASE("PuttingDataBackStatesTheWritesThatItLoses") {
+TEST_CASE("PuttingDataBackOverOtherKeysIsTheOperatorsChoice") {
   const Disk bootstrapped = {1, {0, 1, 2}, 0b111};
   const Cause cause = AnswerIn(WorldWith({.disk = bootstrapped, .aside = MemberWith(12)}));
-  CHECK(TextOf(cause.steps).starts_with("put it back, which loses 2 writes of the current data:"));
-  CHECK(TextOf(cause.note).starts_with("to keep the current data instead"));
+  CHECK(TextOf(cause.if_yes).starts_with("put it back, which loses 2 keys"));
+  CHECK(TextOf(cause.steps).starts_with("to keep the current data"));
 }
 
 TEST_CASE("AnEmptyMemberWhoseClusterIsGoneIsNotJoining") {
@@ -90,7 +91,7 @@ TEST_CASE("AnEmptyClusterThatServesIsNotHealthyBesideItsOldData") {
   // An earlier state of the same history was restored on purpose.
   world.machines[0].disk.history = {6};
   CHECK(AnswerIn(world).code == "healthy");
-  CHECK(TextOf(AnswerIn(world).note).contains("aside has 6 writes"));
+  CHECK(TextOf(AnswerIn(world).note).starts_with("aside is not in use. It holds 6 keys"));
 }
 
 TEST_CASE("ApplyDoesNotPassOverABetterOrUnreadableCopy") {
@@ -98,7 +99,7 @@ TEST_CASE("ApplyDoesNotPassOverABetterOrUnreadableCopy") {
   seen.copies.front().is_other_member = true;
   CHECK(MayApply(seen, {}).error().code == "better-copy");
   CHECK(MayApply(seen, {.accepts_loss = true})->left_behind.at(0) ==
-        "since they parted, aside has 6 writes, and the current data has no writes");
+        "keeping the current data loses 6 keys. Keeping aside loses nothing");
   CHECK(MayApply(seen, {.restores_backup = true, .backup_revision = 3})->left_behind.size() == 1);
   seen.copies.front().data = etcd::UnreadableCopy("aside", "input/output error");
   CHECK(MayApply(seen, {}).error().code == "better-copy");
@@ -121,7 +122,7 @@ TEST_CASE("UndoComesBeforeTheStartIfARemovedMemberHasNewerWrites") {
        {WorldWith(JustRescued(), newer), WorldWith(JustRescued(), newer, newer)}) {
     const Cause cause = AnswerIn(world);
     CHECK(cause.code == "removed-member-returned");
-    CHECK(cause.evidence == "this disk has 6 writes, and m1 has 12 writes");
+    CHECK(cause.evidence == "keeping this disk loses 6 keys. Keeping m1 loses nothing");
     CHECK(cause.Does(Action::kUndo));
   }
   CHECK(AnswerIn(WorldWith(JustRescued(), {.disk = MemberWith(12)})).Does(Action::kCompare));
@@ -130,12 +131,35 @@ TEST_CASE("UndoComesBeforeTheStartIfARemovedMemberHasNewerWrites") {
   CHECK(AnswerIn(WorldWith(JustRescued())).Does(Action::kStart));
 }
 
+TEST_CASE("ARestoreIsStartedUnlessTheOldClusterHasALeader") {
+  Machine restored = JustRescued();
+  restored.disk.cluster_id = 3;
+  restored.disk.is_restore = true;
+  restored.aside = MemberWith(12);
+  const Machine stopped = {.disk = MemberWith(12)};
+  const Machine running = {.runs = true, .disk = MemberWith(12)};
+  const Cause cause = AnswerIn(WorldWith(restored, stopped, stopped));
+  CHECK(TextOf(cause.steps) == "start");
+  CHECK(TextOf(cause.note).starts_with("aside is not in use"));
+  CHECK(AnswerIn(WorldWith(restored, running, running)).Does(Action::kCompare));
+}
+
+TEST_CASE("AMemberIsStartedOnlyIfItIsKnownToLag") {
+  const Machine running = {.runs = true, .disk = MemberWith(12)};
+  for (World world : {WorldWith({.disk = MemberWith(6)}, running, running),
+                      WorldWith({.disk = MemberWith(6)}, running)}) {
+    CHECK((TextOf(AnswerIn(world).steps) == "start" && AnswerIn(world).question.empty()));
+    world.has_hashes = false;
+    CHECK((AnswerIn(world).Does(Action::kCompare) && !AnswerIn(world).Does(Action::kStart)));
+  }
+}
+
 TEST_CASE("ARestoredMemberIsNotSentToAnEmptyCluster") {
   const Disk restored = {.cluster_id = 3, .history = {6}, .members = 1, .rescue = Rescue{6}};
   const Machine empty = {.runs = true, .disk = MemberWith(0)};
   const Cause cause = AnswerIn(WorldWith({.runs = true, .disk = restored}, empty, empty));
   CHECK((cause.Does(Action::kCompare) && !cause.Does(Action::kRejoin)));
-  CHECK(cause.details.at(0) == "this disk has 6 writes, and m1 has no writes");
+  CHECK(cause.details.at(0) == "keeping this disk loses nothing. Keeping m1 loses 6 keys");
 }
 
 TEST_CASE("ABackupDoesNotGiveWayToAnEmptyClusterWithoutBothNumbers") {

@@ -171,8 +171,28 @@ Step ReadSupervisorLog(const Situation& s) {
           .is_one_line = has_command};
 }
 
+Members FindUnprovenPartners(const Situation& s) {
+  if (!s.has_data() || (s.data.summary.revision <= 1 && s.data.summary.unapplied_writes == 0))
+    return {};
+  const auto has_same_history = [&](const raftlog::Member& member) {
+    const MemberState& other = s.StateOf(member);
+    if (other.reach == Reach::kHasLeader) return s.WeighAgainst(other).parting.is_one_history();
+    // The hash of a backup matches the old data too. But etcdutl leaves out the client URLs, and
+    // the members publish them again only once they have a leader.
+    const auto is_published = [](const raftlog::Member& it) { return !it.client_urls.empty(); };
+    const bool is_new_there =
+        !other.members.empty() && std::ranges::none_of(other.members, is_published);
+    const bool is_new_here =
+        s.data.summary.origin == etcd::LogOrigin::kRestore && s.data.summary.last_term <= 1;
+    return HaveSameData(s.self, other).is_yes() && is_new_here == is_new_there;
+  };
+  Members partners = s.leading.empty() ? s.waiting : s.leading;
+  std::erase_if(partners, [](const raftlog::Member& member) { return member.id == 0; });
+  return std::ranges::any_of(partners, has_same_history) ? Members() : partners;
+}
+
 Steps IfAlreadyCorrected(const Situation& s) {
-  if (s.process.is_running) return {};
+  if (s.process.is_running || !FindUnprovenPartners(s).empty()) return {};
   return Prefixed("if that is already corrected, ", s.commands.start);
 }
 
@@ -293,7 +313,9 @@ Cause WithRecovery(const Situation& s, Cause cause) {
 Cause WithRejoin(const Situation& s, Cause cause) {
   const bool is_foreign = std::ranges::contains(s.foreign, s.home->member);
   const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
-  if (has_more || is_foreign || std::ranges::contains(s.split, s.home->member)) {
+  const etcd::OwnPart& own = s.WeighAgainst(*s.home).parting.first;
+  if (has_more || (own.keys && !own.none()) || is_foreign ||
+      std::ranges::contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
   }
   // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.

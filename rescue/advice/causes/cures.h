@@ -15,7 +15,7 @@ Cause WithRecovery(const Situation& s, Cause cause);
 // Sends the operator to every machine that is up, so that `compare` can choose the best copy.
 Cause WithComparison(const Situation& s, Cause cause);
 
-// Adds a line with the writes of this member and of `other`, if both numbers are known.
+// Adds a line with the loss of keeping this member and of keeping `other`, if that is known.
 void AddBalance(const Situation& s, const MemberState& other, Cause& cause);
 
 // Sets the note to `condition` and the steps of WithRejoin, if a rejoin is allowed.
@@ -48,6 +48,9 @@ std::string InConfiguration(const Situation& s);
 Steps DiagnoseOn(const raftlog::Member& member);
 // For an etcd that is stopped from outside.
 Step ReadSupervisorLog(const Situation& s);
+// Returns the running members that this one would join if it were started, unless they are known
+// to have its history.
+Members FindUnprovenPartners(const Situation& s);
 // The note for a cause that only etcd's log shows, and which may therefore be over.
 Steps IfAlreadyCorrected(const Situation& s);
 // Returns the step that saves a member's report for `compare`, and adds the file's name to `files`.

@@ -79,7 +79,8 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   for (const MemberState& other : s.others) {
     report.others.push_back(other.member);
     const bool is_behind = other.reach == Reach::kHasLeader && data.summary.revision > 1 &&
-                           other.member.id != 0 && s.WeighAgainst(other).has_more.is_yes();
+                           other.member.id != 0 && s.WeighAgainst(other).has_forked() &&
+                           s.WeighAgainst(other).has_more.is_yes();
     if (is_behind || HaveSameData(s.self, other).is_no()) {
       report.differs_from.push_back(NameOf(other.member));
     }

@@ -50,14 +50,26 @@ Detected FindUnverifiedMember(const Situation& s) {
   return {};
 }
 
-// What a healthy member's operator may want to know about its data directory.
-Steps Leftovers(const Situation& s) {
+// Names a copy that was set aside, if it has something that the current data lacks.
+Steps NoteOldCopy(const Situation& s) {
   Steps steps;
   for (const OtherCopy& copy : s.copies) {
-    if (copy.is_given_up || !steps.empty()) continue;
-    const etcd::Comparison pair = etcd::Compare({OwnCopy(s), copy.data});
-    if (pair.HasMoreWrites(1, 0)) steps = Say(DescribeBalance(pair, 0, 1));
+    if (copy.is_given_up || copy.is_other_member || !steps.empty()) continue;
+    const etcd::Parting parting = etcd::FindParting(OwnCopy(s), copy.data);
+    if (!copy.data.usable() || !parting.second.matters()) continue;
+    steps = {{.sentence = fmt::format("{} is not in use. It holds {}", copy.data.label,
+                                      etcd::DescribeLoss(parting.second, "the cluster"))}};
+    if (parting.second.keys && parting.second.keys->objects() > 0) {
+      steps.push_back(
+          {.command = FetchCommand(s.commands.directory, copy.path), .action = Action::kLook});
+    }
   }
+  return steps;
+}
+
+// What a healthy member's operator may want to know about its data directory.
+Steps Leftovers(const Situation& s) {
+  Steps steps = NoteOldCopy(s);
   std::string markers;
   for (const std::string& marker : s.access.rejoin_markers) markers += " " + ShellWord(marker);
   if (markers.empty()) return steps;
@@ -92,6 +104,17 @@ Detected DiskStalls(const Situation& s) {
 
 Detected Stopped(const Situation& s) {
   if (s.process.is_running) return {};
+  if (const Members partners = FindUnprovenPartners(s); !partners.empty()) {
+    Cause unknown = WithComparison(
+        s, {.summary = fmt::format("etcd on {} is not running.", s.name),
+            .evidence = fmt::format(
+                "from here, it cannot be seen whether its data has the same history as that of {}",
+                NamesOf(partners))});
+    unknown.note =
+        Say("do not start it before that is known: a member with another history can overwrite the "
+            "cluster's data");
+    return unknown;
+  }
   Cause cause{.summary = s.is_copy ? fmt::format("The data of {} is intact. No etcd on this "
                                                  "machine is using that data directory.",
                                                  s.name)
@@ -100,6 +123,7 @@ Detected Stopped(const Situation& s) {
                               ? "its data is intact, but its log was not found, so it is unknown "
                                 "whether it keeps exiting"
                               : "no problem was found that would prevent etcd from starting",
+              .note = NoteOldCopy(s),
               .steps = s.commands.start};
   if (s.log.is_signalled_repeatedly) {
     cause.details = {"its last runs were short, and each ended on a signal (SIGTERM)"};

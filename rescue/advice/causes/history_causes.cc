@@ -153,10 +153,26 @@ Detected MembersDiverged(const Situation& s) {
     if (is_same.is_yes()) same.push_back(member);
     if (is_same.is_no()) different.push_back(member);
   }
-  if (s.WeighAgainst(*s.home).has_more.is_yes()) {
+  const Balance& balance = s.WeighAgainst(*s.home);
+  const etcd::Parting& parting = balance.parting;
+  if (balance.has_forked() && parting.second.is_restore && !s.serves) {
+    return WithRejoin(
+        s,
+        {.summary = fmt::format("{} has the data from before its cluster was restored.", s.name),
+         .evidence = "it must not run on that data, which could overwrite the restored cluster"});
+  }
+  if (balance.has_forked() && !parting.only_differs && !parting.first.is_restore &&
+      balance.has_more.is_yes()) {
     return WithRejoin(
         s, {.summary = fmt::format("{} has writes that its cluster lacks.", s.name),
             .evidence = "the other members were emptied or rolled back, and serve older data"});
+  }
+  // The cause of a corrupt or removed member says more.
+  if (different.empty() && balance.has_forked() && !s.serves && !s.data.corruption.any() &&
+      std::ranges::contains(s.home->members, s.self.member.id, &raftlog::Member::id)) {
+    return WithRejoin(
+        s, {.summary = fmt::format("The data of {} has diverged from that of its cluster.", s.name),
+            .evidence = "their histories have forked, so it must not run on that data"});
   }
   if (different.empty()) return FailedCorruptionCheck(s);
   Cause cause{.summary = fmt::format("The data of {} has diverged from that of {}.", s.name,

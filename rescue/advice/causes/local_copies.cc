@@ -13,48 +13,75 @@ etcd::Comparison CompareWithOwn(const Observations& seen,
   return etcd::Compare(std::move(copies));
 }
 
+std::optional<etcd::KeySpaceHash> HashOf(const MemberState& member) {
+  if (!member.hash) return std::nullopt;
+  return etcd::KeySpaceHash{member.hash->hash, member.hash->revision,
+                            member.hash->compact_revision};
+}
+
+// Whether the current data, which is the first copy, should give way to one that was set aside.
+bool ShouldGiveWay(const etcd::Copy& own, const OtherCopy& other, const etcd::Parting& parting) {
+  if (parting.first.total_writes == 0) return true;
+  if (parting.relation == etcd::Relation::kUnknown || parting.first.is_restore) return false;
+  // A cluster that works on an earlier state of that copy was restored to it on purpose.
+  if (own.serves && parting.has_common_past) return false;
+  // A directory beside this one may hold another etcd, such as the one for events.
+  if (other.is_outside && own.cluster_id != other.data.cluster_id && !parting.has_common_past &&
+      own.serves && parting.first.matters()) {
+    return false;
+  }
+  return etcd::HasMoreToLose(parting.second, parting.first);
+}
+
 }  // namespace
 
 etcd::Copy OwnCopy(const Observations& seen) {
   etcd::Copy own = seen.data.summary;
   own.label = "the current data";
+  own.serves = seen.self.reach == Reach::kHasLeader || seen.process.commits;
+  own.hash = HashOf(seen.self);
   own.is_beyond_repair = seen.data.repair.is_possible.is_no();
   if (seen.data.state == DataState::kUnknown) own.unreadable = "it cannot be read";
   return own;
 }
 
-std::string DescribeBalance(const etcd::Comparison& comparison, std::size_t own,
-                            std::size_t other) {
-  const std::string& label = comparison.survivors[other].label;
-  const std::string& own_label = comparison.survivors[own].label;
-  const std::string theirs = etcd::Describe(comparison.Lost(own, other));
-  if (comparison.standings[own].writes == 0) {
-    return fmt::format("{} has {}, and {} has none", label, theirs, own_label);
-  }
-  return fmt::format("since they parted, {} has {}, and {} has {}", label, theirs, own_label,
-                     etcd::Describe(comparison.Lost(other, own)));
+etcd::Copy CopyOf(const MemberState& member) {
+  etcd::Copy copy =
+      member.data ? *member.data : etcd::CopyAtRevision("", *member.revision, member.cluster_id);
+  copy.label = NameOf(member.member);
+  copy.is_running = true;
+  copy.serves = member.reach == Reach::kHasLeader;
+  copy.hash = HashOf(member);
+  return copy;
 }
 
 Balance Weigh(etcd::Copy own, const MemberState& other) {
   if (!other.revision || !own.unreadable.empty()) return {};
+  const etcd::Copy theirs = CopyOf(other);
   // The end of a WAL may never have been committed. Without a database, it is all there is.
   const bool is_same_cluster = other.cluster_id == own.cluster_id && other.member.id != 0;
-  if (own.revision > 1 && is_same_cluster) own.unapplied_writes = 0;
-  const std::string name = NameOf(other.member);
-  const etcd::Comparison pair = etcd::Compare(
-      {std::move(own), etcd::CopyAtRevision(name, *other.revision, other.cluster_id)});
-  const auto total = [&](std::size_t copy) {
-    const std::uint64_t writes = pair.standings[copy].writes;
-    return etcd::Describe(etcd::WriteCount{writes, writes});
-  };
-  return {.has_more = Fact::Observed(pair.HasMoreWrites(0, 1)),
-          .has_fewer = Fact::Observed(pair.HasMoreWrites(1, 0)),
-          .text = fmt::format("this disk has {}, and {} has {}", total(0), name, total(1))};
+  if (own.revision > 1 && is_same_cluster && !theirs.keys) own.unapplied_writes = 0;
+  const etcd::Parting parting = etcd::FindParting(own, theirs);
+  const etcd::Parting reversed = parting.Reversed();
+  const bool has_more =
+      own.usable() && (reversed.first.is_restore ? !etcd::DoesRestoreStand(reversed)
+                                                 : etcd::IsFirstPreferred(parting));
+  const bool has_fewer =
+      parting.first.is_restore
+          ? !etcd::DoesRestoreStand(parting)
+          : etcd::IsFirstPreferred(reversed) ||
+                (!has_more && parting.second.total_writes > parting.first.total_writes);
+  return {.parting = parting,
+          .has_more = Fact::Observed(has_more),
+          .has_fewer = Fact::Observed(has_fewer),
+          .text = etcd::DescribeBothChoices(parting, "this disk", theirs.label)};
 }
 
-std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool serves,
-                                              bool is_rejoin_unfinished, const MemberState* home) {
+std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_rejoin_unfinished,
+                                              const MemberState* home) {
   if (seen.copies.empty() || seen.data.state == DataState::kUnknown) return std::nullopt;
+  const etcd::Copy own = OwnCopy(seen);
+  const bool serves = own.serves;
   const bool has_nothing = seen.data.state == DataState::kEmpty || !seen.data.summary.usable() ||
                            seen.data.repair.is_possible.is_no();
   std::vector<const OtherCopy*> candidates;
@@ -63,7 +90,10 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
         !serves && (has_nothing || (is_rejoin_unfinished && copy.is_from_rejoin));
     if (copy.is_other_member || copy.is_partial || (copy.is_given_up && !is_needed_again)) continue;
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
-    candidates.push_back(&copy);
+    const etcd::Parting parting = etcd::FindParting(own, copy.data);
+    const bool may_lose_less = own.repair_loss.value_or(0) > 0 && parting.is_one_history();
+    if (has_nothing || may_lose_less || ShouldGiveWay(own, copy, parting))
+      candidates.push_back(&copy);
   }
   if (candidates.empty()) return std::nullopt;
   const etcd::Comparison all = CompareWithOwn(seen, candidates);
@@ -72,17 +102,12 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool ser
   if (best == 0 || !data.usable() || data.is_beyond_repair || all.standings[best].writes == 0) {
     return std::nullopt;
   }
-  const bool loses_by_repair = all.survivors[0].repair_loss.value_or(0) > 0;
-  if (!has_nothing && !loses_by_repair && !all.HasMoreWrites(best, 0)) return std::nullopt;
-  // A cluster that works on an earlier state of that copy was restored to it on purpose.
-  const etcd::WriteCount& own_writes = all.Lost(best, 0);
-  if (serves && own_writes.at_most != all.standings[0].writes) return std::nullopt;
-  std::string balance = DescribeBalance(all, 0, best);
+  std::string balance = etcd::DescribeBothChoices(all.Between(best, 0), data.label, own.label);
   if (!serves && home != nullptr) {
     balance = fmt::format("{}: {}", data.label, Weigh(data, *home).text);
   }
   return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
-                         has_nothing ? etcd::WriteCount() : own_writes, std::move(balance)};
+                         has_nothing ? etcd::OwnPart() : all.Lost(best, 0), std::move(balance)};
 }
 
 const OtherCopy* FindBaseCopy(const Observations& seen) {

@@ -98,6 +98,13 @@ class RunningMembers {
   Members silent_;
 };
 
+etcd::Copy BackupOf(const ApplyIntent& intent) {
+  etcd::Copy copy = etcd::CopyAtRevision(
+      "the backup", intent.backup_keys ? intent.backup_keys->revision : intent.backup_revision);
+  copy.keys = intent.backup_keys;
+  return copy;
+}
+
 // Emptied members found an empty cluster by themselves, and a backup must not give way to that.
 Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& running,
                                  const ApplyIntent& intent) {
@@ -105,15 +112,13 @@ Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& runni
     return other.reach == Reach::kHasLeader && other.revision;
   });
   if (!intent.restores_backup || !running.serve() || asked == s.others.end()) return {};
-  const etcd::Comparison pair =
-      etcd::Compare({etcd::CopyAtRevision("the backup", intent.backup_revision),
-                     etcd::CopyAtRevision("the cluster", *asked->revision)});
-  const std::uint64_t theirs = pair.standings[1].writes;
-  if (theirs > 0 && !pair.HasMoreWrites(0, 1)) return {};
+  const etcd::Parting parting = etcd::FindParting(BackupOf(intent), CopyOf(*asked));
+  const std::uint64_t theirs = parting.second.total_writes;
+  if (theirs > 0 && !etcd::HasMoreToLose(parting.first, parting.second)) return {};
   std::string message = fmt::format("plan: {}, but that cluster has {}", running.Describe(),
                                     etcd::Describe(etcd::WriteCount{theirs, theirs}));
   if (intent.backup_revision != 0) {
-    message += fmt::format(", and the backup has {}", pair.standings[0].writes);
+    message += fmt::format(", and the backup has {}", parting.first.total_writes);
   }
   const std::string stop = "stop etcd on " + NamesOf(running.serving());
   return Overridable(WithSteps(
@@ -192,25 +197,28 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
 // Returns what the result lacks of each other copy, or refuses to pass over a better one.
 Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const ApplyIntent& intent) {
   std::vector<std::string> lines;
-  if (intent.restores_backup && intent.backup_revision == 0) return lines;
-  const etcd::Copy kept = intent.restores_backup
-                              ? etcd::CopyAtRevision("the backup", intent.backup_revision)
-                              : OwnCopy(s);
+  const etcd::Copy kept = intent.restores_backup ? BackupOf(intent) : OwnCopy(s);
+  if (intent.restores_backup && kept.revision == 0) return lines;
   for (const OtherCopy& copy : s.copies) {
     if (copy.is_given_up) continue;
-    const etcd::Comparison pair = etcd::Compare({kept, copy.data});
+    const etcd::Parting parting = etcd::FindParting(copy.data, kept);
+    const etcd::OwnPart& theirs = parting.first;
+    // A restore that was set aside has been taken back already.
+    const bool undoes_restore = theirs.is_restore && copy.is_other_member;
+    if (theirs.none() && !undoes_restore) continue;
     const bool is_unknown = !copy.data.unreadable.empty();
-    const bool has_more = pair.HasMoreWrites(1, 0);
-    if (pair.Lost(0, 1).none() || (intent.restores_backup && !has_more && !is_unknown)) continue;
-    std::string line = is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}",
-                                                copy.data.label, copy.data.unreadable)
-                                  : DescribeBalance(pair, 0, 1);
+    std::string line =
+        is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}", copy.data.label,
+                                 copy.data.unreadable)
+                   : etcd::DescribeBothChoices(parting.Reversed(), kept.label, copy.data.label);
+    const bool has_more =
+        undoes_restore ||
+        (!parting.second.is_restore &&
+         (parting.is_one_history() || etcd::HasMoreToLose(theirs, parting.second)));
     const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
-    // The plan itself refuses data beside which a newer member directory lies.
-    const bool is_refused_later = !s.data.newer_history.empty() && !copy.is_other_member;
     const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
     if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&
-        !is_refused_later && (intent.writes || !is_alone)) {
+        (intent.writes || !is_alone)) {
       Step diagnose = OwnCommand(s, Action::kDiagnose);
       if (copy.is_other_member && !s.is_copy) diagnose.command = RescueCommand("diagnose");
       return WithRetry(WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,

@@ -8,7 +8,8 @@ namespace rescue::causes {
 
 struct ApplyIntent {
   bool restores_backup = false;
-  std::uint64_t backup_revision = 0;  // 0 if it is not known yet
+  std::uint64_t backup_revision = 0;                       // 0 if it is not known yet
+  std::shared_ptr<const etcd::KeyIndex> backup_keys = {};  // null if they were not read
   bool compacts = false;
   bool accepts_loss = false;
   // False as long as it is unknown whether the plan changes anything. A member that is a

@@ -37,4 +37,8 @@ std::string ClientUrlOf(const raftlog::Member& member) {
   return {};
 }
 
+StepCommand FetchCommand(const std::string& directory, const std::string& given_up) {
+  return RescueCommand("deleted", "--data-dir " + directory, {{"--from", given_up}});
+}
+
 }  // namespace rescue::causes

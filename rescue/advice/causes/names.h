@@ -20,4 +20,8 @@ std::vector<raftlog::Member> SortedByName(std::vector<raftlog::Member> members);
 // Returns a client URL of the member that other machines can use, or an empty string.
 std::string ClientUrlOf(const raftlog::Member& member);
 
+// The command that prints what only a copy that was given up has. `directory` is the member's data
+// directory, quoted for a shell.
+StepCommand FetchCommand(const std::string& directory, const std::string& given_up);
+
 }  // namespace rescue::causes

@@ -43,6 +43,8 @@ struct MemberState {
   ClusterState cluster = {};          // asked only if this member is not healthy
   std::optional<std::uint64_t> revision = {};
   std::optional<KeyHash> hash = {};
+  // Its Raft position and perhaps its keys; asked for only if a copy here may have another history.
+  std::optional<etcd::Copy> data = {};
 };
 
 // Whether two members have the same keys. Unknown unless their hashes can be compared.
@@ -127,7 +129,8 @@ struct OtherCopy {
   bool is_partial = false;  // a sidecar has not finished restoring it, so it is never put back
   // It was replaced on purpose, so it counts only if this member has no usable data.
   bool is_given_up = false;
-  Steps put_back = {};  // make it this member's data; empty on a disk
+  Steps put_back = {};      // make it this member's data; empty on a disk
+  bool is_outside = false;  // of the data directory
 };
 
 // Obstacles between etcd and its files. Each text is one line, and empty if there is none.

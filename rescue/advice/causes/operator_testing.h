@@ -75,7 +75,8 @@ class Operator {
       for (Machine& machine : world_.machines) machine.is_cut_off = false;
     }
     for (const Step& step : cause.note) FollowNote(here, step);
-    const bool is_yes = AreGone(world_, AskedAbout(cause.question, world_.size, here));
+    const bool is_yes = cause.code == "better-copy" ||
+                        AreGone(world_, AskedAbout(cause.question, world_.size, here));
     Follow(here, is_yes && !cause.if_yes.empty() ? cause.if_yes : cause.steps);
     return cause.cure == Cure::kNone;
   }
@@ -132,7 +133,12 @@ class Operator {
   }
 
   void FollowPlan(std::size_t here, const std::vector<NodeReport>& reports) {
-    const auto plan = PlanCluster(reports);
+    auto plan = PlanCluster(reports);
+    // This operator takes the first choice.
+    if (plan && plan->needs_choice) {
+      plan = PlanCluster(reports,
+                         std::string(plan->comparison.survivors[plan->choices.at(0).kept].label));
+    }
     Require(plan.has_value(), "compare prints no plan");
     if (!plan) return;
     JudgeNumbers(*plan);
@@ -150,7 +156,7 @@ class Operator {
         const std::uint64_t truth =
             world_.DiskOf(NumberOf(copies[other].label))
                 .history.NotIn(world_.DiskOf(NumberOf(copies[kept].label)).history);
-        const etcd::WriteCount& stated = plan.comparison.Lost(kept, other);
+        const etcd::WriteCount& stated = plan.comparison.Lost(kept, other).writes;
         Require(stated.at_least <= truth && truth <= stated.at_most.value_or(truth),
                 "compare states a wrong number");
         const bool acts = std::ranges::any_of(plan.steps, [](const Steps& item) {
@@ -210,7 +216,8 @@ class Operator {
     disk = {.cluster_id = disk.cluster_id,
             .history = disk.history,
             .members = 1U << number,
-            .rescue = disk.rescue.value_or(model::Rescue{disk.history.total()})};
+            .rescue = disk.rescue.value_or(model::Rescue{disk.history.total()}),
+            .is_restore = disk.is_restore};
     machine.runs = true;
     machine.is_cut_off = false;
     machine.before_rescue.reset();
@@ -233,7 +240,9 @@ class Operator {
     if (!source) return;
     const Disk& own = world_.DiskOf(number);
     const bool is_corrupt = Has(world_.DiskOf(*source).corrupt_alarms | own.corrupt_alarms, number);
-    Require(is_corrupt || own.history.total() <= world_.DiskOf(*source).history.total(),
+    Require(!own.is_restore || world_.DiskOf(*source).is_restore, "rejoin undoes a restore");
+    Require(is_corrupt || world_.DiskOf(*source).is_restore ||
+                own.history.total() <= world_.DiskOf(*source).history.total(),
             "rejoin discards the side with more writes");
   }
 

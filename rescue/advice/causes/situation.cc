@@ -56,7 +56,7 @@ Situation::Situation(const Observations& observations)
   }
   home = FindHome();
   for (const MemberState& other : others) GroupOf(other).push_back(other.member);
-  better_copy = FindBetterCopy(*this, serves, IsRejoinUnfinished(), home);
+  better_copy = FindBetterCopy(*this, IsRejoinUnfinished(), home);
 }
 
 // --initial-cluster often lists members that were removed long ago, and their machines may have been
@@ -138,8 +138,9 @@ bool Situation::IsListedBy(const MemberState& other) const {
   return FindByAddress(other.members, self.member) != nullptr;
 }
 
-Balance Situation::WeighAgainst(const MemberState& other) const {
-  if (data.state == DataState::kEmpty) return {.has_more = Fact::No()};
+const Balance& Situation::WeighAgainst(const MemberState& other) const {
+  static const Balance kWithoutData = {.has_more = Fact::No()};
+  if (data.state == DataState::kEmpty) return kWithoutData;
   const auto [balance, is_new] = balances_.try_emplace(&other);
   if (is_new) balance->second = Weigh(OwnCopy(*this), other);
   return balance->second;

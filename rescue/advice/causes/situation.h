@@ -52,8 +52,8 @@ struct Situation : Observations {
   std::size_t CountAvailableVoters() const;
   // Whether `other` lists a member at this member's peer address.
   bool IsListedBy(const MemberState& other) const;
-  // Counts this member's writes and those of `other`, which must be one of `others`.
-  Balance WeighAgainst(const MemberState& other) const;
+  // Compares this member's data with that of `other`, which must be one of `others`.
+  const Balance& WeighAgainst(const MemberState& other) const;
   bool WasRemovedByRescue(const MemberState& other) const;
   // A rejoin has moved the old data, or has begun to, and the new member is not a voter yet.
   bool IsRejoinUnfinished() const;

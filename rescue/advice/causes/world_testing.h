@@ -3,6 +3,7 @@
 
 #include "rescue/advice/causes/diagnosis.h"
 #include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/key_index_builder.h"
 
 namespace rescue::causes::model {
 
@@ -45,7 +46,7 @@ struct History {
 // What shows of the rescue that a copy has been through.
 enum class Traces {
   kAll,
-  kEarlierRelease,  // its report has neither bumps nor counted writes
+  kEarlierRelease,  // its report has neither keys, nor bumps, nor counted writes
   kLongAgo,         // the WAL no longer reaches back to it
 };
 
@@ -63,6 +64,7 @@ struct Disk {
   MachineSet learners = 0;
   MachineSet corrupt_alarms = 0;
   std::optional<Rescue> rescue = {};
+  bool is_restore = false;
 };
 
 struct Machine {
@@ -110,6 +112,23 @@ inline void AddRescue(const Disk& disk, etcd::Copy& copy) {
   }
 }
 
+// Each write creates a key, and the history is compacted. inspect/forks_test.cc has the other loads.
+inline std::shared_ptr<const etcd::KeyIndex> KeysOf(const Disk& disk) {
+  static std::map<std::array<std::uint64_t, 5>, std::shared_ptr<const etcd::KeyIndex>> known;
+  const History& history = disk.history;
+  auto& keys = known[{history.trunk, history.branch, history.own, RevisionOf(disk),
+                      disk.rescue ? disk.rescue->after : 0}];
+  if (keys) return keys;
+  etcd::KeyIndexBuilder builder;
+  for (std::uint64_t write = 1; write <= history.total(); ++write) {
+    const std::uint64_t revision = RevisionAfter(disk, write);
+    builder.Add(fmt::format("{}-{}", write, write <= history.trunk ? 0 : history.branch), revision,
+                {revision, revision, 1, 0, write});
+  }
+  return keys = std::make_shared<etcd::KeyIndex>(
+             std::move(builder).Finish(RevisionOf(disk), RevisionOf(disk)));
+}
+
 inline etcd::Copy CopyOfDisk(const Disk& disk, std::size_t number) {
   etcd::Copy copy;
   if (disk.cluster_id == 0) return copy;
@@ -123,7 +142,9 @@ inline etcd::Copy CopyOfDisk(const Disk& disk, std::size_t number) {
   if (disk.rescue) AddRescue(disk, copy);
   copy.commit = copy.consistent_index = copy.last_index;
   copy.revision = RevisionOf(disk);
-  for (std::uint64_t write = 1; write <= disk.history.total(); ++write) {
+  if (!disk.rescue || disk.rescue->traces != Traces::kEarlierRelease) copy.keys = KeysOf(disk);
+  if (disk.is_restore) copy.origin = etcd::LogOrigin::kRestore;
+  for (std::uint64_t write = 2; write <= disk.history.total(); write += 2) {
     copy.samples[RevisionAfter(disk, write)] =
         write <= disk.history.trunk ? 0 : disk.history.branch;
   }
@@ -140,7 +161,7 @@ inline etcd::Copy CopyOfDisk(const Disk& disk, std::size_t number) {
 struct World {
   std::size_t size = 0;
   std::array<Machine, kMaxMachines> machines = {};
-  bool has_hashes = true;         // false as with --quick
+  bool has_hashes = true;         // false if the members tell neither hashes nor keys
   bool has_configuration = true;  // that lists the members
 
   // Returns nullopt if the states contradict each other.
@@ -221,7 +242,12 @@ struct World {
     state.cluster_id = machine.disk.cluster_id;
     state.members = ListOf(machine.disk);
     if (has_hashes) state.revision = RevisionOf(machine.disk);
-    if (state.reach == Reach::kHasLeader) state.reads = Fact::Yes();
+    if (state.reach != Reach::kHasLeader) return state;
+    state.reads = Fact::Yes();
+    if (has_hashes) {
+      state.data = etcd::CopyAtRevision("", *state.revision, state.cluster_id);
+      state.data->keys = KeysOf(machine.disk);
+    }
     return state;
   }
 

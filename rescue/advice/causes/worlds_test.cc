@@ -193,6 +193,7 @@ Verdict JudgeEveryWorld(const Distortion& distort, std::size_t largest = kMaxMac
 
 // Returns what went wrong when an operator followed the advice, or an empty string. The cluster must
 // end whole, with at least as many writes as the best copy had, unless that had a CORRUPT alarm.
+// If there is a restore, the cluster must end with that instead.
 std::string FollowAdvice(const World& world, const Distortion& distort = {}) {
   std::uint64_t best = 0;
   for (std::size_t i = 0; i < world.size; ++i) {
@@ -203,13 +204,17 @@ std::string FollowAdvice(const World& world, const Distortion& distort = {}) {
     const bool was_given_up = machine.has_marker && machine.disk.cluster_id != 0;
     if (machine.aside && !was_given_up) best = std::max(best, machine.aside->history.total());
   }
+  const bool has_restore =
+      std::ranges::any_of(world.machines, [](const Machine& it) { return it.disk.is_restore; });
   Operator person(world, distort);
   std::string wrong = person.Rescue() ? "" : "the outage does not end";
   const World& after = person.world();
   for (std::size_t i = 0; i < world.size && wrong.empty(); ++i) {
     if (!after.machines[i].is_up) continue;
     if (!after.AreConnected(0, i)) wrong = "there are two clusters";
-    if (after.DiskOf(i).history.total() < best) wrong = "the better copy was discarded";
+    if (has_restore && !after.DiskOf(i).is_restore) wrong = "the restore was undone";
+    if (!has_restore && after.DiskOf(i).history.total() < best)
+      wrong = "the better copy was discarded";
   }
   if (!person.harm().empty()) wrong = person.harm();
   if (wrong.empty()) return wrong;
@@ -241,7 +246,8 @@ std::vector<Machine> ForkedStates(std::size_t number) {
   const Disk restored = {.cluster_id = 4 + number,
                          .history = {3, branch, 2},
                          .members = 1U << number,
-                         .rescue = Rescue{3, kBump, Traces::kLongAgo}};
+                         .rescue = Rescue{3, kBump, Traces::kLongAgo},
+                         .is_restore = true};
   Disk restored_and_used = restored;
   restored_and_used.history.own = 20;
   const Disk bootstrapped = {1, {}, kAllThree};
@@ -356,7 +362,9 @@ TEST_CASE("CountingTheBumpAsWritesDoesHarm") {
   CHECK(GoesWrongSomewhere([&](Observations& seen) {
     count_as_writes(seen.data.summary.revision);
     seen.data.summary.bumps.clear();
+    seen.data.summary.keys = nullptr;
     for (MemberState& other : seen.others) {
+      other.data.reset();
       if (other.revision) count_as_writes(*other.revision);
     }
   }));

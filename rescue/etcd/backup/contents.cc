@@ -78,7 +78,7 @@ class Snapshots {
     }
     ASSIGN_OR_RETURN(const auto ours, Open(one));
     ASSIGN_OR_RETURN(const auto theirs, Open(other));
-    return Ask(*ours, *theirs, [&] { return backup::Compare(*ours->database, *theirs->database); });
+    return Ask(*ours, *theirs, [&] { return FindKinship(*ours->database, *theirs->database); });
   }
 
  private:

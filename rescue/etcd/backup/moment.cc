@@ -68,6 +68,13 @@ std::optional<Date> DateBefore(std::string_view path, std::size_t at) {
 
 }  // namespace
 
+etcd::Copy CopyOf(const Moment& moment) {
+  etcd::Copy copy =
+      etcd::CopyAtRevision("the backup", moment.keys ? moment.keys->revision : moment.revision);
+  copy.keys = moment.keys;
+  return copy;
+}
+
 std::string Describe(const Moment& moment, std::int64_t now) {
   std::string text = "backup";
   if (moment.at > 0) {

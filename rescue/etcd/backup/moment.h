@@ -3,6 +3,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
+#include "rescue/etcd/inspect/copy.h"
 
 namespace rescue::backup {
 
@@ -11,7 +12,11 @@ struct Moment {
   std::int64_t at = 0;         // seconds since 1970-01-01 UTC; 0: not known
   bool by_file = false;        // only the file's time says so: that of a copy may be later
   std::uint64_t revision = 0;  // 0: not known yet
+  std::shared_ptr<const etcd::KeyIndex> keys = {};  // read only if there is a copy to compare with
 };
+
+// So that a backup is compared like any other copy (inspect/parting.h).
+etcd::Copy CopyOf(const Moment& moment);
 
 // As people speak of it: "backup of 21 November 08:55 UTC, revision 1234, 3 days old".
 std::string Describe(const Moment& moment, std::int64_t now);

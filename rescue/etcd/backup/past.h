@@ -1,6 +1,5 @@
-// Does a backup hold what a member, or another backup, has? Their revisions do not tell: every
-// cluster counts up to the same ones, and a member that was once restored from an older backup has
-// written others since than the backups from before that hold.
+// Sorts the snapshots in one place by their histories. There may be hundreds, so etcd::MatchKeys is
+// given only as many of their records as it takes.
 #pragma once
 
 #include "rescue/common/base/base.h"
@@ -15,11 +14,8 @@ enum class Kinship {
   kOtherCluster,  // they never had anything in common
 };
 
-// Compares the newest writes that both should hold. kSamePast also where nothing tells, because
-// compactions have left none that could be in both. Errors: those of bolt ("kDataDamaged") and of
-// reading. With `has_gaps`, `one` was corrupt, so a record that it lacks is no difference.
-Result<Kinship> Compare(const bolt::Database& one, const bolt::Database& other,
-                        bool has_gaps = false);
+// Errors: those of bolt ("kDataDamaged") and of reading.
+Result<Kinship> FindKinship(const bolt::Database& one, const bolt::Database& other);
 
 // Whether two records of one revision are the same write. The lease does not count:
 // etcd-backup-restore leaves it out of what it restores, and so of what a compaction job makes.

@@ -18,7 +18,7 @@ Kinship KinshipOf(const History& member, const History& backup, const Compaction
   const bolt::testing::ViewFile ours(member_file.bytes());
   const bolt::testing::ViewFile theirs(backup_file.bytes());
   const auto kinship =
-      Compare(bolt::Database::Open(ours).value(), bolt::Database::Open(theirs).value());
+      FindKinship(bolt::Database::Open(ours).value(), bolt::Database::Open(theirs).value());
   REQUIRE(kinship);
   return *kinship;
 }

@@ -28,8 +28,9 @@ struct RestorePlan {
   Attributes file;  // of the files that are built
   // The survivor's log leads on from the base: its entries take the place of the deltas.
   bool carries_log = false;
-  // The survivor has written something else than the backup holds (past.h).
+  // The member has, or may have, writes that the backup lacks, and is not just ahead of it.
   bool is_other_past = false;
+  bool loses_keys = false;  // of the member, other than heartbeats
   // What was added to the options because it is recommended, as the command line has it.
   std::string added;
   std::uint64_t bytes = 0;  // of storage that the new member takes at most

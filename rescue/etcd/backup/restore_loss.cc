@@ -1,8 +1,9 @@
 #include "rescue/etcd/backup/restore_loss.h"
 
-#include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/backup/past.h"
+#include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/loss_text.h"
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 
 namespace rescue::backup {
@@ -15,21 +16,34 @@ bool HasOwnDatabase(const etcd::Findings* old) {
   return snapshot == nullptr || snapshot->index == 0 || old->ConsistentIndex() != 0;
 }
 
-// Returns true if the member has written something else than the backup holds.
-Result<bool> IsOtherPast(const FileView& data, const etcd::Findings& old, const Source& source) {
-  const auto compare = [&]() -> Result<bool> {
-    ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, old.amends));
-    ASSIGN_OR_RETURN(const auto ours, recovered->Open(old.backend_path));
-    ASSIGN_OR_RETURN(const auto theirs, OpenPlainBase(source));
-    ASSIGN_OR_RETURN(const auto member, bolt::Database::Open(*ours));
-    ASSIGN_OR_RETURN(const auto backup, bolt::Database::Open(*theirs));
-    const bool has_gaps = old.backend_error || !old.recovery.is_lossless();
-    ASSIGN_OR_RETURN(const Kinship kinship, Compare(member, backup, has_gaps));
-    return kinship != Kinship::kSamePast;
-  };
-  auto is_other = compare();
-  // A corrupt backup is reported when all of it is read.
-  return is_other || is_other.error().kind != ErrorKind::kDataDamaged ? is_other : false;
+// The member is the first copy of the result.
+Result<etcd::Parting> CompareWithBackup(const FileView& data, const etcd::Findings& old,
+                                        const Source& source) {
+  Moment backup = source.moment;
+  backup.revision = source.reached();
+  if (!backup.keys) backup.keys = ReadKeys(source);
+  RETURN_IF_ERROR(source.files->WasRead());
+  return ReadAll(data, [&](const FileView& files) -> Result<etcd::Parting> {
+    etcd::Copy member = etcd::DescribeCopy(files, old, "this member");
+    member.keys = etcd::ReadKeys(files, old);
+    return etcd::FindParting(member, CopyOf(backup));
+  });
+}
+
+// Names the lost keys for -v and for the JSON.
+void ListKeys(const etcd::OwnPart& lost, etcd::Plan& plan) {
+  if (!lost.keys) return;
+  for (const etcd::KeySet* keys : {&lost.keys->missing, &lost.keys->changed, &lost.keys->revived}) {
+    plan.loss.keys += keys->count;
+    if (keys->names.size() < keys->count) plan.affected_keys.is_complete = false;
+    for (const etcd::LostKey& key : keys->names) {
+      plan.affected_keys.Add(key.name,
+                             key.is_uncertain ? etcd::Harm::kUncertain : etcd::Harm::kLost);
+    }
+  }
+  // Heartbeats have no names here.
+  plan.loss.keys += lost.keys->heartbeats;
+  if (!lost.keys->is_complete || lost.keys->heartbeats > 0) plan.affected_keys.is_complete = false;
 }
 
 // Returns the end of a sentence that says what the other choice loses, or an empty string if the
@@ -55,18 +69,13 @@ std::uint64_t LastKnownEntry(const FileView& data, const etcd::Findings& old) {
 }
 
 // Each entry from the backup up to entry `last` is one write at most, also if the WAL lacks it.
-std::uint64_t CountWritesAfterBackup(const etcd::Findings& old, const etcd::Findings& joined,
-                                     const Source& source, std::uint64_t last) {
+std::uint64_t CountWritesAfterBackup(const etcd::Findings& joined, const Source& source,
+                                     std::uint64_t last) {
   const std::uint64_t entries = last - std::min(last, joined.ConsistentIndex());
   const etcd::LogTail& tail = joined.tail;
   const std::uint64_t other_entries = tail.entries - tail.may_write - tail.undecodable;
-  const std::uint64_t base = joined.backend->latest.main;
-  const std::uint64_t in_deltas = etcd::WritesBetween(base, source.reached());
-  const std::uint64_t writes = entries - std::min(entries, other_entries + in_deltas);
-  if (!HasOwnDatabase(&old)) return writes;
-  // `etcdutl snapshot restore` restarts the indexes, but keeps the revisions.
-  return std::max(writes, etcd::WritesBetween(std::max(base, source.reached()),
-                                              old.backend->latest.main + old.tail.may_write));
+  const std::uint64_t in_deltas = etcd::Excess(source.reached(), joined.backend->latest.main);
+  return etcd::Excess(entries, other_entries + in_deltas);
 }
 
 // The member's database is corrupt or lost, and its WAL does not continue the backup.
@@ -74,9 +83,16 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
                         const etcd::Findings& joined, const Source& source, RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
   const bool has_database = HasOwnDatabase(&old);
+  etcd::Parting parting;
   if (has_database) {
     plan.revision_before = old.backend->latest.main;
-    ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, old, source));
+    ASSIGN_OR_RETURN(parting, CompareWithBackup(data, old, source));
+    restore.is_other_past =
+        parting.first.keys && parting.first.keys->any() && !parting.has_common_past;
+    if (parting.first.keys && parting.first.keys->any()) {
+      plan.lost.emplace_back(etcd::DescribeLoss(parting.first, "the backup"));
+      std::ranges::move(etcd::ListLostKeys(parting.first), std::back_inserter(plan.lost_details));
+    }
   }
   ASSIGN_OR_RETURN(const Prose repair, DescribeRepair(data, old, restore));
   // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
@@ -103,7 +119,13 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
         last, has_diverged ? "is" : "does not list this member, so it may be", repair));
     return {};
   }
-  plan.loss.revisions = plan.loss.writes = CountWritesAfterBackup(old, joined, source, last);
+  // `etcdutl snapshot restore` restarts the indexes, so the entries alone may count too few.
+  const etcd::OwnPart& own = parting.first;
+  const std::uint64_t by_contents =
+      parting.is_one_history() ? etcd::Excess(own.total_writes, parting.second.total_writes)
+                               : own.writes.at_most.value_or(own.total_writes);
+  plan.loss.revisions = plan.loss.writes =
+      std::max(CountWritesAfterBackup(joined, source, last), by_contents);
   plan.loss.unknown = old.log->end.kind == raftlog::LogEndKind::kDamaged;
   if (plan.loss.none()) {
     plan.lost.emplace_back(
@@ -118,39 +140,39 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   return {};
 }
 
-Status ExplainLossByRevisions(const FileView& data, const etcd::Findings& old, const Source& source,
-                              RestorePlan& restore) {
+Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, const Source& source,
+                             RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
   plan.revision_before = old.backend->latest.main;
-  const std::uint64_t most = plan.revision_before + old.tail.may_write;
-  const std::uint64_t reached = source.reached();
-  // A compressed backup has to be read once more, so it is compared only if nothing else is lost.
-  if (source.base.is_bare() || reached == 0 || reached >= most) {
-    ASSIGN_OR_RETURN(restore.is_other_past, IsOtherPast(data, old, source));
-  }
-  if (restore.is_other_past) {
-    plan.lost.push_back(
-        Offer("all data of this member, up to revision {}: the backup is from another cluster or a "
-              "diverged history; if the member's data is intact, recover from it instead[ (omit "
-              "<--from>)]",
-              most));
-    plan.loss.unknown = true;
-  } else if (reached == 0) {
-    plan.lost.push_back(
-        fmt::format("all writes after the backup; this member has revision {} and up to {} more "
-                    "writes in its WAL",
-                    plan.revision_before, old.tail.may_write));
-    plan.loss.unknown = true;
-  } else if (etcd::WritesBetween(reached, most) > 0) {
-    plan.loss.revisions = plan.loss.writes = etcd::WritesBetween(reached, most);
-    plan.lost.push_back(
-        Offer("up to {} writes: this member is at revision {}, but the backup ends at {}; if the "
-              "member's data is intact, recover from it instead[ (omit <--from>)]",
-              plan.loss.revisions, most, reached));
-  } else {
+  ASSIGN_OR_RETURN(const etcd::Parting parting, CompareWithBackup(data, old, source));
+  const etcd::OwnPart& lost = parting.first;
+  restore.is_other_past = !parting.is_one_history() && (lost.matters() || lost.writes.at_least > 0);
+  restore.loses_keys = lost.matters();
+  if (lost.writes.none()) {
     plan.lost.emplace_back(
         "all writes after the backup; this member does not have those writes either");
+    return {};
   }
+  plan.loss.unknown =
+      !lost.writes.at_most || !lost.keys || (restore.is_other_past && !parting.has_common_past);
+  plan.loss.revisions = plan.loss.writes =
+      plan.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
+  ListKeys(lost, plan);
+  if (lost.only_lags) {
+    plan.lost.emplace_back(
+        "all writes after the backup; this member has no key that the backup lacks");
+    return {};
+  }
+  plan.lost.push_back(Offer("{}[{}]", etcd::DescribeLoss(lost, "the backup"),
+                            plan.affected_keys.names.empty() ? "" : " (-v lists them)"));
+  const char* const reason =
+      parting.is_one_history() ? "this member is newer than the backup"
+      : parting.relation == etcd::Relation::kUnknown
+          ? "it is unknown whether the backup continues this member's history"
+      : parting.has_common_past ? "the backup is from a diverged history"
+                                : "the backup is from another cluster or a diverged history";
+  plan.lost.push_back(
+      Offer("{}; to keep this member's data, recover from it instead[ (omit <--from>)]", reason));
   return {};
 }
 
@@ -162,7 +184,7 @@ Status ExplainRestoreLoss(const FileView& data, const etcd::Findings* old,
   if (old != nullptr && joined != nullptr && !joined->backend_error) {
     return ExplainLossByWal(data, *old, *joined, source, restore);
   }
-  if (HasOwnDatabase(old)) return ExplainLossByRevisions(data, *old, source, restore);
+  if (HasOwnDatabase(old)) return ExplainLossByContents(data, *old, source, restore);
   restore.plan.lost.emplace_back(
       "all writes after the backup; their number is unknown without a readable database");
   restore.plan.loss.unknown = true;

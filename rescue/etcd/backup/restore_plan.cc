@@ -19,7 +19,7 @@ constexpr std::string_view kMember = "member";
 constexpr std::string_view kAside = "member.before-restore";
 // A short text in the restored member: what it was restored from. It also tells the two members
 // apart while they change places.
-constexpr std::string_view kMarker = "restored";
+constexpr std::string_view kMarker = etcd::kRestoreMarker;
 
 // Whose name and URLs the restored member gets.
 Status CompleteMember(const etcd::Findings* old, const etcd::NodeEtcd& node,

@@ -103,4 +103,33 @@ Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const
   return slots;
 }
 
+Status ForEachInFileOrder(const ReadableFile& file, const Meta& meta, const Bucket& bucket,
+                          const Bucket::Visitor& visit) {
+  if (bucket.is_inline()) return bucket.ForEach(visit);
+  std::vector<bool> is_seen(meta.high_water_mark);
+  std::vector<std::uint64_t> level = {bucket.root_page()};
+  Bytes key_space;
+  Bytes value_space;
+  while (!level.empty()) {
+    std::ranges::sort(level);
+    for (const std::uint64_t number : std::exchange(level, {})) {
+      ASSIGN_OR_RETURN(const auto page, LoadSlot(file, meta, {number, {}, {}}));
+      if (!page || is_seen[number] || level.size() > meta.high_water_mark) {
+        return DamagedPage(fmt::format("page {} is corrupt", number));
+      }
+      is_seen[number] = true;
+      for (std::uint32_t i = 0; i < page->count(); ++i) {
+        if (!page->is_leaf()) {
+          level.push_back(page->At(i).child);
+          continue;
+        }
+        ASSIGN_OR_RETURN(const ByteView key, page->Key(i, key_space));
+        ASSIGN_OR_RETURN(const ByteView value, page->Value(i, value_space));
+        if (!visit(key, value, page->At(i).is_bucket)) return {};
+      }
+    }
+  }
+  return {};
+}
+
 }  // namespace rescue::bolt

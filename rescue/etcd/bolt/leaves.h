@@ -31,4 +31,9 @@ Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const
                                                  std::array<std::uint64_t, 2> root_pages,
                                                  std::size_t max_slots);
 
+// Visits a bucket level by level, and the pages of each level in the order of the file, until the
+// visitor returns false. A corrupt page ends the walk with an error.
+Status ForEachInFileOrder(const ReadableFile& file, const Meta& meta, const Bucket& bucket,
+                          const Bucket::Visitor& visit);
+
 }  // namespace rescue::bolt

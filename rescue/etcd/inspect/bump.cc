@@ -34,13 +34,6 @@ std::uint64_t BumpedTerm(std::uint64_t term, std::uint64_t revision) {
   return std::max(term + kTermUnit, std::min(revision, kRevisionLimit) / kRevisionUnit * kTermUnit);
 }
 
-std::uint64_t WritesBetween(std::uint64_t from, std::uint64_t to) {
-  if (to <= from) return 0;
-  // More than half a unit: `to` has the higher bump, but fewer writes.
-  const std::uint64_t writes = (to - from) % kRevisionUnit;
-  return writes > kRevisionUnit / 2 ? 0 : writes;
-}
-
 std::uint64_t LastEntryBeforeRescue(const raftlog::Log& log) {
   std::uint64_t next_term = log.hard_state ? log.hard_state->term : 0;
   for (const raftlog::EntryRef& entry : log.entries | std::views::reverse) {

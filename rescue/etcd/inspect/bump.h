@@ -33,9 +33,6 @@ std::uint64_t ChooseRevisionBump(std::uint64_t latest, const BumpBasis& basis);
 // The term follows the bumped `revision`, so that it is above that of an earlier rescue, too.
 std::uint64_t BumpedTerm(std::uint64_t term, std::uint64_t revision);
 
-// Returns how many writes lead from revision `from` to `to`, without the bumps between them.
-std::uint64_t WritesBetween(std::uint64_t from, std::uint64_t to);
-
 // Returns the last entry before the newest bump of the term, or 0 if the WAL shows none.
 std::uint64_t LastEntryBeforeRescue(const raftlog::Log& log);
 

@@ -39,12 +39,5 @@ TEST_CASE("NoClockTakesTheRevisionToTheLimit") {
   CHECK(Bumped(kRevisionUnit - 1, {.clock_unit = unit, .predates_rescues = true}) < kRevisionLimit);
 }
 
-TEST_CASE("BumpsAreNotCountedAsWrites") {
-  CHECK(WritesBetween(100, 855) == 755);
-  CHECK(WritesBetween(100, 2 * kRevisionUnit + 855) == 755);
-  CHECK(WritesBetween(855, 2 * kRevisionUnit + 100) == 0);
-  CHECK(WritesBetween(855, 100) == 0);
-}
-
 }  // namespace
 }  // namespace rescue::etcd

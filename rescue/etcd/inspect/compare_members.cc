@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "rescue/etcd/inspect/comparison_text.h"
+#include "rescue/etcd/inspect/log_match.h"
 
 namespace rescue::etcd {
 namespace {
@@ -37,20 +38,18 @@ class Ranker {
  private:
   Standing& standing(std::size_t copy) { return result_.standings[copy]; }
   const Standing& standing(std::size_t copy) const { return result_.standings[copy]; }
-  const Parting& Between(std::size_t a, std::size_t b) const { return notes_.partings[a][b]; }
+  const Parting& Between(std::size_t a, std::size_t b) const { return result_.Between(a, b); }
 
   void PartAll() {
-    const WriteNumbering numbering(copies_);
     result_.standings.resize(copies_.size());
-    notes_.partings.resize(copies_.size());
     for (const std::size_t a : all_) {
-      standing(a).writes = numbering.Total(copies_[a]);
+      standing(a).writes = CountWrites(copies_[a]);
       for (const std::size_t b : all_) {
         Parting parting;
-        parting.is_one_history = true;
-        if (a != b) parting = FindParting(copies_[a], copies_[b], numbering);
-        standing(a).loses.push_back(parting.only_second);
-        notes_.partings[a].push_back(parting);
+        parting.relation = Relation::kOneHistory;
+        if (a != b)
+          parting = b < a ? Between(b, a).Reversed() : FindParting(copies_[a], copies_[b]);
+        standing(a).partings.push_back(std::move(parting));
       }
     }
   }
@@ -63,9 +62,14 @@ class Ranker {
     });
     std::vector<Numbers> histories;
     for (const std::size_t copy : order) {
-      const auto fits = [&](std::size_t other) { return Between(copy, other).is_one_history; };
-      const auto found = std::ranges::find_if(
-          histories, [&](const Numbers& history) { return std::ranges::all_of(history, fits); });
+      // The first copy of a history has all that the others have, so it settles what is unknown.
+      const auto has_forked = [&](std::size_t other) {
+        return Between(copy, other).relation == Relation::kForked;
+      };
+      const auto found = std::ranges::find_if(histories, [&](const Numbers& history) {
+        return Between(copy, history.front()).is_one_history() &&
+               std::ranges::none_of(history, has_forked);
+      });
       (found == histories.end() ? histories.emplace_back() : *found).push_back(copy);
     }
     return histories;
@@ -171,7 +175,7 @@ class Ranker {
       const Copy& witness = copies_[rival.front()];
       const Parting& parting = Between(copy, rival.front());
       if (!parting.differs || parting.is_explained) continue;
-      if (!parting.has_forked && HaveSameHash(copies_[copy], witness).is_no() &&
+      if (parting.only_differs && HaveSameHash(copies_[copy], witness).is_no() &&
           HasMajorityHash(rival.front())) {
         return Suspicion::kOutvoted;
       }
@@ -187,24 +191,84 @@ class Ranker {
     return suspicion;
   }
 
+  bool Serves(const Numbers& history) const {
+    return std::ranges::any_of(history, [&](std::size_t copy) { return copies_[copy].serves; });
+  }
+
+  // Only the member that was restored may show that, and not those that have joined it since.
+  void ShareWithinHistories(const Numbers& one, const Numbers& other) {
+    const auto is_restore = [&](const Numbers& own, const Numbers& theirs) {
+      int balance = 0;
+      for (const std::size_t a : own) {
+        if (copies_[a].origin == LogOrigin::kRepair) return false;
+        for (const std::size_t b : theirs) {
+          if (Between(a, b).first.is_restore) ++balance;
+          if (Between(a, b).second.is_restore) --balance;
+        }
+      }
+      return balance > 0;
+    };
+    const bool is_first = is_restore(one, other);
+    const bool is_second = is_restore(other, one);
+    for (const std::size_t a : one) {
+      for (const std::size_t b : other) {
+        Parting& parting = standing(a).partings[b];
+        parting.first.is_restore = is_first;
+        parting.second.is_restore = is_second;
+        parting.first.serves = Serves(one);
+        parting.second.serves = Serves(other);
+        standing(b).partings[a] = parting.Reversed();
+      }
+    }
+  }
+
+  // Returns how many of the histories that could be kept are preferred to this one.
+  std::ptrdiff_t CountBetter(const Numbers& history, const std::vector<Numbers>& histories) const {
+    return std::ranges::count_if(histories, [&](const Numbers& rival) {
+      const Parting& parting = Between(rival.front(), history.front());
+      const bool is_outweighed_by_repair =
+          RepairLoss(rival.front()) > 0 && !parting.first.is_restore &&
+          Excess(parting.first.total_writes, RepairLoss(rival.front())) <=
+              parting.second.total_writes;
+      return IsCandidate(rival.front()) && IsFirstPreferred(parting) && !is_outweighed_by_repair;
+    });
+  }
+
+  bool IsCandidate(std::size_t copy) const {
+    return CanBeKept(copy) && standing(copy).writes > 0 &&
+           notes_.suspicions[copy] == Suspicion::kNone;
+  }
+
   void OrderHistories(std::vector<Numbers>& histories) {
     notes_.suspicions.resize(copies_.size());
     for (const Numbers& history : histories) {
       const Suspicion suspicion = FindSuspicion(history, histories);
       for (const std::size_t copy : history) notes_.suspicions[copy] = suspicion;
     }
+    for (std::size_t i = 0; i < histories.size(); ++i) {
+      for (std::size_t j = 0; j < i; ++j) ShareWithinHistories(histories[i], histories[j]);
+    }
+    std::vector<std::ptrdiff_t> better(copies_.size());
+    for (const Numbers& history : histories)
+      better[history.front()] = CountBetter(history, histories);
     const auto weight = [&](const Numbers& history) {
       const std::size_t best = history.front();
-      return std::tuple(
-          CanBeKept(best), standing(best).writes > 0, -std::to_underlying(notes_.suspicions[best]),
-          Excess(standing(best).writes, RepairLoss(best)), !copies_[best].removed,
-          CountMembers(history), copies_[best].damage.empty(), copies_[best].unreadable.empty());
+      return std::tuple(CanBeKept(best), standing(best).writes > 0,
+                        -std::to_underlying(notes_.suspicions[best]), -better[best],
+                        Serves(history), Excess(standing(best).writes, RepairLoss(best)),
+                        !copies_[best].removed, CountMembers(history), copies_[best].damage.empty(),
+                        copies_[best].unreadable.empty());
     };
     // Labels break a tie, so that the order of the arguments does not matter.
     std::ranges::stable_sort(histories, {}, [&](const Numbers& history) -> const std::string& {
       return copies_[history.front()].label;
     });
     std::ranges::stable_sort(histories, std::greater(), weight);
+    result_.needs_choice =
+        std::ranges::any_of(histories | std::views::drop(1), [&](const Numbers& rival) {
+          return IsCandidate(rival.front()) &&
+                 NeedsChoice(Between(histories[0].front(), rival.front()));
+        });
     notes_.is_tie = histories.size() > 1 && weight(histories[0]) == weight(histories[1]);
     for (std::size_t number = 0; number < histories.size(); ++number) {
       for (const std::size_t copy : histories[number]) {
@@ -221,11 +285,6 @@ class Ranker {
 };
 
 }  // namespace
-
-bool Comparison::HasMoreWrites(std::size_t a, std::size_t b) const {
-  return survivors[a].usable() && survivors[b].unreadable.empty() &&
-         standings[a].writes > standings[b].writes && !Lost(b, a).none();
-}
 
 std::vector<std::size_t> Comparison::History(std::size_t number) const {
   Numbers history = ranking;
@@ -260,10 +319,17 @@ Status Judge(const Comparison& comparison) {
   if (!comparison.divergence.empty()) {
     return Fail(ErrorKind::kDataDamaged, "survivors-diverge",
                 "the survivors have diverged: " + comparison.divergence.front(),
-                "compare their contents with `etcd-rescue keys`, and keep the disks of the members "
-                "that you do not recover");
+                "keep the data that you do not recover: `etcd-rescue deleted --from` can fetch "
+                "keys from it");
   }
-  if (comparison.recommended) return {};
+  if (comparison.recommended) {
+    const Copy& best = comparison.survivors[*comparison.recommended];
+    const auto is_foreign = [&](const Copy& other) { return HaveOtherIds(best, other); };
+    if (std::ranges::none_of(comparison.survivors, is_foreign)) return {};
+    return Fail(ErrorKind::kRefused, "different-clusters",
+                "the survivors belong to different clusters since the restore",
+                "never start the old data again; `etcd-rescue rejoin` replaces it");
+  }
   const std::string reason =
       comparison.reasons.empty() ? std::string("nothing to compare") : comparison.reasons.front();
   const bool damaged = std::none_of(comparison.survivors.begin(), comparison.survivors.end(),

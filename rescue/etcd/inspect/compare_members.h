@@ -6,18 +6,18 @@
 //  2. It has writes. An empty cluster never wins.
 //  3. It is not known to be wrong, by the hash of a majority or by a CORRUPT alarm. That applies only
 //     to a difference that no rescue or restore explains.
-//  4. It has more writes, less those that its repair loses. Revisions and terms are not writes.
-//  5. More members have it.
+//  4. It is a restore, or else has more objects of its own (preference.h).
+//  5. It serves; it has more writes, less those that its repair loses; more members have it.
 //
 // Within one history the order is Raft's (Raft paper 5.4.1): the copy that has more of the entries
 // that no later leader has replaced comes first, less the writes that its repair loses. A copy whose
 // repair is impossible or unknown, or that has a CORRUPT alarm, comes after the others.
 //
-// Not guaranteed: that the history with more writes is the one that the operator wants. Callers
-// show the loss of both choices.
+// Where two histories both have objects of their own, none is recommended, and the operator chooses.
 #pragma once
 
-#include "rescue/etcd/inspect/parting.h"
+#include "rescue/etcd/inspect/loss_text.h"
+#include "rescue/etcd/inspect/preference.h"
 
 namespace rescue::etcd {
 
@@ -35,9 +35,8 @@ struct Standing {
   std::uint64_t writes = 0;  // in its whole history
   // Its last entry that no later leader has replaced. It may be in the database alone.
   std::uint64_t position = 0;
-  std::size_t history = 0;  // 0 is the best one; copies of one history can form one cluster
-  // If this copy is kept: for each copy, the writes that only that one has.
-  std::vector<WriteCount> loses;
+  std::size_t history = 0;        // 0 is the best one; copies of one history can form one cluster
+  std::vector<Parting> partings;  // with each copy; this one is the first of each pair
   // An intact copy whose database this corrupt copy's WAL continues. `apply --from` with that
   // database repairs this copy without a loss.
   std::optional<std::size_t> base;
@@ -49,19 +48,19 @@ struct Comparison {
   std::vector<Standing> standings;
   std::optional<CommonRevision> common;
   std::vector<std::size_t> ranking;  // best first
-  // The first of the ranking, unless the copies have different cluster IDs or cannot be told apart.
+  // The first of the ranking, unless the copies have to be chosen from, or are of unrelated clusters.
   std::optional<std::size_t> recommended;
+  bool needs_choice = false;
   std::vector<std::string> reasons;  // why that one, or why none
   std::vector<std::string> warnings;
   // Data that should be equal and is not: different hashes, records or committed entries.
   std::vector<std::string> divergence;
 
-  // The writes that only `given_up` has.
-  const WriteCount& Lost(std::size_t kept, std::size_t given_up) const {
-    return standings[kept].loses[given_up];
+  const Parting& Between(std::size_t a, std::size_t b) const { return standings[a].partings[b]; }
+  // What only `given_up` has.
+  const OwnPart& Lost(std::size_t kept, std::size_t given_up) const {
+    return Between(kept, given_up).second;
   }
-  // Whether `a` is proven to have more writes than `b`, since they parted or in all.
-  bool HasMoreWrites(std::size_t a, std::size_t b) const;
   // The copies of one history, best first.
   std::vector<std::size_t> History(std::size_t number) const;
 };
@@ -69,14 +68,17 @@ struct Comparison {
 // `copies` carry their hashes at the common revision where those could be made.
 Comparison Compare(std::vector<Copy> copies);
 
-// Returns a line for each history, or unreadable copy, that has writes which `kept` lacks: "300
-// writes that only m1 and m2 have".
+// Returns a line for each history, or unreadable copy, that has writes which `kept` lacks: "2 objects
+// that only m1 and m2 have: 2 Secrets in shop".
 std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept);
+
+// The same with one line for each key.
+std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept);
 
 // One copy that can be kept, and what that loses, including what its own repair loses.
 struct Choice {
   std::size_t kept = 0;
-  std::string text;  // "keeping m0 loses 300 writes that only m1 and m2 have"
+  std::string text;  // "keeping m0 loses 2 objects: 2 Secrets in shop"
 };
 // Returns the choices, best first, if each of them loses something. Otherwise it returns none,
 // because the best copy has everything.

@@ -29,6 +29,7 @@ Copy Voter(std::string label, std::uint64_t member, std::uint64_t term, std::uin
   survivor.commit = index;
   survivor.consistent_index = index;
   survivor.terms = {{term, 1, index}};
+  survivor.entry_samples = {{1, 1}};
   survivor.revision = index;
   return survivor;
 }
@@ -62,6 +63,12 @@ Copy Unusable(Copy survivor) {
 
 Copy Hashed(Copy survivor, std::uint32_t hash) {
   survivor.hash = KeySpaceHash{.hash = hash};
+  return survivor;
+}
+
+// Without a WAL, only the records show a common history.
+Copy EqualAt880(Copy survivor) {
+  survivor.samples = {{880, 1}};
   return survivor;
 }
 
@@ -229,14 +236,14 @@ std::vector<Case> Cases() {
        "",
        "different-clusters"},
       {"survivor_without_a_log_is_ranked_by_its_backend",
-       {With(Voter("A", 1, 2, 900),
+       {With(EqualAt880(Voter("A", 1, 2, 900)),
              [](auto& s) {
                s.has_log = false;
                s.cluster_id = s.member_id = 0;
                s.terms.clear();
                s.damage = {"read log: member/wal holds no segment"};
              }),
-        Voter("B", 2, 2, 880)},
+        EqualAt880(Voter("B", 2, 2, 880))},
        "BA",
        "B",
        "A: it is corrupt: read log",
@@ -247,14 +254,14 @@ std::vector<Case> Cases() {
         With(Voter("B", 2, 2, 902), [](auto& s) { s.alone = true; })},
        "BA",
        "B",
-       "A: since they parted, it has no writes, and B has 2 writes",
+       "A: B has all its writes",
        "are now two clusters",
        ""},
       {"repaired_once_is_nothing_to_warn_of",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.alone = true; }), Voter("B", 2, 2, 890)},
        "AB",
        "A",
-       "B: since they parted, it has no writes, and A has 10 writes",
+       "B: A has all its writes",
        "",
        ""},
       {"the_same_member_twice_is_warned_of",
@@ -305,7 +312,7 @@ std::vector<Case> Cases() {
         Voter("B", 2, 2, 900)},
        "BA",
        "B",
-       "A: since they parted, it has no writes, and B has 30 writes",
+       "A: B has all its writes",
        "",
        "survivors-diverge"},
       {"members_that_joined_after_a_rescue_are_compared_as_usual",
@@ -320,15 +327,15 @@ std::vector<Case> Cases() {
        {Voter("A", 1, 2, 900),
         With(Voter("B", 2, 3, 900), [](auto& s) { s.terms = {{2, 1, 600}, {3, 601, 900}}; })},
        "AB",
-       "A",
-       "B: since they parted, it has up to 899 writes",
+       "",
+       "B: its history has forked from that of A",
        "",
        "survivors-diverge"},
       {"other_hash_at_the_common_revision_is_divergence",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.hash = KeySpaceHash{.hash = 1}; }),
         With(Voter("B", 2, 2, 890), [](auto& s) { s.hash = KeySpaceHash{.hash = 2}; })},
        "AB",
-       "A",
+       "",
        "",
        "",
        "survivors-diverge"},
@@ -464,7 +471,7 @@ TEST_CASE("TheOrderOfTheArgumentsDoesNotDecide") {
 }
 
 TEST_CASE("ADatabaseWithoutATermIsComparedByItsIndex") {
-  const Copy without_wal = With(Damaged(Voter("A", 1, 0, 900)), [](auto& s) {
+  const Copy without_wal = With(Damaged(EqualAt880(Voter("A", 1, 0, 900))), [](auto& s) {
     s.has_log = false;
     s.terms.clear();
   });
@@ -472,9 +479,9 @@ TEST_CASE("ADatabaseWithoutATermIsComparedByItsIndex") {
     return std::ranges::any_of(comparison.warnings,
                                [](const std::string& it) { return it.contains("ends later"); });
   };
-  const Comparison wins = Compare({without_wal, Removed(Voter("B", 2, 2, 880))});
+  const Comparison wins = Compare({without_wal, Removed(EqualAt880(Voter("B", 2, 2, 880)))});
   CHECK((wins.recommended == 0U && !warns_of_loss(wins)));
-  const Comparison loses = Compare({without_wal, Voter("B", 2, 2, 880)});
+  const Comparison loses = Compare({without_wal, EqualAt880(Voter("B", 2, 2, 880))});
   CHECK((loses.recommended == 1U && warns_of_loss(loses)));
 }
 
@@ -498,9 +505,10 @@ TEST_CASE("TheCommonRevisionIsTheHighestThatAllCanShow") {
 
 TEST_CASE("ConflictsAreFoundAcrossRunsOfTerms") {
   auto a = Voter("A", 1, 5, 900);
-  auto b = Voter("B", 2, 5, 900);
+  auto b = Voter("B", 2, 4, 900);
   a.terms = {{1, 100, 200}, {2, 201, 400}, {5, 401, 900}};
-  b.terms = {{2, 300, 400}, {3, 401, 450}, {5, 451, 900}};
+  b.terms = {{2, 300, 400}, {3, 401, 450}, {4, 451, 900}};
+  a.entry_samples = b.entry_samples = {{384, 1}};
   a.commit = b.commit = 400;
   const auto comparison = Compare({a, b});
   CHECK(comparison.divergence.empty());

@@ -3,6 +3,8 @@
 #include <ranges>
 #include <tuple>
 
+#include "rescue/etcd/inspect/log_match.h"
+
 namespace rescue::etcd {
 namespace {
 
@@ -69,9 +71,23 @@ std::string WhyAfter(const Comparison& comparison, const RankingNotes& notes, st
   }
   if (worse.is_beyond_repair) return "its data cannot be repaired";
   if (comparison.standings[after].writes == 0) return "it is empty";
-  return fmt::format("since they parted, it has {}, and {} has {}",
-                     Describe(comparison.Lost(first, after)), comparison.survivors[first].label,
-                     Describe(comparison.Lost(after, first)));
+  const Parting& parting = comparison.Between(first, after);
+  const std::string& best = comparison.survivors[first].label;
+  if (parting.first.is_restore && parting.has_common_past) {
+    return parting.second.serves
+               ? fmt::format("it has gone on with a quorum, although {} was restored", best)
+               : fmt::format("it has the data from before the restore of {}", best);
+  }
+  if (parting.relation == Relation::kUnknown) {
+    return fmt::format(
+        "it is unknown whether it has the history of {}, so they must not be started together",
+        best);
+  }
+  if (parting.second.none())
+    return fmt::format("{} has all its writes, but they are no longer one cluster", best);
+  return parting.has_common_past || !parting.first.keys
+             ? fmt::format("its history has forked from that of {}", best)
+             : fmt::format("it shows no common past with {}", best);
 }
 
 std::set<std::uint64_t> ClusterIds(const Survivors& survivors) {
@@ -87,7 +103,16 @@ void Recommend(const RankingNotes& notes, Comparison& comparison) {
   const std::size_t first = comparison.ranking.front();
   const Copy& best = survivors[first];
   const auto clusters = ClusterIds(survivors);
-  if (clusters.size() > 1) {
+  const bool is_restore =
+      !comparison.needs_choice &&
+      std::ranges::any_of(comparison.standings[first].partings, [&](const Parting& parting) {
+        return DoesRestoreStand(parting) && (parting.has_common_past || clusters.size() <= 1);
+      });
+  if (is_restore) {
+    comparison.recommended = first;
+    comparison.reasons.push_back(
+        fmt::format("{}: it was restored from a backup, and the restore stands", best.label));
+  } else if (clusters.size() > 1) {
     comparison.reasons.push_back(
         fmt::format("the survivors belong to different clusters ({}), so you must choose the "
                     "cluster to recover",
@@ -101,6 +126,8 @@ void Recommend(const RankingNotes& notes, Comparison& comparison) {
         "{} and {} hold different data, and no alarm or third member shows which is right",
         best.label, rival.label));
     return;
+  } else if (comparison.needs_choice) {
+    comparison.reasons.emplace_back("each history may have data that you want");
   } else {
     comparison.recommended = first;
     comparison.reasons.push_back(
@@ -186,14 +213,14 @@ void WarnAboutPairs(Comparison& comparison) {
   }
 }
 
-void CompareLogs(const RankingNotes& notes, Comparison& comparison) {
+void CompareLogs(Comparison& comparison) {
   const auto& survivors = comparison.survivors;
   for (std::size_t i = 0; i < survivors.size(); ++i) {
     for (std::size_t j = i + 1; j < survivors.size(); ++j) {
       const auto& a = survivors[i];
       const auto& b = survivors[j];
       if (a.cluster_id != b.cluster_id) continue;
-      const Parting& parting = notes.partings[i][j];
+      const Parting& parting = comparison.Between(i, j);
       const auto conflict = FirstConflict(a, b);
       if (conflict && *conflict <= std::min(a.commit, b.commit)) {
         comparison.divergence.push_back(
@@ -201,12 +228,12 @@ void CompareLogs(const RankingNotes& notes, Comparison& comparison) {
                         b.label, *conflict));
         continue;
       }
-      // Hashes cover all records up to their revision, so they need no help from the samples.
-      if (parting.different_revision && !HaveSameHash(a, b).is_no()) {
+      // Hashes cover all records up to their revision, so they need no help from the keys.
+      if (parting.different_number && !HaveSameHash(a, b).is_no()) {
         comparison.divergence.push_back(fmt::format("{} and {} have different data at revision {}",
-                                                    a.label, b.label, *parting.different_revision));
+                                                    a.label, b.label, *parting.different_number));
       }
-      if (!conflict || !parting.is_one_history) continue;
+      if (!conflict || !parting.is_one_history()) continue;
       comparison.warnings.push_back(fmt::format(
           "from index {} on, {} holds entries of an older term that a later leader replaced",
           *conflict, (LogAhead(a, b) ? b : a).label));
@@ -233,24 +260,60 @@ void CompareHashes(Comparison& comparison) {
                   fmt::join(std::views::transform(groups, held), "; ")));
 }
 
-// "m0", "m0 and m1" or "m0, m1 and m2".
-std::string LabelsOf(const Comparison& comparison, const std::vector<std::size_t>& copies) {
-  std::string text;
-  for (std::size_t i = 0; i < copies.size(); ++i) {
-    if (i > 0) text += i + 1 == copies.size() ? " and " : ", ";
-    text += comparison.survivors[copies[i]].label;
+// The copies of one history that have something which the kept copy lacks.
+struct Holders {
+  std::size_t fullest = 0;  // It has what the others have, too.
+  std::vector<std::string> labels = {};
+};
+
+std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept) {
+  std::vector<Holders> all;
+  for (std::size_t number = 0; number < comparison.survivors.size(); ++number) {
+    std::vector<std::size_t> copies = comparison.History(number);
+    std::erase_if(copies, [&](std::size_t copy) {
+      return comparison.Lost(kept, copy).none() && !comparison.Lost(kept, copy).is_restore;
+    });
+    if (copies.empty()) continue;
+    Holders& holders = all.emplace_back();
+    holders.fullest = std::ranges::max(copies, {}, [&](std::size_t copy) {
+      const OwnPart& lost = comparison.Lost(kept, copy);
+      return std::tuple(!lost.writes.at_most, comparison.standings[copy].position,
+                        lost.total_writes, lost.keys && lost.keys->is_complete);
+    });
+    for (const std::size_t copy : copies)
+      holders.labels.push_back(comparison.survivors[copy].label);
+    std::ranges::sort(holders.labels);
   }
-  return text;
+  return all;
 }
 
-// With what its own repair loses.
-std::vector<std::string> DescribeAllLosses(const Comparison& comparison, std::size_t kept) {
-  std::vector<std::string> losses = DescribeLosses(comparison, kept);
-  const std::uint64_t by_repair = comparison.survivors[kept].repair_loss.value_or(0);
-  if (by_repair > 0 && !comparison.standings[kept].base) {
-    losses.push_back(Describe(WriteCount{by_repair, std::nullopt}) + " by its repair");
+// Returns an empty string if keeping this copy loses nothing, not even by its own repair.
+std::string DescribeKeeping(const Comparison& comparison, std::size_t kept) {
+  const Copy& copy = comparison.survivors[kept];
+  const std::uint64_t by_repair =
+      comparison.standings[kept].base ? 0 : copy.repair_loss.value_or(0);
+  const std::vector<Holders> holders = FindHolders(comparison, kept);
+  if (holders.size() == 1 && by_repair == 0) {
+    const OwnPart& lost = comparison.Lost(kept, holders[0].fullest);
+    if (lost.keys || lost.is_restore) return DescribeChoice(copy.label, lost);
   }
-  return losses;
+  std::vector<std::string> losses = DescribeLosses(comparison, kept);
+  if (by_repair > 0)
+    losses.push_back(Describe(WriteCount{by_repair, std::nullopt}) + " by its repair");
+  return losses.empty()
+             ? ""
+             : fmt::format("keeping {} loses {}", copy.label, fmt::join(losses, ", and "));
+}
+
+// A choice is never made silently, so a script has to see one that nothing else has shown.
+void NoteOpenChoice(Comparison& comparison) {
+  if (!comparison.needs_choice || !comparison.divergence.empty() ||
+      ClusterIds(comparison.survivors).size() > 1)
+    return;
+  comparison.divergence.push_back(
+      fmt::format("{} and {} may each have data that the other lacks",
+                  comparison.survivors[comparison.ranking.front()].label,
+                  comparison.survivors[comparison.History(1).front()].label));
 }
 
 }  // namespace
@@ -266,11 +329,13 @@ void ExplainRanking(const RankingNotes& notes, Comparison& comparison) {
   Recommend(notes, comparison);
   WarnAboutRecommended(comparison);
   WarnAboutPairs(comparison);
-  CompareLogs(notes, comparison);
-  if (comparison.common) {
-    // Different clusters differ anyway.
-    if (ClusterIds(comparison.survivors).size() <= 1) CompareHashes(comparison);
-  } else if (comparison.survivors.size() > 1 && comparison.History(1).empty()) {
+  CompareLogs(comparison);
+  // Different clusters differ anyway.
+  if (comparison.common && ClusterIds(comparison.survivors).size() <= 1) CompareHashes(comparison);
+  NoteOpenChoice(comparison);
+  const auto lacks_keys = [](const Copy& copy) { return copy.has_backend && !copy.keys; };
+  if (!comparison.common && comparison.survivors.size() > 1 && comparison.History(1).empty() &&
+      std::ranges::any_of(comparison.survivors, lacks_keys)) {
     comparison.warnings.emplace_back(
         "the data cannot be compared, because the survivors have no revision in common");
   }
@@ -278,29 +343,30 @@ void ExplainRanking(const RankingNotes& notes, Comparison& comparison) {
 
 std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept) {
   std::vector<std::string> losses;
-  for (std::size_t number = 0; number < comparison.survivors.size(); ++number) {
-    std::vector<std::size_t> holders = comparison.History(number);
-    std::erase_if(holders, [&](std::size_t copy) { return comparison.Lost(kept, copy).none(); });
-    if (holders.empty()) continue;
-    // Within one history, the copy with the most has those of the others, too.
-    WriteCount most;
-    for (const std::size_t copy : holders) {
-      const WriteCount& lost = comparison.Lost(kept, copy);
-      most.at_least = std::max(most.at_least, lost.at_least);
-      most.at_most =
-          most.at_most && lost.at_most ? std::max(most.at_most, lost.at_most) : std::nullopt;
+  const std::string& name = comparison.survivors[kept].label;
+  for (const Holders& holders : FindHolders(comparison, kept)) {
+    const Copy& copy = comparison.survivors[holders.fullest];
+    const OwnPart& lost = comparison.Lost(kept, holders.fullest);
+    if (!copy.unreadable.empty()) {
+      losses.push_back(fmt::format("any newer writes of {} ({})", copy.label, copy.unreadable));
+    } else if (!lost.none()) {
+      losses.push_back(DescribeLoss(lost, name, holders.labels));
     }
-    std::ranges::sort(holders, {}, [&](std::size_t copy) -> const std::string& {
-      return comparison.survivors[copy].label;
-    });
-    const Copy& first = comparison.survivors[holders.front()];
-    losses.push_back(
-        first.unreadable.empty()
-            ? fmt::format("{} that only {} {}", Describe(most), LabelsOf(comparison, holders),
-                          holders.size() == 1 ? "has" : "have")
-            : fmt::format("any newer writes of {} ({})", first.label, first.unreadable));
+    if (lost.is_restore) {
+      losses.push_back("the restore of " + JoinWithAnd(holders.labels) +
+                       DescribeDeleted(lost, name));
+    }
   }
   return losses;
+}
+
+std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept) {
+  std::vector<std::string> lines;
+  for (const Holders& holders : FindHolders(comparison, kept)) {
+    std::ranges::move(ListLostKeys(comparison.Lost(kept, holders.fullest)),
+                      std::back_inserter(lines));
+  }
+  return lines;
 }
 
 std::vector<Choice> ListChoices(const Comparison& comparison) {
@@ -312,14 +378,15 @@ std::vector<Choice> ListChoices(const Comparison& comparison) {
     const bool is_contained = std::ranges::any_of(choices, [&](const Choice& better) {
       const bool is_whole = comparison.survivors[better.kept].repair_loss.value_or(0) == 0 ||
                             comparison.standings[better.kept].base;
+      const bool is_open =
+          comparison.needs_choice && NeedsChoice(comparison.Between(better.kept, copy));
       return comparison.standings[copy].writes == 0 ||
-             (is_whole && comparison.Lost(better.kept, copy).none());
+             (is_whole && !is_open && comparison.Lost(better.kept, copy).none());
     });
     if (is_contained) continue;
-    const std::vector<std::string> losses = DescribeAllLosses(comparison, copy);
-    if (losses.empty()) return {};
-    choices.push_back(
-        {copy, fmt::format("keeping {} loses {}", data.label, fmt::join(losses, ", and "))});
+    std::string text = DescribeKeeping(comparison, copy);
+    if (text.empty() && !comparison.needs_choice) return {};
+    choices.push_back({copy, text.empty() ? DescribeChoice(data.label, {}) : std::move(text)});
   }
   return choices.size() > 1 ? choices : std::vector<Choice>();
 }

@@ -10,9 +10,8 @@ enum class Suspicion { kNone, kCorruptAlarm, kOutvoted };
 
 // What the ranking rests on, beside the standings.
 struct RankingNotes {
-  std::vector<std::vector<Parting>> partings;  // of each pair of copies
-  std::vector<Suspicion> suspicions;           // of each copy
-  bool is_tie = false;                         // between the best two histories
+  std::vector<Suspicion> suspicions;  // of each copy
+  bool is_tie = false;                // between the best two histories
 };
 
 // The alarm may not have reached the marked member's own disk.

@@ -43,6 +43,9 @@ void TakeLog(const Findings& findings, Copy& summary) {
   summary.last_index = log.last_index();
   summary.last_term = log.last_term();
   summary.terms = TermRuns(findings);
+  if (log.Find(1) != nullptr) {
+    summary.origin = BeganWithARestore(log) ? LogOrigin::kRestore : LogOrigin::kBootstrap;
+  }
 }
 
 void TakeBackend(const Findings& findings, Copy& summary) {
@@ -112,6 +115,10 @@ void CountWritesSinceForks(const FileView& data, const raftlog::Log& log,
 
 }  // namespace
 
+std::string_view Name(LogOrigin origin) {
+  return WordFor(origin, {"unknown", "bootstrap", "restore", "repair"});
+}
+
 std::vector<Alarm> ActiveAlarms(const Findings& findings) {
   auto alarms = findings.backend ? findings.backend->alarms : std::vector<Alarm>();
   for (const AlarmAt& at : findings.alarm_requests) {
@@ -137,12 +144,21 @@ Copy Summarize(const Findings& findings, std::string label) {
 }
 
 Copy DescribeCopy(const FileView& data, const Findings& findings, std::string label,
-                  const std::vector<RevisionBump>& recorded) {
+                  const RescueTraces& traces) {
   Copy copy = Summarize(findings, std::move(label));
-  SampledHistory history = SampleHistory(data, findings, recorded);
+  SampledHistory history = SampleHistory(data, findings, traces.bumps);
   copy.samples = std::move(history.samples);
   copy.bumps = std::move(history.bumps);
-  if (findings.log) CountWritesSinceForks(data, *findings.log, copy.terms);
+  if (!findings.log) return copy;
+  CountWritesSinceForks(data, *findings.log, copy.terms);
+  copy.entry_samples = SampleEntries(data, *findings.log);
+  if (copy.origin != LogOrigin::kUnknown) return copy;
+  // The marker may also be left from the time before this member has rejoined another cluster.
+  if (const auto known = traces.origins.find(copy.cluster_id); known != traces.origins.end()) {
+    copy.origin = known->second;
+  } else if (copy.alone && data.Stat(JoinPath("member", kRestoreMarker))) {
+    copy.origin = LogOrigin::kRestore;
+  }
   return copy;
 }
 

@@ -5,6 +5,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/history_samples.h"
+#include "rescue/etcd/inspect/key_index.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::etcd {
@@ -19,6 +20,22 @@ struct TermRun {
   // With `leads_alone`: how many entries from `first` to the end of the WAL may have written keys.
   std::optional<std::uint64_t> writes_since = {};
   bool operator==(const TermRun&) const = default;
+};
+
+// How a Raft log has begun.
+enum class LogOrigin {
+  kUnknown,    // Its first entries are gone.
+  kBootstrap,  // with an empty database
+  kRestore,    // with a backup
+  kRepair,     // with the member's own data, by the restore strategy
+};
+std::string_view Name(LogOrigin origin);
+
+// What a leader knows about the log of another member, in Raft's terms.
+struct FollowerProgress {
+  std::uint64_t id = 0;
+  std::uint64_t match = 0;
+  std::uint64_t next = 0;
 };
 
 // A member's directory, one that was set aside, a volume, a disk, a backup, a running member, or
@@ -41,12 +58,21 @@ struct Copy {
   std::uint64_t last_index = 0;  // the same; 0 if the Raft position is unknown
   std::uint64_t commit = 0;      // as far as the disk knows
   std::vector<TermRun> terms;    // of the WAL's entries, ascending
+  HistorySamples entry_samples;
+  LogOrigin origin = LogOrigin::kUnknown;
+
+  bool serves = false;  // Its etcd has a leader.
+  // It was asked through etcd's API, after the other copies had been read. Its `last_term` is then
+  // its current term, and its `last_index` its commit index.
+  bool is_running = false;
+  std::vector<FollowerProgress> followers;  // of a running leader
 
   bool has_backend = false;
   std::uint64_t consistent_index = 0;
   std::uint64_t revision = 0;
   std::uint64_t compact_revision = 0;
-  std::optional<KeySpaceHash> hash;  // at a revision that the other copies have, too
+  std::optional<KeySpaceHash> hash;      // at a revision that the other copies have, too
+  std::shared_ptr<const KeyIndex> keys;  // null if they were not read (read_keys.h)
   HistorySamples samples;
   std::vector<RevisionBump> bumps;     // ascending
   std::uint64_t unapplied_writes = 0;  // in the WAL, at most
@@ -67,13 +93,23 @@ struct Copy {
   std::vector<std::uint64_t> corrupt_members;
 
   bool usable() const { return has_log || has_backend; }
+  // Whether it has every write that its cluster has committed.
+  bool is_current() const { return is_running && serves; }
 };
 
 // Describes an inspected directory without reading it again, and so without samples and bumps.
 Copy Summarize(const Findings& findings, std::string label);
-// The complete description. `recorded` are the bumps that the reports of earlier rescues name.
+// The file in member/ in which `apply --from` names the backup.
+inline constexpr std::string_view kRestoreMarker = "restored";
+
+// What the reports of earlier rescues say about a directory.
+struct RescueTraces {
+  std::vector<RevisionBump> bumps = {};
+  std::map<std::uint64_t, LogOrigin> origins = {};  // by the cluster ID that a restore has given
+};
+// The description without the keys, which take a pass over the whole database.
 Copy DescribeCopy(const FileView& data, const Findings& findings, std::string label,
-                  const std::vector<RevisionBump>& recorded = {});
+                  const RescueTraces& traces = {});
 
 // A running member or a backup, of which little more than the revision is known.
 Copy CopyAtRevision(std::string label, std::uint64_t revision, std::uint64_t cluster_id = 0);

@@ -130,8 +130,7 @@ struct Findings {
 
   // Signs that more was here than there is now: somebody began anew, or put an older state in place.
   std::string newer_past;
-  bool has_skipped = false;        // of these, writes that the log has and the backend lacks
-  std::uint64_t newer_writes = 0;  // how many writes these signs show at most
+  bool has_skipped = false;  // of these, writes that the log has and the backend lacks
 
   bool v2_keys_in_log = false;                      // requests of the v2 API were seen
   std::uint64_t last_v2_request = 0;                // its entry, also if it wrote no key

@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::uint64_t kSamplesPerSpacing = 16;
 constexpr std::uint64_t kWidestSpacing = std::uint64_t{1} << 24;
-constexpr std::size_t kMaxBumps = 64;
 
 std::set<std::uint64_t> NumbersToSample(std::uint64_t latest) {
   std::set<std::uint64_t> numbers;
@@ -23,9 +22,20 @@ std::set<std::uint64_t> NumbersToSample(std::uint64_t latest) {
   return numbers;
 }
 
+// A gap holds a bump and compacted writes. People and this program bump by round numbers; of any other
+// gap, only the bump's own record is known to be no write.
+std::uint64_t SmallestBumpIn(std::uint64_t gap) {
+  constexpr std::uint64_t kSmallestRound = 1000;
+  if (gap >= kRevisionUnit) return gap - gap % kRevisionUnit;
+  std::uint64_t round = kSmallestRound;
+  while (round * 10 <= gap) round *= 10;
+  return gap >= round && gap % round < round / 100 ? gap - gap % round : 1;
+}
+
 class HistorySampler {
  public:
-  HistorySampler(const bolt::Bucket& keys, std::uint64_t latest) : keys_(keys), latest_(latest) {}
+  HistorySampler(const bolt::Bucket& keys, const Backend& backend)
+      : keys_(keys), latest_(backend.latest.main), compacted_(backend.compacted) {}
 
   SampledHistory Run(const std::vector<RevisionBump>& recorded) && {
     // A revision that a bump has skipped leads to the bump's record.
@@ -56,7 +66,7 @@ class HistorySampler {
       if (!position || position->main < revision || position->main > latest_) return false;
       found = {.revision = position->main, .is_marker = value.empty()};
       const auto record = DecodeKeyRecord(key, value);
-      if (record && position->sub == 0 && !record->key.empty()) {
+      if (record && position->sub == 0 && !record->key.empty() && !record->tombstone) {
         found.checksum = Crc32c(Crc32c(0, record->key), record->value);
       }
       return false;
@@ -88,12 +98,11 @@ class HistorySampler {
     if (marker <= before) return;
     // A compaction may have removed the last records before the bump.
     const auto known = std::ranges::find(recorded, marker, &RevisionBump::to);
-    const std::uint64_t rest = (marker - before) % kRevisionUnit;
     std::uint64_t from = before;
     if (known != recorded.end() && known->from >= before && known->from < marker) {
       from = known->from;
-    } else if (marker - before >= kRevisionUnit && rest < kRevisionUnit / 100) {
-      from += rest;
+    } else if (compacted_ > before) {
+      from = marker - SmallestBumpIn(marker - before);
     }
     history_.bumps.push_back({from, marker});
   }
@@ -112,6 +121,7 @@ class HistorySampler {
 
   const bolt::Bucket& keys_;
   const std::uint64_t latest_;
+  const std::uint64_t compacted_;
   std::set<std::uint64_t> markers_;
   SampledHistory history_;
 };
@@ -129,7 +139,25 @@ SampledHistory SampleHistory(const FileView& data, const Findings& findings,
   if (!database) return {};
   const auto keys = database->FindBucket(AsBytes(kKeyBucket));
   if (!keys || !*keys) return {};
-  return HistorySampler(**keys, findings.backend->latest.main).Run(recorded);
+  return HistorySampler(**keys, *findings.backend).Run(recorded);
+}
+
+HistorySamples SampleEntries(const FileView& data, const raftlog::Log& log) {
+  const std::set<std::uint64_t> wanted = NumbersToSample(log.last_index());
+  auto next_wanted = wanted.begin();
+  raftlog::EntryReader reader(data, log);
+  HistorySamples samples;
+  std::uint64_t term = 0;
+  for (const raftlog::EntryRef& ref : log.entries) {
+    while (next_wanted != wanted.end() && *next_wanted < ref.index) ++next_wanted;
+    const bool is_wanted = next_wanted != wanted.end() && *next_wanted == ref.index;
+    if (!ref.has_request() || (ref.term == term && !is_wanted)) continue;
+    const auto entry = reader.Read(ref);
+    if (!entry) return {};
+    term = ref.term;
+    samples[ref.index] = Crc32c(0, entry->data);
+  }
+  return samples;
 }
 
 }  // namespace rescue::etcd

@@ -213,35 +213,19 @@ Status InspectEntries(const FileView& data, Findings& findings) {
   return {};
 }
 
-// People move member/ away, or copy a restored one over it, and start etcd before they ask.
-void LookForNewerPast(const FileView& data, Findings& findings) {
+// People copy an older member/ over the current one, which leaves the newer .snap files behind.
+void CheckNewestSnapshot(Findings& findings) {
   const std::uint64_t last = std::max(findings.LastIndex(), findings.ConsistentIndex());
   // A rescue since then has bumped the term, and has reported this loss.
   const std::uint64_t term =
       findings.log && findings.log->hard_state ? findings.log->hard_state->term : 0;
   if (!findings.snaps.empty() && findings.snaps.front().metadata.index > last &&
       term < findings.snaps.front().metadata.term + kTermUnit) {
-    findings.newer_writes = findings.snaps.front().metadata.index - last;
     findings.newer_past = fmt::format(
         "recent writes may be missing: {} was created at entry {}, but the WAL and database end at "
         "entry {}, so an older backup may have replaced both",
         raftlog::FormatSnapName(findings.snaps.front().name), findings.snaps.front().metadata.index,
         last);
-  }
-  const std::uint64_t own = findings.backend ? findings.backend->latest.main : 0;
-  std::uint64_t newest = own;
-  for (const DirectoryEntry& entry : data.List("").value_or(std::vector<DirectoryEntry>())) {
-    if (entry.type != FileType::kDirectory || entry.name == "member") continue;
-    // The operator gave that one up by restoring a backup.
-    if (entry.name.starts_with("member.before-restore")) continue;
-    const auto aside = ReadBackend(data, JoinPath(entry.name, "snap/db"));
-    if (!aside || WritesBetween(newest, aside->latest.main) == 0) continue;
-    findings.newer_past = fmt::format(
-        "{} has newer data (revision {}) than this member (revision {}). To use the newer data, "
-        "swap the newer directory with member/ and plan again",
-        Printable(entry.name, 60), aside->latest.main, newest);
-    findings.newer_writes = WritesBetween(own, aside->latest.main);
-    newest = aside->latest.main;
   }
 }
 
@@ -287,7 +271,6 @@ void LookForSkippedWrites(Findings& findings) {
     return;
   }
   findings.has_skipped = true;
-  findings.newer_writes = history.missing + history.unseen;
   findings.newer_past = fmt::format(
       "recent writes are missing: {} requests in the WAL do not match the database. Prefer another "
       "member or a backup",
@@ -352,7 +335,7 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   CheckAppliedIndex(findings);
   CheckRestoredKeys(findings);
   RETURN_IF_ERROR(ReadTimes(data, findings));
-  LookForNewerPast(unwatched, findings);
+  CheckNewestSnapshot(findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
   if (findings.log && options.recover.value_or(options.check_backend)) {
     ASSIGN_OR_RETURN(findings.entries_after_end, raftlog::FindEntriesAfterEnd(data, *findings.log));

@@ -1,340 +1,340 @@
 #include "rescue/etcd/inspect/parting.h"
 
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/copy_scale.h"
+#include "rescue/etcd/inspect/log_match.h"
 
 namespace rescue::etcd {
 namespace {
 
-// Returns 0 if the WAL does not have that entry.
-std::uint64_t TermAt(const Copy& copy, std::uint64_t index) {
-  const auto run = std::ranges::find_if(
-      copy.terms, [&](const TermRun& it) { return it.first <= index && index <= it.last; });
-  return run == copy.terms.end() ? 0 : run->term;
-}
+// Entries that write nothing, such as those with which members start.
+constexpr std::uint64_t kEntriesOfStart = 32;
 
-// The last entry that it has, in its WAL or in its database.
-std::uint64_t LastEntryOf(const Copy& copy) {
-  return std::max(copy.last_index, copy.consistent_index);
-}
+// One copy of a pair. Its revisions are numbers of its scale.
+struct PairSide {
+  PairSide(const Copy& own, const Copy& other)
+      : copy(own),
+        scale(ScaleBeside(own, other)),
+        applied(std::max<std::uint64_t>(scale.NumberOf(own.revision), 1)),
+        certain(own.keys ? std::max(applied, scale.NumberOf(own.keys->revision)) : applied),
+        last(std::max(certain, applied + own.unapplied_writes)) {}
 
-// A copy that has gone past a bump has it too, unless it has writes at the skipped revisions.
-bool HasBump(const Copy& copy, const RevisionBump& bump) {
-  if (std::ranges::contains(copy.bumps, bump.to, &RevisionBump::to)) return true;
-  const bool is_in_other_bump = std::ranges::any_of(copy.bumps, [&](const RevisionBump& own) {
-    return own.from < bump.to && bump.from < own.to;
-  });
-  const auto sample = copy.samples.upper_bound(bump.from);
-  const bool has_write_in_gap = sample != copy.samples.end() && sample->first <= bump.to;
-  return copy.revision >= bump.to && !is_in_other_bump && !has_write_in_gap;
-}
+  ScaledKeys keys() const { return {*copy.keys, scale}; }
+  // Whether `last` covers all its writes: no entry lies between its database and its WAL.
+  bool is_counted() const {
+    return copy.terms.empty() || copy.terms.front().first <= copy.consistent_index + 1;
+  }
+  std::uint64_t applied_index() const {
+    return copy.is_running ? copy.last_index : copy.consistent_index;
+  }
+  // Returns the lowest revision that it can have had after this entry.
+  std::uint64_t RevisionAtEntry(std::uint64_t index) const {
+    return Excess(applied, std::min(WritesAfterEntry(copy, index), Excess(applied_index(), index)));
+  }
+  // Returns the highest index at which it can have had this revision.
+  std::uint64_t EntryAtRevision(std::uint64_t revision) const {
+    return Excess(LastEntryOf(copy), Excess(applied, revision));
+  }
+  // Each write takes an entry, unless a restore has started the indexes again.
+  bool was_ever_restored() const {
+    return copy.origin == LogOrigin::kRestore ||
+           (copy.origin == LogOrigin::kUnknown && LastEntryOf(copy) != 0 &&
+            applied > LastEntryOf(copy) + 1);
+  }
 
-// Returns the oldest bump of `copy` that `other` lacks, or null.
-const RevisionBump* FindOwnBump(const Copy& copy, const Copy& other) {
-  const auto own = std::ranges::find_if(
-      copy.bumps, [&](const RevisionBump& bump) { return !HasBump(other, bump); });
-  return own == copy.bumps.end() || !other.has_backend ? nullptr : &*own;
-}
-
-// Returns the oldest forced removal of the others that `other` has not taken part in, or null.
-const TermRun* FindOwnRun(const Copy& copy, const Copy& other) {
-  if (other.terms.empty()) return nullptr;
-  const TermRun& oldest = other.terms.front();
-  const auto own = std::ranges::find_if(copy.terms, [&](const TermRun& run) {
-    if (!run.leads_alone) return false;
-    if (oldest.first > run.first) {
-      const std::uint64_t term = TermAt(copy, oldest.first);
-      return term != 0 ? term != oldest.term : oldest.term < copy.last_term;
-    }
-    return std::ranges::none_of(other.terms, [&](const TermRun& it) {
-      return it.leads_alone && it.term == run.term && it.first == run.first;
-    });
-  });
-  return own == copy.terms.end() ? nullptr : &*own;
-}
-
-// In one history, a later term has every entry that was committed before it, and a database that has
-// applied more entries has no fewer writes.
-bool BreaksRaftOrder(const Copy& a, const Copy& b, const WriteNumbering& numbering) {
-  if (a.has_log && b.has_log && a.last_term > b.last_term && LastEntryOf(a) < b.commit) return true;
-  return a.damage.empty() && a.has_backend && b.consistent_index > 0 &&
-         a.consistent_index >= b.consistent_index && numbering.Applied(a) < numbering.Applied(b);
-}
-
-// What the samples and hashes say, in numbers of writes.
-struct ContentEvidence {
-  std::uint64_t equal = 0;  // the highest that is equal, below `different`
-  std::optional<std::uint64_t> different = {};
-  std::optional<std::uint64_t> different_revision = {};
-  bool ends_differently = false;  // corruption changes some records, and a fork all later ones
+  const Copy& copy;
+  const RevisionScale scale;
+  const std::uint64_t applied;  // the revision of its database
+  const std::uint64_t certain;  // with the writes in its WAL that are known to have succeeded
+  const std::uint64_t last;     // with all that may have
 };
 
-ContentEvidence CompareContent(const Copy& a, const Copy& b, const WriteNumbering& numbering) {
+// A sample covers only the first record of a revision, so an equal one counts only before any bump
+// that the other copy lacks.
+KeyMatch MatchSamples(const PairSide& a, const PairSide& b) {
   std::map<std::uint64_t, std::uint32_t> theirs;
-  for (const auto& [revision, checksum] : b.samples) {
-    theirs[numbering.NumberOf(b, revision)] = checksum;
-  }
-  ContentEvidence evidence;
-  std::uint64_t newest_equal = 0;
-  for (const auto& [revision, checksum] : a.samples) {
-    const std::uint64_t number = numbering.NumberOf(a, revision);
+  for (const auto& [revision, checksum] : b.copy.samples)
+    theirs[b.scale.NumberOf(revision)] = checksum;
+  KeyMatch match;
+  for (const auto& [revision, checksum] : a.copy.samples) {
+    const std::uint64_t number = a.scale.NumberOf(revision);
     const auto other = theirs.find(number);
     if (other == theirs.end()) continue;
-    evidence.ends_differently = other->second != checksum;
-    if (!evidence.ends_differently) newest_equal = number;
-    if (evidence.different) continue;
-    if (evidence.ends_differently) {
-      evidence.different = number;
-      evidence.different_revision = revision;
-    } else {
-      evidence.equal = number;
+    if (other->second != checksum) {
+      if (!match.different) match.different = number;
+      if (!match.forked) match.forked = number;
+    } else if (b.copy.samples.contains(revision)) {
+      if (!match.different) match.shared = number;
+      match.agreed = number;
+      match.forked.reset();
+      ++match.identical;
     }
   }
-  // A copy that is known to be corrupt has wrong records, and not writes of its own.
-  if (!evidence.ends_differently && (!a.damage.empty() || !b.damage.empty())) {
-    evidence = {.equal = newest_equal};
-  }
-  if (HaveSameHash(a, b).is_yes()) {
-    evidence.equal = std::max(evidence.equal, numbering.NumberOf(a, a.hash->revision));
-  }
-  return evidence;
+  return match;
 }
 
-// Returns how many writes the entries after `common` hold at most.
-std::uint64_t WritesAfter(const Copy& copy, std::uint64_t common) {
-  std::uint64_t bound = Excess(LastEntryOf(copy), common);
-  for (const TermRun& run : copy.terms) {
-    if (run.writes_since)
-      bound = std::min(bound, Excess(run.first - 1, common) + *run.writes_since);
+// In one history, more entries never hold fewer writes, and each write takes an entry.
+bool BreaksOrderOfWrites(const PairSide& a, const PairSide& b) {
+  if (a.copy.is_current() && a.applied < b.applied && b.copy.damage.empty()) return true;
+  if (!a.copy.damage.empty() || !a.copy.has_backend || a.copy.consistent_index == 0 ||
+      b.applied_index() == 0) {
+    return false;
   }
-  return bound;
+  return Excess(b.applied, a.applied) > Excess(b.applied_index(), a.copy.consistent_index);
+}
+
+bool IsSeenToDiffer(const Copy& copy, const Copy& other) {
+  return !other.member_name.empty() && std::ranges::contains(copy.differs_from, other.member_name);
 }
 
 // All evidence about one pair of copies.
 class CopyPair {
  public:
-  CopyPair(const Copy& a, const Copy& b, const WriteNumbering& numbering)
-      : a_(a),
-        b_(b),
-        numbering_(numbering),
-        content_(CompareContent(a, b, numbering)),
-        conflict_(HaveOtherIds() ? std::nullopt : FirstConflict(a, b)) {}
+  CopyPair(const Copy& a, const Copy& b)
+      : a_(a, b),
+        b_(b, a),
+        has_keys_(a.keys && b.keys),
+        logs_(MatchLogs(a, b)),
+        match_(has_keys_ ? MatchKeys(a_.keys(), b_.keys()) : MatchSamples(a_, b_)) {}
 
-  Parting Conclude() const {
-    Parting parting;
-    parting.different_revision = content_.different_revision;
-    parting.is_explained = HasLeft(a_, b_) || HasLeft(b_, a_) || HaveOtherIds();
-    parting.has_forked = parting.is_explained || HaveCommittedConflict() || BreaksOrder() ||
-                         content_.ends_differently;
-    parting.differs = content_.different || HaveSameHash(a_, b_).is_no() ||
-                      IsSeenToDiffer(a_, b_) || IsSeenToDiffer(b_, a_);
-    parting.is_one_history = !parting.has_forked && !parting.differs;
-
-    const auto common_entry = FindCommonEntry(parting);
-    const std::uint64_t surely_shared = CountSurelyShared(common_entry);
-    parting.only_first = CountOwn(a_, b_, surely_shared, common_entry);
-    parting.only_second = CountOwn(b_, a_, surely_shared, common_entry);
-    if (parting.is_one_history) DropUnacknowledged(parting);
-    // Somewhere there is a difference, so neither is known to contain the other.
-    if (parting.differs && !parting.is_explained) {
-      const auto is_hidden = [&](const Copy& copy, const WriteCount& own) {
-        return own.none() && numbering_.Total(copy) > 0;
-      };
-      if (is_hidden(a_, parting.only_first)) parting.only_first = WriteCount::Unknown();
-      if (is_hidden(b_, parting.only_second)) parting.only_second = WriteCount::Unknown();
+  Parting Conclude() && {
+    AddHashes();
+    const bool has_forked = FindFork();
+    AddLogs();
+    parting_.different_number = match_.different;
+    parting_.first.is_restore = IsRestore(a_, b_, has_forked);
+    parting_.second.is_restore = !parting_.first.is_restore && IsRestore(b_, a_, has_forked);
+    if (has_forked) {
+      parting_.relation = Relation::kForked;
+      parting_.is_explained = parting_.is_explained || has_restore();
+    } else if (!has_restore()) {
+      FindLag();
     }
-    return parting;
+    Complete(a_, b_, parting_.first);
+    Complete(b_, a_, parting_.second);
+    return std::move(parting_);
   }
 
  private:
-  bool HaveOtherIds() const {
-    return a_.cluster_id != 0 && b_.cluster_id != 0 && a_.cluster_id != b_.cluster_id;
+  bool has_restore() const { return parting_.first.is_restore || parting_.second.is_restore; }
+
+  void RaiseShared(std::uint64_t number) {
+    if (!match_.forked || number < *match_.forked) match_.agreed = std::max(match_.agreed, number);
+    if (!match_.different || number < *match_.different)
+      match_.shared = std::max(match_.shared, number);
   }
 
-  static bool IsSeenToDiffer(const Copy& copy, const Copy& other) {
-    return !other.member_name.empty() &&
-           std::ranges::contains(copy.differs_from, other.member_name);
-  }
-
-  bool HaveCommittedConflict() const {
-    return conflict_ && *conflict_ <= std::min(a_.commit, b_.commit);
-  }
-
-  bool BreaksOrder() const {
-    return BreaksRaftOrder(a_, b_, numbering_) || BreaksRaftOrder(b_, a_, numbering_);
-  }
-
-  // Whether `copy` has gone on without `other`. A member that has recorded its own removal is merely
-  // behind.
-  static bool HasLeft(const Copy& copy, const Copy& other) {
-    const bool has_dropped_it = copy.alone && !copy.removed && !other.removed &&
-                                other.member_id != 0 && other.member_id != copy.member_id;
-    // A rescue raises the term, which still shows when the WAL no longer reaches back to it.
-    const bool has_bumped_term = other.last_term != 0 &&
-                                 copy.last_term >= other.last_term + kTermUnit &&
-                                 TermAt(copy, other.last_index) == 0;
-    return has_dropped_it || has_bumped_term || FindOwnRun(copy, other) != nullptr ||
-           FindOwnBump(copy, other) != nullptr;
-  }
-
-  // Returns the last entry that both have, if their Raft positions can be believed.
-  std::optional<std::uint64_t> FindCommonEntry(const Parting& parting) const {
-    std::uint64_t common = std::min(LastEntryOf(a_), LastEntryOf(b_));
-    if (common == 0 || HaveOtherIds()) return std::nullopt;
-    if (conflict_) common = std::min(common, *conflict_ - 1);
-    if (!parting.has_forked) return parting.differs ? std::nullopt : std::optional(common);
-
-    const TermRun* const runs[] = {FindOwnRun(a_, b_), FindOwnRun(b_, a_)};
-    for (const TermRun* run : runs) {
-      if (run != nullptr) common = std::min(common, run->first - 1);
+  void AddHashes() {
+    // A copy that is known to be corrupt has wrong records, and not writes of its own.
+    if (!match_.forked && (!a_.copy.damage.empty() || !b_.copy.damage.empty())) {
+      match_.different.reset();
+      match_.shared = match_.agreed;
     }
-    // A cluster that was bootstrapped again repeats the terms and indexes of the old one.
-    const bool overlaps = TermAt(a_, common) != 0 && TermAt(a_, common) == TermAt(b_, common);
-    const bool is_contradicted = content_.different && *content_.different <= SharedUpTo(common);
-    return parting.is_explained && overlaps && !is_contradicted ? std::optional(common)
-                                                                : std::nullopt;
+    if (HaveSameHash(a_.copy, b_.copy).is_yes()) {
+      RaiseShared(a_.scale.NumberOf(a_.copy.hash->revision));
+      ++match_.identical;
+    }
+    parting_.has_common_past = match_.has_common_past() || logs_.proven != 0;
   }
 
-  // Returns how many writes the entries up to `common` hold at least.
-  std::uint64_t SharedUpTo(std::uint64_t common) const {
-    const auto before = [&](const Copy& copy) {
-      return Excess(numbering_.Applied(copy),
-                    std::min(WritesAfter(copy, common), Excess(copy.consistent_index, common)));
+  bool FindFork() {
+    const Copy& a = a_.copy;
+    const Copy& b = b_.copy;
+    const auto is_new_beside = [](const Copy& one, const Copy& other) {
+      return one.origin == LogOrigin::kBootstrap && other.origin > LogOrigin::kBootstrap;
     };
-    return std::max(before(a_), before(b_));
+    parting_.is_explained = logs_.has_left || HasOwnBump(a, b) || HasOwnBump(b, a) ||
+                            (logs_.proven == 0 && (is_new_beside(a, b) || is_new_beside(b, a)));
+    parting_.differs = match_.different || HaveSameHash(a, b).is_no() || IsSeenToDiffer(a, b) ||
+                       IsSeenToDiffer(b, a);
+    const bool has_parted = parting_.is_explained || logs_.breaks_raft ||
+                            BreaksOrderOfWrites(a_, b_) || BreaksOrderOfWrites(b_, a_);
+    const bool is_one_log = logs_.proven != 0 && logs_.proven == logs_.apparent;
+    parting_.only_differs = parting_.differs && !has_parted && (!match_.forked || is_one_log);
+    return has_parted || parting_.differs;
   }
 
-  // A bump marks the fork, if the samples show that the two were one history before it.
-  std::uint64_t SharedBeforeBump() const {
-    const RevisionBump* const of_a = FindOwnBump(a_, b_);
-    const RevisionBump* const of_b = FindOwnBump(b_, a_);
-    if ((of_a == nullptr && of_b == nullptr) || content_.equal == 0 || HaveEarlierFork()) return 0;
-    const std::uint64_t shared =
-        std::min(numbering_.NumberOf(a_, of_a != nullptr ? of_a->from : a_.revision),
-                 numbering_.NumberOf(b_, of_b != nullptr ? of_b->from : b_.revision));
-    return content_.different && *content_.different <= shared ? 0 : shared;
+  // Whether the records agree so close to this revision that no fork before it can be hidden.
+  bool AgreesUpTo(std::uint64_t number) const {
+    if (match_.shared >= number) return true;
+    const auto has_history = [&](const PairSide& side) {
+      return side.scale.NumberOf(side.copy.compact_revision) <= match_.shared;
+    };
+    return match_.identical > 0 && has_history(a_) && has_history(b_);
   }
 
-  // Whether a copy has left the other without a bump, which may have been before the other's bump.
-  bool HaveEarlierFork() const {
-    return (FindOwnRun(a_, b_) != nullptr && FindOwnBump(a_, b_) == nullptr) ||
-           (FindOwnRun(b_, a_) != nullptr && FindOwnBump(b_, a_) == nullptr);
+  // Sets the last entry that both have, unless the records contradict it.
+  void AddLogs() {
+    const auto revision_at = [&](std::uint64_t index) {
+      return std::max(a_.RevisionAtEntry(index), b_.RevisionAtEntry(index));
+    };
+    std::uint64_t entry = logs_.proven;
+    const bool has_samples = !a_.copy.entry_samples.empty() && !b_.copy.entry_samples.empty();
+    const bool may_be_believed = a_.copy.has_log && b_.copy.has_log && !has_samples &&
+                                 (parting_.is_explained ? logs_.has_left : !parting_.differs);
+    if (entry == 0 && may_be_believed && AgreesUpTo(revision_at(logs_.apparent)))
+      entry = logs_.apparent;
+    if (entry == 0) return;
+    const std::uint64_t number = revision_at(entry);
+    RaiseShared(number);
+    if (!match_.different || number < *match_.different) common_entry_ = entry;
   }
 
-  std::uint64_t CountSurelyShared(std::optional<std::uint64_t> common_entry) const {
-    return std::max(content_.equal, common_entry ? SharedUpTo(*common_entry) : SharedBeforeBump());
-  }
-
-  WriteCount CountOwn(const Copy& copy, const Copy& other, std::uint64_t surely_shared,
-                      std::optional<std::uint64_t> common_entry) const {
-    WriteCount own = WriteCount::Unknown();
-    if (IsCounted(copy)) own.at_most = Excess(numbering_.Total(copy), surely_shared);
-    if (common_entry) {
-      const std::uint64_t by_entries = WritesAfter(copy, *common_entry);
-      own.at_most = std::min(own.at_most.value_or(by_entries), by_entries);
+  // Whether `own` is a restore that `other` does not continue. Both may have been restored once.
+  bool IsRestore(const PairSide& own, const PairSide& other, bool has_forked) const {
+    const LogOrigin origin = own.copy.origin;
+    const LogOrigin other_origin = other.copy.origin;
+    if (logs_.proven != 0 || origin == LogOrigin::kBootstrap || origin == LogOrigin::kRepair ||
+        own.last <= 1 || own.copy.cluster_id == 0 || other.copy.cluster_id == 0) {
+      return false;
     }
-    std::uint64_t maybe_shared = IsCounted(other) ? numbering_.Total(other) : UINT64_MAX;
-    if (content_.different) maybe_shared = std::min(maybe_shared, Excess(*content_.different, 1));
-    own.at_least =
-        std::min(Excess(numbering_.Applied(copy), maybe_shared), own.at_most.value_or(UINT64_MAX));
-    return own;
+    // Only a restore gives the same data another cluster ID.
+    const bool has_new_id = HaveOtherIds(own.copy, other.copy) &&
+                            (parting_.has_common_past || origin == LogOrigin::kRestore);
+    if (!own.was_ever_restored() && !has_new_id) return false;
+    if (other_origin == LogOrigin::kBootstrap || HasShorterLog(own, other)) return true;
+    if (HasShorterLog(other, own)) return false;
+    // A later bump leads to a higher revision.
+    if (has_new_id && !AreInOneUnit(own.copy, other.copy))
+      return own.copy.revision > other.copy.revision;
+    if (origin != other_origin) return has_new_id && origin == LogOrigin::kRestore;
+    // Of two that look alike, the operator has started the one that is meant.
+    return has_forked && (has_new_id || (origin == LogOrigin::kRestore && !logs_.has_left)) &&
+           own.copy.serves && !other.copy.serves;
   }
 
-  void DropUnacknowledged(Parting& parting) const {
-    if (conflict_) {
-      // A later leader has replaced these entries, so they were never committed.
-      const bool is_first_older = TermAt(a_, *conflict_) < TermAt(b_, *conflict_);
-      (is_first_older ? parting.only_first : parting.only_second) = {};
-    } else if (a_.consistent_index == b_.consistent_index && IsCounted(a_) && IsCounted(b_) &&
-               a_.has_log && b_.has_log && a_.unapplied_writes == b_.unapplied_writes) {
-      // The entries that only one of them has are no writes.
-      parting.only_first = parting.only_second = {};
+  // etcdutl starts the indexes again, so that the log is too short to hold the common past. The
+  // estimates include the later entries that wrote nothing, hence the margins.
+  bool HasShorterLog(const PairSide& own, const PairSide& other) const {
+    if (!own.was_ever_restored() || LastEntryOf(own.copy) == 0) return false;
+    const std::uint64_t margin =
+        other.was_ever_restored() ? Excess(other.applied, match_.agreed) + kEntriesOfStart : 0;
+    return other.EntryAtRevision(match_.agreed) > 2 * own.EntryAtRevision(match_.agreed) + margin;
+  }
+
+  // Raft's rule: the log with the later last term wins, and then the longer one.
+  bool IsBehind(const PairSide& own, const PairSide& other) const {
+    if (own.copy.is_current() != other.copy.is_current()) return other.copy.is_current();
+    if (logs_.conflict) return own.copy.last_term < other.copy.last_term;
+    if (own.copy.has_log && other.copy.has_log)
+      return LastEntryOf(own.copy) <= LastEntryOf(other.copy);
+    return own.certain != other.certain ? own.certain < other.certain : own.last <= other.last;
+  }
+
+  // For a pair in which nothing shows a fork.
+  void FindLag() {
+    const bool is_first_behind = IsBehind(a_, b_);
+    const PairSide& behind = is_first_behind ? a_ : b_;
+    const PairSide& ahead = is_first_behind ? b_ : a_;
+    OwnPart& part = is_first_behind ? parting_.first : parting_.second;
+    // The other copy has decided about the end of this WAL, unless it is a mere database.
+    const bool is_tail_void =
+        ahead.copy.is_current() || (ahead.copy.has_log && behind.copy.has_log);
+    const bool has_all_history =
+        has_keys_ && behind.copy.keys->gap.empty() && ahead.copy.keys->gap.empty() &&
+        match_.identical > 0 &&
+        ahead.scale.NumberOf(ahead.copy.keys->history_after) <= match_.shared &&
+        behind.certain <= ahead.certain;
+    const bool is_proven = (common_entry_ != 0 && common_entry_ == logs_.apparent) ||
+                           has_all_history ||
+                           (match_.shared >= (has_keys_ ? behind.certain : behind.applied) &&
+                            (behind.copy.has_backend || has_keys_) && behind.is_counted());
+    if (is_proven) RaiseShared(std::min(behind.certain, ahead.last));
+    if (has_keys_) part.keys = FindKeyLoss(behind.keys(), ahead.keys(), match_, is_tail_void);
+    const bool is_plausible = has_keys_ && parting_.has_common_past && part.keys->objects() == 0 &&
+                              part.keys->revived.count == 0 &&
+                              (part.keys->is_complete || !behind.copy.keys->gap.empty());
+    if (!is_proven && !is_plausible) return;
+    parting_.relation = Relation::kOneHistory;
+    part.only_lags =
+        is_tail_void || behind.last == behind.certain || (part.keys && !part.keys->any());
+    is_lag_proven_ = is_proven && (is_tail_void || behind.last == behind.certain);
+  }
+
+  WriteCount CountOwn(const PairSide& own, const PairSide& other) const {
+    WriteCount count = WriteCount::Unknown();
+    if (own.is_counted()) count.at_most = Excess(own.last, match_.shared);
+    if (common_entry_ != 0) {
+      const std::uint64_t by_entries = WritesAfterEntry(own.copy, common_entry_);
+      count.at_most = std::min(count.at_most.value_or(by_entries), by_entries);
     }
+    std::uint64_t maybe_shared = other.is_counted() ? other.last : own.last;
+    if (match_.forked) maybe_shared = std::min(maybe_shared, Excess(*match_.forked, 1));
+    count.at_least = Excess(own.certain, maybe_shared);
+    if (own.copy.keys && MayHideBumpAfter(own.copy, own.scale, maybe_shared)) {
+      count.at_least = std::min(count.at_least, CountRevisionsAfter(own.keys(), maybe_shared));
+    }
+    count.at_least = std::min(count.at_least, count.at_most.value_or(count.at_least));
+    return count;
   }
 
-  // Whether WriteNumbering::Total has all of its writes: no entry lies between database and WAL.
-  static bool IsCounted(const Copy& copy) {
-    return copy.terms.empty() || copy.terms.front().first <= copy.consistent_index + 1;
+  // Whether the entries that only one of them has are no writes.
+  bool HaveSameWrites() const {
+    const Copy& a = a_.copy;
+    const Copy& b = b_.copy;
+    return !logs_.conflict && a.has_log && b.has_log && a_.is_counted() && b_.is_counted() &&
+           a.consistent_index == b.consistent_index && a.unapplied_writes == b.unapplied_writes;
   }
 
-  const Copy& a_;
-  const Copy& b_;
-  const WriteNumbering& numbering_;
-  const ContentEvidence content_;
-  const std::optional<std::uint64_t> conflict_;
+  void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
+    part.total_writes = own.last - 1;
+    part.serves = own.copy.serves;
+    if (!is_lag_proven_ || !(part.only_lags || HaveSameWrites()))
+      part.writes = CountOwn(own, other);
+    // Somewhere there is a difference, or there may be, so neither is known to contain the other.
+    const bool is_hidden = parting_.differs && !parting_.is_explained && !has_keys_;
+    if (is_hidden && part.writes.none() && part.total_writes > 0)
+      part.writes = WriteCount::Unknown();
+    if (!has_keys_) return;
+    if (!part.keys) part.keys = FindKeyLoss(own.keys(), other.keys(), match_);
+    if (!part.none()) return;
+    part.keys->unproven += part.keys->missing.count + part.keys->changed.count;
+    part.keys->missing = part.keys->changed = part.keys->revived = {};
+    part.keys->heartbeats = 0;
+  }
+
+  const PairSide a_;
+  const PairSide b_;
+  const bool has_keys_;
+  const LogMatch logs_;
+  KeyMatch match_;
+  std::uint64_t common_entry_ = 0;  // 0: none is known
+  bool is_lag_proven_ = false;
+  Parting parting_;
 };
+
+// For a pair in which one has no data, or cannot be read.
+OwnPart WholeCopy(const Copy& copy, const Copy& other) {
+  if (!copy.unreadable.empty()) return {.writes = WriteCount::Unknown()};
+  const PairSide side(copy, other);
+  const bool is_other_empty = other.unreadable.empty();
+  OwnPart part = {.writes = {is_other_empty ? side.applied - 1 : 0, side.last - 1},
+                  .total_writes = side.last - 1};
+  if (copy.keys && is_other_empty)
+    part.keys = FindKeyLoss(side.keys(), {KeyIndex(), RevisionScale()}, {});
+  return part;
+}
 
 }  // namespace
 
-std::string Describe(const WriteCount& writes) {
-  const auto counted = [](std::uint64_t count) {
-    return fmt::format("{} {}", count, count == 1 ? "write" : "writes");
-  };
-  if (writes.none()) return "no writes";
-  if (!writes.at_most) {
-    return writes.at_least == 0 ? "an unknown number of writes"
-                                : "at least " + counted(writes.at_least);
-  }
-  if (writes.at_least == *writes.at_most) return counted(writes.at_least);
-  return writes.at_least == 0 ? "up to " + counted(*writes.at_most)
-                              : fmt::format("{} to {}", writes.at_least, counted(*writes.at_most));
+std::string_view Name(Relation relation) {
+  return WordFor(relation, {"unknown", "one-history", "forked"});
 }
 
-WriteNumbering::WriteNumbering(std::span<const Copy> copies) {
-  // Members of one cluster may estimate the start of a bump differently. The highest is the best.
-  for (const Copy& copy : copies) {
-    for (const RevisionBump& bump : copy.bumps) {
-      if (bump.from >= bump.to) continue;
-      const auto known = std::ranges::find(bumps_, bump.to, &RevisionBump::to);
-      if (known == bumps_.end()) {
-        bumps_.push_back(bump);
-      } else {
-        known->from = std::max(known->from, bump.from);
-      }
-    }
-  }
-  for (const Copy& copy : copies) highest_ = std::max(highest_, WithoutBumps(copy, copy.revision));
+Parting Parting::Reversed() const {
+  Parting reversed = *this;
+  std::swap(reversed.first, reversed.second);
+  return reversed;
 }
 
-// What remains of whole units are bumps that nothing shows.
-std::uint64_t WriteNumbering::WithoutBumps(const Copy& copy, std::uint64_t revision) const {
-  std::uint64_t rest = revision;
-  for (const RevisionBump& bump : bumps_) {
-    if (bump.to <= revision && HasBump(copy, bump)) rest = Excess(rest, bump.to - bump.from);
-  }
-  return rest % kRevisionUnit;
-}
-
-std::uint64_t WriteNumbering::NumberOf(const Copy& copy, std::uint64_t revision) const {
-  std::uint64_t number = WithoutBumps(copy, revision);
-  // A cluster may also reach the next unit by writing.
-  if (revision >= kRevisionUnit && number + kRevisionUnit / 2 < highest_) number += kRevisionUnit;
-  return Excess(number, 1);
-}
-
-Parting FindParting(const Copy& first, const Copy& second, const WriteNumbering& numbering) {
-  if (first.usable() && second.usable()) return CopyPair(first, second, numbering).Conclude();
-  const auto own = [&](const Copy& copy, const Copy& other) -> WriteCount {
-    if (!copy.unreadable.empty()) return WriteCount::Unknown();
-    return {.at_least = other.unreadable.empty() ? numbering.Applied(copy) : 0,
-            .at_most = numbering.Total(copy)};
-  };
+Parting FindParting(const Copy& first, const Copy& second) {
+  if (first.usable() && second.usable()) return CopyPair(first, second).Conclude();
   Parting parting;
-  parting.only_first = own(first, second);
-  parting.only_second = own(second, first);
+  parting.first = WholeCopy(first, second);
+  parting.second = WholeCopy(second, first);
   return parting;
 }
 
-std::optional<std::uint64_t> FirstConflict(const Copy& a, const Copy& b) {
-  auto left = a.terms.begin();
-  auto right = b.terms.begin();
-  while (left != a.terms.end() && right != b.terms.end()) {
-    const std::uint64_t from = std::max(left->first, right->first);
-    const std::uint64_t to = std::min(left->last, right->last);
-    if (from <= to && left->term != right->term) return from;
-    (left->last < right->last ? left : right)++;
-  }
-  return std::nullopt;
-}
+std::uint64_t CountWrites(const Copy& copy) { return PairSide(copy, Copy()).last - 1; }
 
 Fact HaveSameHash(const Copy& a, const Copy& b) {
   if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||

@@ -1,27 +1,20 @@
-// Where two copies have parted, and how many writes each has since. This is the core of
-// compare_members.h, through which other libraries use it. Pure.
+// Whether two copies have one history, and what each has that the other lacks. This is the one
+// comparison for directories, disks, backups, running members and reports. Pure.
 //
-// A write is a request that took a revision. Writes are numbered like revisions, but without the
-// bumps, so that the same write has the same number in every copy:
+// The evidence is the keys (key_match.h) and the Raft logs (log_match.h). Without the keys, as in a
+// report of an earlier release, a few sampled records and the hashes stand in for them.
 //
-//     number        ...  20  21          22          23
-//     m0, rescued   ...  20  1000000021                   1 write of its own
-//     m1, went on   ...  20  21          22          23   3 writes of its own
-//
-// Evidence narrows down the number of the last common write. Equal samples and hashes raise its
-// lower bound, and different ones lower its upper bound. Raft positions and bumps raise the lower
-// bound only if nothing contradicts them. Without evidence, each copy may have only writes of its
-// own.
-//
-// Not guaranteed: a difference between two samples goes unnoticed without hashes, and a bump that
-// is no multiple of kRevisionUnit counts as writes in a copy that does not show it.
+// A copy that is far behind may share neither its last writes nor a WAL entry with the other. It
+// counts as lagging if they have a common past, nothing contradicts that, and the other has all its
+// later objects. Its count of writes then still includes those that could not be matched.
 #pragma once
 
 #include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/inspect/key_loss.h"
 
 namespace rescue::etcd {
 
-// A number of writes, as far as it is known.
+// A number of writes, as far as it is known. A write is a request that took a revision.
 struct WriteCount {
   std::uint64_t at_least = 0;
   std::optional<std::uint64_t> at_most = 0;  // absent if there is no bound
@@ -31,47 +24,48 @@ struct WriteCount {
   bool operator==(const WriteCount&) const = default;
 };
 
-// "no writes", "1 write", "up to 5 writes", "3 to 5 writes" or "an unknown number of writes".
-std::string Describe(const WriteCount& writes);
+enum class Relation {
+  kUnknown,
+  kOneHistory,  // One only lacks the other's newest entries, so they can be members of one cluster.
+  kForked,      // by a rescue, a restore, a rollback, a new bootstrap or corruption
+};
+std::string_view Name(Relation relation);
 
-// Returns by how much `a` is above `b`, or 0.
-inline std::uint64_t Excess(std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); }
+// What is lost by giving up one copy of a pair.
+struct OwnPart {
+  WriteCount writes = {};
+  std::optional<KeyLoss> keys = {};  // absent unless the keys of both are known
+  std::uint64_t total_writes = 0;    // in its whole history
+  bool only_lags = false;
+  // It was restored from a backup, and the other copy does not continue that restore.
+  bool is_restore = false;
+  bool serves = false;
 
-// Numbers the writes of some copies alike.
-class WriteNumbering {
- public:
-  explicit WriteNumbering(std::span<const Copy> copies);
-
-  // 0 for the revision of an empty database.
-  std::uint64_t NumberOf(const Copy& copy, std::uint64_t revision) const;
-  std::uint64_t Applied(const Copy& copy) const { return NumberOf(copy, copy.revision); }
-  // With the writes that are only in the WAL.
-  std::uint64_t Total(const Copy& copy) const { return Applied(copy) + copy.unapplied_writes; }
-
- private:
-  std::uint64_t WithoutBumps(const Copy& copy, std::uint64_t revision) const;
-
-  std::vector<RevisionBump> bumps_;  // of all copies
-  std::uint64_t highest_ = 0;        // of WithoutBumps
+  bool none() const { return writes.none() || only_lags; }
+  // Whether it has, or may have, more than heartbeats.
+  bool matters() const { return !none() && (!keys || keys->any() || !keys->is_complete); }
 };
 
 struct Parting {
-  // One of them has gone its own way: by a rescue, a restore, or a new bootstrap.
-  bool has_forked = false;
-  bool is_explained = false;  // by the traces of a rescue, or by different cluster IDs
+  Relation relation = Relation::kUnknown;
+  bool is_explained = false;  // by the traces of a rescue or a restore, or by different cluster IDs
   // They have different data at the same point, whether by a fork or by corruption.
   bool differs = false;
-  // One only lacks the other's newest entries, so that they can be members of one cluster.
-  bool is_one_history = false;
-  std::optional<std::uint64_t> different_revision;  // the first copy's lowest such sample
-  WriteCount only_first;
-  WriteCount only_second;
+  bool only_differs = false;  // and nothing else shows a fork
+  bool has_common_past = false;
+  std::optional<std::uint64_t> different_number;  // KeyMatch::different
+  OwnPart first;
+  OwnPart second;
+
+  bool is_one_history() const { return relation == Relation::kOneHistory; }
+  Parting Reversed() const;
 };
 
-Parting FindParting(const Copy& first, const Copy& second, const WriteNumbering& numbering);
+Parting FindParting(const Copy& first, const Copy& second);
 
-// Returns the first index at which both WALs have an entry, with different terms.
-std::optional<std::uint64_t> FirstConflict(const Copy& a, const Copy& b);
+// The writes in a copy's whole history, with those that are only in its WAL.
+std::uint64_t CountWrites(const Copy& copy);
+
 // Unknown unless the two have hashes of the same revisions.
 Fact HaveSameHash(const Copy& a, const Copy& b);
 

@@ -1,4 +1,4 @@
-// The writes that two copies have since they parted, for each way in which they can part.
+// The writes that two copies have since they parted, where their keys are unknown.
 #include "rescue/etcd/inspect/parting.h"
 
 #include <catch2/catch_test_macros.hpp>
@@ -48,9 +48,10 @@ std::string OwnWrites(const Copy& a, const Copy& b) {
   const Comparison pair = Compare({a, b});
   const std::size_t best = pair.ranking[0];
   const std::size_t other = pair.ranking[1];
-  CHECK(Compare({b, a}).Lost(1 - other, 1 - best) == pair.Lost(other, best));
-  return fmt::format("{}: {}; {}: {}", pair.survivors[best].label, Describe(pair.Lost(other, best)),
-                     pair.survivors[other].label, Describe(pair.Lost(best, other)));
+  CHECK(Compare({b, a}).Lost(1 - other, 1 - best).writes == pair.Lost(other, best).writes);
+  return fmt::format("{}: {}; {}: {}", pair.survivors[best].label,
+                     Describe(pair.Lost(other, best).writes), pair.survivors[other].label,
+                     Describe(pair.Lost(best, other).writes));
 }
 
 TEST_CASE("AMemberThatIsBehindHasNoWritesOfItsOwn") {
@@ -71,10 +72,10 @@ TEST_CASE("BothSidesAreCountedFromTheFork") {
   CHECK(OwnWrites(rescued, MemberAfter("B", 30)) == "A: 198 to 200 writes; B: 8 to 10 writes");
 }
 
-TEST_CASE("TheBumpMarksTheForkWhenTheWalNoLongerDoes") {
+TEST_CASE("ABumpDoesNotProveThatTheForkWasNoEarlier") {
   Copy rescued = RescuedCopy(MemberAfter("A", 20), kUsualBump, 200);
   rescued.terms = {{rescued.last_term, 100, rescued.last_index}};
-  CHECK(OwnWrites(rescued, MemberAfter("B", 18)) == "A: 202 writes; B: no writes");
+  CHECK(OwnWrites(rescued, MemberAfter("B", 18)) == "A: 202 to 205 writes; B: up to 3 writes");
 }
 
 TEST_CASE("AReportOfAnEarlierReleaseHasNoBumpsAndIsCountedAlike") {
@@ -98,21 +99,21 @@ TEST_CASE("AnEmptyClusterNeverWins") {
 
 TEST_CASE("ARunningMemberTellsOnlyWhichSideHasMore") {
   const Comparison pair = Compare({MemberAfter("A", 330), CopyAtRevision("B", kUsualBump + 41, 7)});
-  CHECK((pair.HasMoreWrites(0, 1) && !pair.HasMoreWrites(1, 0)));
-  CHECK(Describe(pair.Lost(1, 0)) == "290 to 330 writes");
-  CHECK(Describe(pair.Lost(0, 1)) == "up to 40 writes");
+  CHECK((IsFirstPreferred(pair.Between(0, 1)) && !IsFirstPreferred(pair.Between(1, 0))));
+  CHECK(Describe(pair.Lost(1, 0).writes) == "290 to 330 writes");
+  CHECK(Describe(pair.Lost(0, 1).writes) == "up to 40 writes");
 }
 
 TEST_CASE("AClusterMayReachTheNextUnitByWriting") {
   const Comparison pair =
       Compare({CopyAtRevision("A", kRevisionUnit - 10), CopyAtRevision("B", kRevisionUnit + 20)});
-  CHECK(pair.HasMoreWrites(1, 0));
+  CHECK(IsFirstPreferred(pair.Between(1, 0)));
 }
 
 TEST_CASE("ACopyThatCannotBeReadIsUnknownAndNotAbsent") {
   const Comparison pair = Compare({UnreadableCopy("A", "it is locked"), MemberAfter("B", 20)});
   CHECK(pair.recommended == 1U);
-  CHECK(!pair.HasMoreWrites(1, 0));
+  CHECK(!IsFirstPreferred(pair.Between(1, 0)));
   CHECK(DescribeLosses(pair, 1) ==
         std::vector<std::string>{"any newer writes of A (it is locked)"});
 }
@@ -126,6 +127,25 @@ TEST_CASE("EntriesThatALaterLeaderReplacedAreNoLoss") {
   follower.last_index = 25;
   follower.terms.push_back({3, 25, 25});
   CHECK(OwnWrites(old_leader, follower) == "B: no writes; A: no writes");
+}
+
+TEST_CASE("TheLastTermDecidesBetweenConflictingLogs") {
+  Copy reelected = MemberAfter("A", 120);
+  reelected.last_term = 4;
+  reelected.terms = {{2, 1, 25}, {4, 26, 124}};
+  Copy briefly_elected = MemberAfter("B", 20);
+  briefly_elected.last_term = 3;
+  briefly_elected.last_index = 25;
+  briefly_elected.terms.push_back({3, 25, 25});
+  CHECK(OwnWrites(reelected, briefly_elected) == "A: 100 writes; B: no writes");
+}
+
+TEST_CASE("WithoutACommonSampleTheRelationIsUnknown") {
+  Copy compacted = MemberAfter("B", 330);
+  compacted.compact_revision = 200;
+  std::erase_if(compacted.samples, [](const auto& it) { return it.first > 8 && it.first < 200; });
+  CHECK(FindParting(MemberAfter("A", 25), compacted).relation == Relation::kUnknown);
+  CHECK(OwnWrites(MemberAfter("A", 25), compacted) == "B: 305 to 323 writes; A: up to 18 writes");
 }
 
 TEST_CASE("AnIntactDatabaseIsABaseOnlyIfTheWalReachesBackToIt") {

@@ -400,7 +400,9 @@ class WindowFill {
   // a running member is like that if its WAL was read first.
   bool IsWalOlderThanPages() const {
     const std::uint64_t reachable = position_->revision + (writes_.size() - position_->next);
-    return etcd::WritesBetween(reachable, highest()) > 0;
+    // A bump adds whole units. With more than half a unit left, the pages have fewer writes.
+    const std::uint64_t beyond = (highest() - std::min(highest(), reachable)) % kRevisionUnit;
+    return beyond > 0 && beyond <= kRevisionUnit / 2;
   }
 
   // No anchor follows that could prove a presumption. It is made only if etcd cannot decide instead.

@@ -23,16 +23,6 @@ constexpr std::pair<std::string_view, std::string_view> kFormerNames[] = {
     {"controllers", "replicationcontrollers"},
     {"ingress", "ingresses"}};
 
-std::string Singular(std::string_view resource) {
-  std::string one(resource.substr(0, resource.find('.')));
-  for (const std::string_view end : {"sses", "xes", "ches", "shes"}) {
-    if (one.ends_with(end)) return one.substr(0, one.size() - 2);
-  }
-  if (one.ends_with("ies")) return one.substr(0, one.size() - 3) + "y";
-  if (one.ends_with('s') && one != "endpoints") one.pop_back();
-  return one;
-}
-
 // Up to the next slash, which goes with it.
 std::string_view Take(std::string_view& rest) {
   const std::string_view word = rest.substr(0, rest.find('/'));
@@ -77,12 +67,31 @@ std::string_view PrefixIn(std::string_view key, KeyPrefix prefix) {
 }
 
 std::string_view DetectPrefix(std::string_view key, ByteView value) {
-  if (!AsText(value).starts_with("k8s")) return "";
+  return AsText(value).starts_with("k8s") ? DetectPrefix(key) : "";
+}
+
+std::string_view DetectPrefix(std::string_view key) {
   for (const std::string_view landmark : kLandmarks) {
     const std::size_t at = key.find(landmark);
     if (at != std::string_view::npos) return key.substr(0, at + 1);
   }
   return "";
+}
+
+std::string Singular(std::string_view resource) {
+  std::string one(resource.substr(0, resource.find('.')));
+  for (const std::string_view end : {"sses", "xes", "ches", "shes"}) {
+    if (one.ends_with(end)) return one.substr(0, one.size() - 2);
+  }
+  if (one.ends_with("ies")) return one.substr(0, one.size() - 3) + "y";
+  if (one.ends_with('s') && one != "endpoints") one.pop_back();
+  return one;
+}
+
+bool IsRenewedKey(std::string_view key, KeyPrefix prefix) {
+  const std::size_t length = PrefixIn(key, prefix).size();
+  std::string_view rest = key.substr(length);
+  return length != 0 && std::ranges::contains(kNotKept, Take(rest));
 }
 
 bool IsObjectKey(std::string_view key, KeyPrefix prefix) {

@@ -32,5 +32,17 @@ std::string_view PrefixIn(std::string_view key, KeyPrefix prefix = {});
 // Every API server writes a few keys with fixed names. If this is such a write, returns the API
 // server's prefix, and otherwise "".
 std::string_view DetectPrefix(std::string_view key, ByteView value);
+// The same where the value is unknown.
+std::string_view DetectPrefix(std::string_view key);
+
+// Whether Kubernetes renews or re-creates this key by itself: an event, a lease or an allocation.
+bool IsRenewedKey(std::string_view key, KeyPrefix prefix = {});
+// The API server's own keys that are in no resource's directory.
+inline bool IsBookkeepingKey(std::string_view key) {
+  return key == "compact_rev_key" || key == "/registry/health";
+}
+
+// "secret" for "secrets", and "widget" for "widgets.example.com".
+std::string Singular(std::string_view resource);
 
 }  // namespace rescue::kubernetes

@@ -6,6 +6,7 @@
 #include "rescue/common/base/proto.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/kubernetes/fields.h"
+#include "rescue/etcd/kubernetes/key.h"
 
 namespace rescue::kubernetes {
 namespace {
@@ -303,6 +304,22 @@ Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
                 "the value is not a valid Kubernetes object");
   }
   return object;
+}
+
+std::string KindOfResource(std::string_view resource, bool is_plural) {
+  static const std::string kLowerTypes = LowerCase(std::string(kTypes));
+  const std::string singular = Singular(resource);
+  const std::size_t at = kLowerTypes.find("." + singular + " 1metadata");
+  if (at == std::string::npos || singular.empty() ||
+      (resource.contains('.') && !resource.ends_with(".k8s.io"))) {
+    return std::string(resource);
+  }
+  const std::string_view kind = kTypes.substr(at + 1, singular.size());
+  if (!is_plural) return std::string(kind);
+  // The plural may change the last letter.
+  const std::size_t stem = kind.size() - 1;
+  return fmt::format("{}{}", kind.substr(0, stem),
+                     resource.substr(0, resource.find('.')).substr(stem));
 }
 
 }  // namespace rescue::kubernetes

@@ -40,4 +40,7 @@ bool IsBuiltIn(const nlohmann::json& object);
 // Returns whether the object's kind exists in another apiVersion, with all of the object's fields.
 bool FitsVersion(nlohmann::json object, std::string_view api_version);
 
+// "ConfigMap" or "ConfigMaps" for "configmaps". The name of a custom resource stays as it is.
+std::string KindOfResource(std::string_view resource, bool is_plural);
+
 }  // namespace rescue::kubernetes

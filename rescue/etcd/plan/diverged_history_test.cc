@@ -323,19 +323,6 @@ TEST_CASE("WritesThatEtcdSkippedAreNotCalledSafe") {
   CHECK(Inspect(*without_many).value().recovery.method == Recovery::Method::kPageScan);
 }
 
-// member/ was moved away, and etcd began anew.
-TEST_CASE("AMemberThatWasMovedAwayIsNamed") {
-  const Unpacked survivor("3516-leader");
-  const std::filesystem::path member = survivor.data() + "/member";
-  std::filesystem::copy(member, survivor.data() + "/member.bak",
-                        std::filesystem::copy_options::recursive);
-  const auto data = survivor.Files();
-  CHECK(Inspect(*data).value().newer_past.empty());
-  std::filesystem::remove(survivor.backend());
-  const Findings findings = Inspect(*data).value();
-  CHECK(findings.newer_past.contains("member.bak"));
-}
-
 // A restored member/ was copied over the old one.
 TEST_CASE("ASnapThatIsNewerThanAllElseTellsOfAnOlderBackup") {
   const Unpacked survivor("3530-learner");

@@ -348,6 +348,8 @@ json ToJson(const Copy& survivor) {
   ForEachField(survivor, FieldWriter{document});
   document["corrupt_members"] = Ids(survivor.corrupt_members);
   document["samples"] = survivor.samples;
+  document["entry_samples"] = survivor.entry_samples;
+  document["origin"] = Name(survivor.origin);
   document["bumps"] = survivor.bumps;
   document["intact_log"] = survivor.is_log_intact;
   document["beyond_repair"] = survivor.is_beyond_repair;
@@ -372,6 +374,17 @@ Result<Copy> ReadSummary(const json& document) {
     }
     survivor.samples = document.value(field = "samples", HistorySamples());
     survivor.bumps = document.value(field = "bumps", std::vector<RevisionBump>());
+    if (survivor.bumps.size() > kMaxBumps) return Fail(ErrorKind::kUsage, "bad-summary", field);
+    survivor.entry_samples = document.value(field = "entry_samples", HistorySamples());
+    const std::string origin = document.value(field = "origin", "");
+    for (std::size_t number = 0; number < CountOf<LogOrigin>(); ++number) {
+      if (origin == Name(static_cast<LogOrigin>(number)))
+        survivor.origin = static_cast<LogOrigin>(number);
+    }
+    if (document.contains("keys")) {
+      survivor.keys = KeysFromJson(document.at("keys"));
+      if (!survivor.keys) return Fail(ErrorKind::kUsage, "bad-summary", "keys");
+    }
     survivor.is_log_intact = document.value(field = "intact_log", false);
     survivor.is_beyond_repair = document.value(field = "beyond_repair", false);
     survivor.unapplied_writes = document.value(field = "unapplied_writes", std::uint64_t{0});
@@ -474,22 +487,30 @@ json ToJson(const Comparison& comparison) {
   json document = {{"survivors", List(comparison.survivors, survivor)},
                    {"ranking", List(comparison.ranking, label)},
                    {"recommended", nullptr},
+                   {"needs_choice", comparison.needs_choice},
                    {"common_revision", nullptr},
                    {"reasons", comparison.reasons},
                    {"warnings", comparison.warnings},
                    {"divergence", comparison.divergence}};
   document["choices"] = List(comparison.ranking, [&](std::size_t kept) -> json {
     json loses = json::array();
+    json relations = json::object();
     for (const std::size_t other : comparison.ranking) {
-      const WriteCount& lost = comparison.Lost(kept, other);
-      if (lost.none()) continue;
+      const OwnPart& part = comparison.Lost(kept, other);
+      const WriteCount& lost = part.writes;
+      if (other != kept) relations[label(other)] = Name(comparison.Between(kept, other).relation);
+      if (lost.none() && !part.is_restore) continue;
       loses.push_back({{"place", label(other)},
+                       {"text", DescribeChoice(label(kept), part)},
+                       {"undoes_restore", part.is_restore},
+                       {"keys", part.keys ? ToJson(*part.keys) : json()},
                        {"at_least", lost.at_least},
                        {"at_most", lost.at_most ? json(*lost.at_most) : json()}});
     }
     const Standing& standing = comparison.standings[kept];
     return {{"keep", label(kept)},
             {"history", standing.history},
+            {"relations", std::move(relations)},
             {"writes", standing.writes},
             {"base", standing.base ? json(label(*standing.base)) : json()},
             {"loses", std::move(loses)}};

@@ -7,6 +7,7 @@
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/mvcc/usage.h"
+#include "rescue/etcd/plan/keys_json.h"
 #include "rescue/etcd/plan/plan.h"
 
 namespace rescue::etcd {

@@ -266,7 +266,6 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   // The backend is made from this very log.
   if (unapplied.history) unapplied.history->answer = Continuity::kContinues;
   unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
-  unapplied.newer_writes = findings.newer_writes;
   ASSIGN_OR_RETURN(Plan plan, PlanForceNewCluster(*fresh, unapplied, Onward(options)));
   plan.strategy = Strategy::kRebuild;
   std::ranges::move(plan.edits, std::back_inserter(emptied.edits));

@@ -76,7 +76,7 @@ Result<bool> HasSameHistory(const FileView& files, const std::string& snapshot,
   ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*full));
   ASSIGN_OR_RETURN(const auto file, target.data->Open(backend_path));
   ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(const auto kinship, backup::Compare(ours, theirs));
+  ASSIGN_OR_RETURN(const auto kinship, backup::FindKinship(ours, theirs));
   return kinship == backup::Kinship::kSamePast;
 }
 

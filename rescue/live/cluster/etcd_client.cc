@@ -1,6 +1,7 @@
 #include "rescue/live/cluster/etcd_client.h"
 
 #include "rescue/common/base/proto.h"
+#include "rescue/live/network/client.h"
 
 namespace rescue::live {
 namespace {
@@ -211,13 +212,14 @@ Result<etcd::KeyState> EtcdClient::GetKey(const std::string& endpoint, std::stri
 }
 
 Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
-                              const KeyVisitor& visit) {
+                              std::uint64_t revision, const KeyVisitor& visit) {
   constexpr std::string_view kNoEnd("\0", 1);
   const ByteView end = AsBytes(to.empty() ? kNoEnd : std::string_view(to));
   for (bool has_more = true; has_more;) {
     const std::uint64_t limit = keys_in_page_;
     const ByteView start = AsBytes(from);
-    const std::string request = EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit});
+    const std::string request =
+        EncodeRequest(Field{1, start}, Field{2, end}, Field{3, limit}, Field{4, revision});
     const auto response =
         Range(endpoint, request, limit == 1 ? std::nullopt : std::optional(kMaxBytesInPage));
     if (!response) {
@@ -246,6 +248,15 @@ Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, con
                                               std::min(4 * limit, kMaxKeysInPage));
   }
   return {};
+}
+
+Result<std::string> EtcdClient::GetDebugVariables(const std::string& endpoint) const {
+  constexpr std::chrono::seconds kToAnswer{2};
+  http::Client client(
+      {.tls = credentials_.tls,
+       .limits = {.connect = kToAnswer, .total = kToAnswer, .max_body = 64 * kKiB}});
+  ASSIGN_OR_RETURN(auto response, client.Send({.origin = endpoint, .path = "/debug/vars"}));
+  return std::move(response.body);
 }
 
 Result<KeyHash> EtcdClient::HashKeys(const std::string& endpoint, std::uint64_t revision) {

@@ -64,10 +64,11 @@ class EtcdClient {
   // Revision 0 is the current one. A key that does not exist has `created` 0.
   Result<etcd::KeyState> GetKey(const std::string& endpoint, std::string_view key,
                                 std::uint64_t revision);
-  // Visits the current keys from `from` up to `to`, which is empty for no limit. They are read in
-  // pages of a few MiB, each at the revision that is current then.
+  // Visits the keys from `from` up to `to`, which is empty for no limit, in pages of a few MiB.
   Status ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
-                    const KeyVisitor& visit);
+                    std::uint64_t revision, const KeyVisitor& visit);
+  // Returns the page /debug/vars. A port that serves only gRPC does not have it.
+  Result<std::string> GetDebugVariables(const std::string& endpoint) const;
   Result<KeyHash> HashKeys(const std::string& endpoint, std::uint64_t revision);
   // Fails if the credentials do not allow membership changes. It changes nothing.
   Status CheckAdministrator(const std::string& endpoint);

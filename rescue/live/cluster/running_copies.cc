@@ -1,9 +1,91 @@
 #include "rescue/live/cluster/running_copies.h"
 
+#include "rescue/advice/causes/local_copies.h"
 #include "rescue/live/cluster/cluster_state.h"
 #include "rescue/live/cluster/member_checks.h"
+#include "rescue/live/cluster/member_client.h"
+#include "rescue/live/cluster/running_member.h"
 
 namespace rescue::live {
+namespace {
+
+constexpr std::chrono::seconds kToTellPosition{3};
+
+bool MayHaveParted(const Peer& peer, const causes::Observations& seen) {
+  return peer.member.id == 0 || peer.cluster_id != seen.data.cluster_id ||
+         !std::ranges::contains(peer.members, seen.self.member.id, &raftlog::Member::id);
+}
+
+bool AreInSameCluster(const causes::MemberState& a, const causes::MemberState& b) {
+  return a.reach == b.reach && a.cluster_id == b.cluster_id &&
+         std::ranges::is_permutation(a.members, b.members, {}, &raftlog::Member::id,
+                                     &raftlog::Member::id);
+}
+
+// Returns the keys on this machine that have to be compared with the member's, or null.
+const etcd::KeyIndex* FindKeysToCompare(const causes::MemberState& other,
+                                        observe::Observation& observation) {
+  const causes::Observations& seen = observation.seen;
+  if (observation.has_data()) {
+    const etcd::Relation relation = causes::Weigh(causes::OwnCopy(seen), other).parting.relation;
+    // A corrupt member is replaced in any case, and rejoin compares its keys.
+    const bool is_open = relation == etcd::Relation::kUnknown && !seen.data.corruption.any();
+    if (is_open || relation == etcd::Relation::kForked) {
+      observation.ReadKeys();
+      return seen.data.summary.keys.get();
+    }
+  }
+  for (const causes::OtherCopy& copy : seen.copies) {
+    if (copy.data.keys && (!copy.is_given_up || !observation.has_data()))
+      return copy.data.keys.get();
+  }
+  return nullptr;
+}
+
+void CompareWithMember(const Peer& peer, causes::MemberState& other,
+                       observe::Observation& observation) {
+  const TlsFiles files = ClientTlsFiles(observation.target);
+  EtcdClient quick({LoadTlsForProbe(files), {}, {}}, kToTellPosition);
+  etcd::Copy copy = etcd::CopyAtRevision("", other.revision.value_or(0), other.cluster_id);
+  copy.member_id = peer.member.id;
+  const auto url = std::ranges::find_if(peer.client_urls, [&](const std::string& candidate) {
+    AskPosition(quick, candidate, copy);
+    return copy.last_index != 0;
+  });
+  if (url == peer.client_urls.end() || copy.revision == 0) return;
+  other.revision = copy.revision;
+  other.data = copy;
+  const etcd::KeyIndex* const local =
+      quick.lacks_login() ? nullptr : FindKeysToCompare(other, observation);
+  // Without the keys, the relation stays unknown.
+  EtcdClient patient({LoadTlsForProbe(files), {}, {}});
+  if (local != nullptr && AskKeys(patient, *url, *local, copy)) other.data = std::move(copy);
+}
+
+}  // namespace
+
+void CompareWithClusters(const MemberSurvey& survey, observe::Observation& observation) {
+  causes::Observations& seen = observation.seen;
+  if (!observation.has_data() && seen.copies.empty()) return;
+  const bool serves = seen.self.reach == causes::Reach::kHasLeader || seen.process.commits;
+  // The leader knows most. A follower must have confirmed a read, or it may lag.
+  for (const bool is_leader : {true, false}) {
+    for (std::size_t i = 0; i < survey.others.size(); ++i) {
+      causes::MemberState& other = seen.others[i];
+      if (other.reach != causes::Reach::kHasLeader || other.data || other.cluster_id == 0 ||
+          other.is_leader != is_leader || !(is_leader || other.reads.is_yes()) ||
+          (serves && !MayHaveParted(survey.others[i], seen))) {
+        continue;
+      }
+      CompareWithMember(survey.others[i], other, observation);
+      for (causes::MemberState& each : seen.others) {
+        if (!other.data || each.data || !AreInSameCluster(each, other)) continue;
+        each.data = other.data;
+        each.revision = other.revision;
+      }
+    }
+  }
+}
 
 void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
                   causes::Observations& seen) {
@@ -13,11 +95,7 @@ void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
     const Peer& peer = survey.others[i];
     causes::MemberState& other = seen.others[i];
     if (peer.contact != Contact::kAnswered || other.revision) continue;
-    const bool lists_this_member =
-        std::ranges::contains(peer.members, seen.self.member.id, &raftlog::Member::id);
-    const bool may_have_parted =
-        peer.member.id == 0 || peer.cluster_id != seen.data.cluster_id || !lists_this_member;
-    if ((has_data && may_have_parted) || (has_set_aside && peer.has_leader.is_yes())) {
+    if ((has_data && MayHaveParted(peer, seen)) || (has_set_aside && peer.has_leader.is_yes())) {
       other.revision = HashMembers(target, {peer}, 0, seen.data.size).front().revision;
     }
   }

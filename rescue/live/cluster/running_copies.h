@@ -1,9 +1,10 @@
-// Asks running members for their revisions where a choice between their data and this member's may
-// be due. Private to this library.
+// Asks running members about their data where a choice between it and this member's may be
+// due. Private to this library.
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
 #include "rescue/live/cluster/live_members.h"
+#include "rescue/repair/observe/live_source.h"
 
 namespace rescue::live {
 
@@ -13,7 +14,11 @@ namespace rescue::live {
 void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
                   causes::Observations& seen);
 
-// Sets it for one member of a working cluster, if that has a small database. Emptied members may have
+// Sets MemberState::data of the members that have a leader, unless this member serves with them. The
+// keys of both sides are read only if nothing else shows that this member merely lags.
+void CompareWithClusters(const MemberSurvey& survey, observe::Observation& observation);
+
+// Sets MemberState::revision for one member of a working cluster, if that has a small database. Emptied members may have
 // founded it, and then a backup has more writes.
 void AskRevisionOfSmallCluster(const datadir::Target& target, const MemberSurvey& survey,
                                causes::Observations& seen);

@@ -226,10 +226,16 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
   }
   // 3. Restore, or say what that would do.
   place.command = wanted.may_restore ? Command::kApply : Command::kPlan;
-  // Only its revision speaks against that member.
+  // A higher revision only raises the question. The keys decide whether the member is replaced.
   place.change.same_past = done.found.state == DirectoryState::kBehindBackup;
   place.change.options.strategy = etcd::Strategy::kRestore;
-  RETURN_IF_ERROR(Run(place, observer, done.restore.emplace()));
+  if (Status ran = Run(place, observer, done.restore.emplace()); !ran) {
+    if (ran.error().code == "another-past") {
+      done.found.restore = false;
+      done.found.reason += "; the member is not just behind, so it is not replaced";
+    }
+    return ran;
+  }
   done.restored = wanted.may_restore;
   if (done.restored) return {};
   return Fail(

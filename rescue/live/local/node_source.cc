@@ -138,7 +138,9 @@ observe::LiveCertificateProblems NodeSource::CheckCertificates(const Observation
 
 void NodeSource::CompareMembers(Observation& observation) {
   CheckService(observation.target, survey_, observation.seen);
-  if (!observation.has_data() || !observation.options.check_database) return;
+  // A stopped member is compared even in a quick run, because the advice may be to start it.
+  const bool is_due = observation.options.check_database || !process_.observed.is_running;
+  if (!observation.has_data() || !is_due) return;
   CompareHashes(observation.target, *observation.findings, survey_, observation.seen);
 }
 
@@ -147,6 +149,7 @@ void NodeSource::PrepareChoice(Observation& observation) {
   causes::Observations& seen = observation.seen;
   if (observation.options.is_for_apply) return AskRevisionOfSmallCluster(target, survey_, seen);
   AskRevisions(target, survey_, seen);
+  CompareWithClusters(survey_, observation);
   const bool has_leader =
       std::ranges::contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach);
   if (seen.data.state == causes::DataState::kEmpty) {

@@ -1,6 +1,7 @@
 #include "rescue/live/rejoin/answer.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/etcd/plan/keys_json.h"
 #include "rescue/repair/report/report.h"
 
 namespace rescue::rejoin {
@@ -8,6 +9,8 @@ namespace {
 
 using report::AnswerLine;
 
+constexpr std::size_t kKeysShown = 3;
+constexpr std::size_t kKeysInJson = 1000;
 constexpr std::string_view kKeepUnproven =
     "keep this directory: it is not proven that the cluster has all its writes";
 
@@ -50,20 +53,36 @@ std::string Headline(const Plan& plan) {
   if (plan.phase == causes::RejoinPhase::kCleanUp) {
     return fmt::format("{} has already rejoined the cluster of {}.", OwnName(plan), others);
   }
-  if (plan.loss.is_ahead) {
-    return fmt::format("{} has more writes than the cluster of {}.", OwnName(plan), others);
+  if (plan.loss.is_preferred()) {
+    return fmt::format("{} may have better data than the cluster of {}.", OwnName(plan), others);
+  }
+  if (plan.loss.follows_restore()) {
+    return fmt::format("{} can join the restored cluster of {}.", OwnName(plan), others);
   }
   return fmt::format("{} can rejoin the cluster of {}.", OwnName(plan), others);
 }
 
-void AddLossLines(const Loss& loss, std::vector<AnswerLine>& lines) {
-  lines.push_back({"lost", DescribeLoss(loss), false, AnswerLine::Weight::kBad});
-  lines.push_back({"writes", DescribeBothSides(loss)});
+void AddLossLines(const Loss& loss, bool lists_keys, std::vector<AnswerLine>& lines) {
+  const std::vector<std::string> keys = etcd::ListLostKeys(loss.parting.first);
+  const bool shows_keys = lists_keys || keys.size() <= kKeysShown;
+  lines.push_back({"lost", DescribeLoss(loss) + (shows_keys ? "" : " (-v lists them)"), false,
+                   AnswerLine::Weight::kBad});
+  for (const std::string& key : shows_keys ? keys : std::vector<std::string>())
+    lines.push_back({"", key, true});
+  if (!loss.follows_restore()) lines.push_back({"choice", DescribeOtherChoice(loss)});
+}
+
+// Returns an empty string if the old data has nothing that the cluster lacks.
+std::string FetchCommand(const Outcome& outcome) {
+  if (!outcome.is_verified || outcome.plan->continues() || !outcome.plan->loss.needs_consent())
+    return {};
+  return causes::FetchCommand(ShellWord(outcome.directory), outcome.kept_directory).text();
 }
 
 std::string_view AdviceOnOldData(const Loss& loss) {
   if (loss.is_proven_none()) return "delete this directory when you no longer need it";
-  if (loss.keys.count > 0 && !loss.keys.is_uncertain) {
+  if (loss.keys().missing.certain() + loss.keys().changed.certain() + loss.keys().revived.count >
+      0) {
     return "keep this directory: it has writes that the cluster lacks";
   }
   return kKeepUnproven;
@@ -76,14 +95,15 @@ nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
 
 // Says how far the comparison with the cluster went.
 std::string DescribeComparison(const Loss& loss) {
-  const LostWrites& lost = loss.keys;
   if (loss.is_proven_none()) return "the cluster has all of this member's writes";
-  if (lost.compared == 0) return "nothing: " + lost.gap;
-  std::string text = lost.gap.empty() ? "all " + CountOfKeys(lost.compared)
-                                      : fmt::format("{}; {}", CountOfKeys(lost.compared), lost.gap);
-  if (lost.unproven == 0) return text;
+  if (loss.compared == 0 && !loss.gap.empty()) return "nothing: " + loss.gap;
+  const std::string keys = fmt::format("{} key{}", loss.compared, loss.compared == 1 ? "" : "s");
+  std::string text = loss.gap.empty() ? "all " + keys : fmt::format("{}; {}", keys, loss.gap);
+  if (!loss.needs_consent() && loss.keys().heartbeats > 0)
+    text += "; the cluster may lack some heartbeats";
+  if (loss.unproven() == 0) return text;
   return fmt::format("{}; {} probably corrupt here, or deleted or replaced in the cluster since",
-                     text, lost.unproven == 1 ? "1 is" : fmt::format("{} are", lost.unproven));
+                     text, loss.unproven() == 1 ? "1 is" : fmt::format("{} are", loss.unproven()));
 }
 
 nlohmann::json PlanToJson(const Outcome& outcome) {
@@ -91,7 +111,9 @@ nlohmann::json PlanToJson(const Outcome& outcome) {
   nlohmann::json voters = nlohmann::json::array();
   for (const raftlog::Member& voter : plan.voters) voters.push_back(voter.name);
   nlohmann::json keys = nlohmann::json::array();
-  for (const std::string& key : plan.loss.keys.keys) keys.push_back(Printable(key, 1000));
+  for (const std::string& key : plan.loss.lost_keys()) {
+    if (keys.size() < kKeysInJson) keys.push_back(Printable(key, 1000));
+  }
   const bool removes = plan.listed && !plan.continues();
   nlohmann::json document = {
       {"name", plan.name},
@@ -106,24 +128,28 @@ nlohmann::json PlanToJson(const Outcome& outcome) {
       {"warnings", plan.warnings},
       {"needs_accept_loss", plan.loss.needs_consent()},
       {"lost_keys", std::move(keys)},
-      {"lost_key_count", plan.loss.keys.count},
+      {"lost_key_count", plan.loss.lost_key_count()},
       {"cluster_has_all_writes", IsOldDataRedundant(plan)},
       {"comparison", plan.continues() ? "" : DescribeComparison(plan.loss)}};
   if (plan.loss.needs_consent()) {
-    document["writes_only_on_member"] = WritesToJson(plan.loss.only_member);
-    document["writes_only_in_cluster"] = WritesToJson(plan.loss.only_cluster);
-    document["member_has_more_writes"] = plan.loss.is_ahead;
+    const etcd::Parting& parting = plan.loss.parting;
+    document["lost"] = DescribeLoss(plan.loss);
+    document["keys"] = etcd::ToJson(plan.loss.keys());
+    document["follows_restore"] = plan.loss.follows_restore();
+    document["writes_only_on_member"] = WritesToJson(parting.first.writes);
+    document["writes_only_in_cluster"] = WritesToJson(parting.second.writes);
+    document["member_has_more_writes"] = parting.first.total_writes > parting.second.total_writes;
   }
   return document;
 }
 
 }  // namespace
 
-std::vector<AnswerLine> DescribePlan(const Outcome& outcome) {
+std::vector<AnswerLine> DescribePlan(const Outcome& outcome, bool lists_keys) {
   const Plan& plan = *outcome.plan;
   std::vector<AnswerLine> lines = {{"", Headline(plan)}, {"why", plan.reason}};
-  if (plan.loss.needs_consent()) AddLossLines(plan.loss, lines);
-  if (!plan.loss.keys.gap.empty() || plan.loss.keys.unproven > 0) {
+  if (plan.loss.needs_consent()) AddLossLines(plan.loss, lists_keys, lines);
+  if (!plan.loss.gap.empty() || (!plan.loss.needs_consent() && !plan.loss.is_proven_none())) {
     lines.push_back({"compared", DescribeComparison(plan.loss)});
   }
   for (const std::string& warning : plan.warnings) lines.push_back({"warning", warning});
@@ -140,20 +166,23 @@ std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
       {"", fmt::format("{} is one of {} voters, and its hash matches the leader's.",
                        OwnName(*outcome.plan), outcome.voters)}};
   const Plan& plan = *outcome.plan;
-  if (outcome.has_loss_grown && plan.loss.needs_consent()) AddLossLines(plan.loss, lines);
+  if (outcome.has_loss_grown && plan.loss.needs_consent())
+    AddLossLines(plan.loss, /*lists_keys=*/false, lines);
   for (const std::string& directory : outcome.kept) {
     const bool was_compared = !plan.continues() && directory == outcome.kept_directory;
     if (was_compared && !plan.has_data) continue;  // only the empty files of a failed start
     const std::string_view advice = was_compared ? AdviceOnOldData(plan.loss) : kKeepUnproven;
     lines.push_back({"old data", fmt::format("{}; {}", directory, advice)});
   }
+  if (std::string fetch = FetchCommand(outcome); !fetch.empty())
+    lines.push_back({"fetch", std::move(fetch), true});
   return lines;
 }
 
 std::vector<AnswerLine> DescribeKeptData(const Outcome& outcome) {
   if (outcome.kept_after_failure.empty()) return {};
   return {{"old data", fmt::format("{}; keep this directory. If the other members are lost for "
-                                   "good, `{}` finds the copy with the most writes",
+                                   "good, `{}` finds the best copy",
                                    Printable(outcome.kept_after_failure, 400), outcome.diagnose)}};
 }
 
@@ -167,6 +196,7 @@ nlohmann::json ToJson(const Outcome& outcome, const Status& status) {
   if (outcome.plan) found["plan"] = PlanToJson(outcome);
   if (outcome.member_id != 0) found["member_id"] = Hex16(outcome.member_id);
   if (outcome.is_verified) found["voters"] = outcome.voters;
+  if (std::string fetch = FetchCommand(outcome); !fetch.empty()) found["fetch"] = std::move(fetch);
   found["old_data"] =
       outcome.kept_after_failure.empty() ? outcome.kept : std::vector{outcome.kept_after_failure};
   return document;

@@ -7,7 +7,7 @@
 namespace rescue::rejoin {
 
 // Both need Outcome::plan.
-std::vector<report::AnswerLine> DescribePlan(const Outcome& outcome);
+std::vector<report::AnswerLine> DescribePlan(const Outcome& outcome, bool lists_keys = false);
 std::vector<report::AnswerLine> DescribeResult(const Outcome& outcome);
 
 // For a run that has failed after the old data was moved; otherwise empty.

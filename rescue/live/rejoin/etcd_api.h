@@ -11,7 +11,6 @@ using live::EtcdSaid;
 using live::IsAccessError;
 using live::kEtcdError;
 using live::KeyHash;
-using live::KeyVisitor;
 using live::MemberStatus;
 
 }  // namespace rescue::rejoin

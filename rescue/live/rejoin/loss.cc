@@ -1,91 +1,116 @@
 #include "rescue/live/rejoin/loss.h"
 
-#include <ranges>
+#include "rescue/etcd/inspect/preference.h"
 
 namespace rescue::rejoin {
 namespace {
 
-constexpr std::size_t kKeysShown = 3;
-
-// Only whether two samples are equal matters to the comparison.
-void TakeAsSamples(const LostWrites& keys, etcd::Copy& member, etcd::Copy& cluster) {
-  member.samples.clear();
-  cluster.samples.clear();
-  if (keys.shared_revision != 0) {
-    member.samples[keys.shared_revision] = cluster.samples[keys.shared_revision] = 0;
-  }
-  if (keys.different_revision != 0) {
-    member.samples[keys.different_revision] = 1;
-    cluster.samples[keys.different_revision] = 2;
-  }
+// A change that the cluster may have replaced counts only if the two are known to differ.
+bool LosesKeys(const Loss& loss) {
+  const etcd::KeyLoss& keys = loss.keys();
+  return loss.parting.differs ? keys.any() : keys.objects() + keys.revived.count > 0;
 }
 
-bool HasFurtherKeys(const LostWrites& found, const LostWrites& stated) {
-  if (found.count > stated.count) return true;
-  if (stated.keys.size() < stated.count) return false;
-  const std::set<std::string_view> known(stated.keys.begin(), stated.keys.end());
-  return !std::ranges::all_of(found.keys, [&](const auto& key) { return known.contains(key); });
+bool HasFurtherKeys(const Loss& found, const Loss& stated) {
+  if (found.lost_key_count() > stated.lost_key_count()) return true;
+  const std::vector<std::string> names = stated.lost_keys();
+  if (names.size() < stated.lost_key_count()) return false;
+  const std::set<std::string_view> known(names.begin(), names.end());
+  return !std::ranges::all_of(found.lost_keys(),
+                              [&](const auto& key) { return known.contains(key); });
 }
 
 }  // namespace
 
-Loss WeighLoss(etcd::Copy member, etcd::Copy cluster, LostWrites keys) {
-  constexpr std::size_t kMember = 0;
-  constexpr std::size_t kCluster = 1;
-  TakeAsSamples(keys, member, cluster);
-  const etcd::Comparison comparison = etcd::Compare({std::move(member), std::move(cluster)});
-  Loss loss = {.keys = std::move(keys),
-               .only_member = comparison.Lost(kCluster, kMember),
-               .only_cluster = comparison.Lost(kMember, kCluster)};
+const etcd::KeyLoss& Loss::keys() const {
+  static const etcd::KeyLoss kNone;
+  return parting.first.keys ? *parting.first.keys : kNone;
+}
+
+std::vector<std::string> Loss::lost_keys() const {
+  std::vector<std::string> names;
+  if (!LosesKeys(*this)) return names;
+  for (const etcd::KeySet* set : {&keys().missing, &keys().changed, &keys().revived}) {
+    for (const etcd::LostKey& key : set->names) names.push_back(key.name);
+  }
+  return names;
+}
+
+std::uint64_t Loss::lost_key_count() const {
+  return LosesKeys(*this) ? keys().missing.count + keys().changed.count + keys().revived.count : 0;
+}
+
+std::uint64_t Loss::unproven() const {
+  return keys().unproven + (LosesKeys(*this) ? 0 : keys().changed.count);
+}
+
+bool Loss::follows_restore() const { return etcd::DoesRestoreStand(parting.Reversed()); }
+
+bool Loss::is_preferred() const {
+  if (parting.second.is_restore) return !follows_restore();
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
-  const bool has_own_writes = loss.only_member.at_least > 0 || loss.keys.any() ||
-                              comparison.standings[kCluster].writes == 0;
-  loss.is_ahead = has_own_writes && comparison.HasMoreWrites(kMember, kCluster);
+  const bool has_own_writes =
+      parting.first.writes.at_least > 0 || LosesKeys(*this) || parting.second.total_writes == 0;
+  return (has_own_writes || parting.first.is_restore) && etcd::IsFirstPreferred(parting);
+}
+
+bool Loss::needs_consent() const { return LosesKeys(*this) || gap_may_hide_loss || is_preferred(); }
+
+bool Loss::is_proven_none() const {
+  return !needs_consent() && gap.empty() && unproven() == 0 && keys().heartbeats == 0 &&
+         (parting.first.writes.none() || keys().deleted.count == 0);
+}
+
+Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_same_ids) {
+  Loss loss = {.parting = etcd::FindParting(member, cluster)};
+  if (member.keys) {
+    loss.compared = member.keys->CountLiveKeys();
+    loss.gap = member.keys->gap;
+  } else if (!etcd::HaveSameHash(member, cluster).is_yes()) {
+    loss.gap = "the database cannot be read";
+  }
+  const bool lacks_database =
+      !loss.gap.empty() && (!member.keys || member.keys->is_corrupt || !member.has_backend);
+  loss.gap_may_hide_loss = lacks_database && !has_same_ids;
   return loss;
 }
 
 bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_writes) {
-  if (found.is_ahead && !stated.is_ahead) return true;
+  if (found.is_preferred() && !stated.is_preferred()) return true;
   if (!found.needs_consent() || accepts_further_writes) return false;
-  if (found.keys.gap_may_hide_loss && !stated.keys.gap_may_hide_loss) return true;
-  const auto& most = stated.only_member.at_most;
-  return HasFurtherKeys(found.keys, stated.keys) || (most && found.only_member.at_least > *most);
-}
-
-std::string CountOfKeys(std::uint64_t count) {
-  return fmt::format("{} key{}", count, count == 1 ? "" : "s");
+  if (found.gap_may_hide_loss && !stated.gap_may_hide_loss) return true;
+  return HasFurtherKeys(found, stated) || found.keys().newest > stated.keys().newest;
 }
 
 std::string DescribeLoss(const Loss& loss) {
-  const LostWrites& lost = loss.keys;
-  if (!lost.any()) return "this member holds writes that the cluster lacks";
-  if (lost.count == 0) return "this member may hold writes that the cluster lacks: " + lost.gap;
-  std::vector<std::string> names;
-  for (const std::string& key : lost.keys | std::views::take(kKeysShown)) {
-    names.push_back(Printable(key, 100));
+  if (loss.gap_may_hide_loss && !loss.keys().any()) {
+    return "any writes that only this member has: " + loss.gap;
   }
-  if (lost.count > names.size()) names.emplace_back("...");
-  return fmt::format("this member holds writes to {}{} that the cluster lacks{}: {}",
-                     lost.gap.empty() ? "" : "at least ", CountOfKeys(lost.count),
-                     lost.is_uncertain ? " or has replaced or deleted since" : "",
-                     fmt::join(names, ", "));
+  const etcd::OwnPart& member = loss.parting.first;
+  const std::string text = etcd::DescribeLoss(member, "the cluster");
+  if (!member.is_restore) return text;
+  return fmt::format("the restore of this member{}{}", member.matters() ? ", and " + text : "",
+                     etcd::DescribeDeleted(member, "the cluster"));
 }
 
-std::string DescribeBothSides(const Loss& loss) {
-  return fmt::format("since they parted, this member has {} and the cluster has {}",
-                     etcd::Describe(loss.only_member), etcd::Describe(loss.only_cluster));
+std::string DescribeOtherChoice(const Loss& loss) {
+  return etcd::DescribeChoice("this member", loss.parting.second);
 }
 
 Error RefuseLoss(const Loss& loss, const std::string& diagnose) {
   Error error(ErrorKind::kRefused, "would-lose-writes",
-              fmt::format("cannot rejoin: {}; {}", DescribeLoss(loss), DescribeBothSides(loss)),
-              "check that this is the member to replace, copy the keys you need with "
-              "`etcd-rescue keys`, then add --accept-loss (the old data is kept)");
+              "cannot rejoin without consent: it loses " + DescribeLoss(loss),
+              "check that this is the member to replace, then add --accept-loss. The old data is "
+              "kept, and `etcd-rescue deleted --from` can fetch keys from it");
+  if (loss.follows_restore()) {
+    error.hint =
+        "the cluster was restored from a backup. To complete the restore, run this command "
+        "in a terminal without --yes, or add --accept-loss (the old data is kept)";
+  }
   if (!loss.is_better_copy()) return error;
   error.hint =
-      "this member has more writes than the cluster, so keep its data: `etcd-rescue diagnose` and "
-      "`etcd-rescue compare` show how. Add --accept-loss only if you want the cluster's state "
-      "instead (the old data is kept)";
+      "this member may be the one to keep: `etcd-rescue diagnose` and `etcd-rescue compare` show "
+      "how. Add --accept-loss only if you want the cluster's state instead (the old data is kept)";
   error.steps = {{.command = diagnose, .action = Action::kDiagnose}};
   return error;
 }

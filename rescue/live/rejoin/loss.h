@@ -1,40 +1,44 @@
 // What is lost by replacing this member's data with the cluster's. Everything here is pure.
 #pragma once
 
-#include "rescue/etcd/inspect/compare_members.h"
-#include "rescue/live/rejoin/lost_writes.h"
+#include "rescue/etcd/inspect/loss_text.h"
 
 namespace rescue::rejoin {
 
 struct Loss {
-  LostWrites keys = {};
-  // The writes that each side has since they parted.
-  etcd::WriteCount only_member = {};
-  etcd::WriteCount only_cluster = {};
-  // The member has more writes than the cluster.
-  bool is_ahead = false;
-  bool is_beyond_repair = false;  // worked out only if the member is ahead
+  etcd::Parting parting = {};  // The member is its first copy, and the cluster the second.
+  std::uint64_t compared = 0;  // keys; 0 too if equal hashes made that unnecessary
+  std::string gap = {};        // why some local writes were not compared; may be empty
+  bool gap_may_hide_loss = false;
+  bool is_beyond_repair = false;  // worked out only if the member is preferred
 
-  bool is_better_copy() const { return is_ahead && !is_beyond_repair; }
-  bool needs_consent() const { return keys.any() || is_ahead; }
+  // Empty if the keys were not compared.
+  const etcd::KeyLoss& keys() const;
+  // The keys that are missing, changed or revived, newest first.
+  std::vector<std::string> lost_keys() const;
+  std::uint64_t lost_key_count() const;
+  // Keys that are corrupt here, or that the cluster has probably deleted or replaced.
+  std::uint64_t unproven() const;
+
+  // The cluster was restored on purpose, and this member has the data from before.
+  bool follows_restore() const;
+  bool is_preferred() const;
+  bool is_better_copy() const { return is_preferred() && !is_beyond_repair; }
+  bool needs_consent() const;
   // Returns whether the member's data is of no further use.
-  bool is_proven_none() const { return keys.cluster_has_everything() && !is_ahead; }
+  bool is_proven_none() const;
 };
 
-// Places both copies with etcd::Compare. A running cluster cannot be sampled, so the comparison of
-// the keys is the evidence for where they parted.
-Loss WeighLoss(etcd::Copy member, etcd::Copy cluster, LostWrites keys);
+// `has_same_ids` (plan.h) proves nothing, but without it, data that cannot be read needs consent.
+Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_same_ids);
 
 // Returns whether a consent to `stated` does not cover `found`. With `accepts_further_writes`, only
-// a member that has got ahead of the cluster needs a new consent.
+// a member that has become the better copy needs a new consent.
 bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_writes);
 
-// Both return a sentence for a loss that needs consent.
+// What follows "loses" if the cluster is kept, and if this member is.
 std::string DescribeLoss(const Loss& loss);
-std::string DescribeBothSides(const Loss& loss);
-
-// "1 key" or "2 keys".
-std::string CountOfKeys(std::uint64_t count);
+std::string DescribeOtherChoice(const Loss& loss);
 
 // Returns the error "would-lose-writes" (kRefused). For the better copy, its step is `diagnose`,
 // the command that leads to keeping this data.

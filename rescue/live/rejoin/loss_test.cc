@@ -2,81 +2,101 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/etcd/inspect/branch_testing.h"
 #include "rescue/etcd/inspect/bump.h"
 
 namespace rescue::rejoin {
 namespace {
 
-LostWrites KeysLostAfter(std::uint64_t shared_revision, std::uint64_t count) {
-  LostWrites lost;
-  lost.count = count;
-  for (std::uint64_t i = 0; i < count; ++i) lost.keys.push_back(fmt::format("key{}", i));
-  lost.shared_revision = shared_revision;
-  if (count > 0) lost.different_revision = shared_revision + 1;
-  return lost;
+using etcd::testing::Branch;
+using Keys = std::vector<std::string>;
+
+Branch CommonPast() { return Branch().PutMany("old", 20, "same"); }
+
+Loss LossOf(const Branch& member, const Branch& cluster) {
+  return WeighLoss(member.OnDisk("member"), cluster.Serving("cluster"), /*has_same_ids=*/true);
 }
 
-// Both sides were one history up to revision 21.
-Loss LossAt(std::uint64_t member_revision, std::uint64_t cluster_revision) {
-  return WeighLoss(etcd::CopyAtRevision("member", member_revision),
-                   etcd::CopyAtRevision("cluster", cluster_revision),
-                   KeysLostAfter(21, member_revision - 21));
+// Each side has written so many keys since the common past.
+Loss LossAt(int on_member, int in_cluster) {
+  return LossOf(CommonPast().PutMany("own", on_member), CommonPast().PutMany("other", in_cluster));
 }
 
-TEST_CASE("TheLossHasTheWritesOfBothSides") {
-  const Loss behind = LossAt(24, 51);
-  CHECK(DescribeBothSides(behind) ==
-        "since they parted, this member has 3 writes and the cluster has 30 writes");
-  CHECK(!behind.is_ahead);
+TEST_CASE("AStaleMemberLosesNothing") {
+  const Branch member = CommonPast().Put("beat").Put("leased", {}, 7);
+  CHECK(LossOf(member, Branch(member).Put("new")).is_proven_none());
+  const Loss compacted = LossOf(member, Branch(member).Put("beat").Delete("leased").Delete("old3"));
+  CHECK((!compacted.needs_consent() && !compacted.is_proven_none()));
+}
+
+TEST_CASE("TheLossNamesTheKeysOfBothSides") {
+  const Loss behind = LossAt(3, 30);
+  CHECK(DescribeLoss(behind) == "3 keys under own");
+  CHECK(DescribeOtherChoice(behind) == "keeping this member loses 30 keys under other");
   CHECK(RefuseLoss(behind, "diagnose").steps.empty());
-  CHECK(!LossAt(21, 51).needs_consent());
+  CHECK(RefuseLoss(LossAt(30, 3), "diagnose").steps.at(0).action == Action::kDiagnose);
+  CHECK(LossOf(CommonPast().Delete("old0").Put("new"), CommonPast()).lost_keys() ==
+        Keys{"new", "old0"});
+  CHECK(!LossOf(CommonPast().Beat(90), CommonPast().Put("other")).needs_consent());
+}
 
-  const Loss ahead = LossAt(51, 24);
-  CHECK(ahead.is_ahead);
-  CHECK(RefuseLoss(ahead, "diagnose").steps.at(0).action == Action::kDiagnose);
+TEST_CASE("NeitherEqualIdsNorSomeEqualKeysProveASharedHistory") {
+  Branch without_trace;
+  for (int i = 0; i < 30; ++i) without_trace.Put("churn").Delete("churn");
+  CHECK(LossOf(CommonPast(), without_trace).lost_key_count() == 20);
+  const Branch member = CommonPast().Put("last", "same");
+  CHECK(LossOf(member, Branch().PutMany("other", 20).Put("last", "same")).lost_key_count() == 20);
+  CHECK(LossOf(member, Branch().PutMany("old", 20).Put("last", "same")).lost_key_count() == 20);
 }
 
 TEST_CASE("ARevisionBumpIsNotCountedAsWritesOfEitherSide") {
-  const Loss of_rescued_cluster = LossAt(51, etcd::kRevisionUnit + 24);
-  CHECK(of_rescued_cluster.is_ahead);
-  CHECK(of_rescued_cluster.only_cluster == etcd::WriteCount{3, 3});
-
-  etcd::Copy rescued = etcd::CopyAtRevision("member", etcd::kRevisionUnit + 21);
-  rescued.bumps = {{21, etcd::kRevisionUnit + 21}};
-  CHECK(!WeighLoss(rescued, etcd::CopyAtRevision("cluster", 321), KeysLostAfter(21, 0))
-             .needs_consent());
+  const Branch rescued = CommonPast().Bump(etcd::kRevisionUnit);
+  const Loss loss = LossOf(CommonPast().PutMany("own", 30), Branch(rescued).PutMany("other", 3));
+  CHECK(loss.is_preferred());
+  CHECK(loss.parting.second.writes == etcd::WriteCount{3, 3});
+  CHECK(!LossOf(rescued, CommonPast().PutMany("other", 300)).needs_consent());
 }
 
 TEST_CASE("AnEmptyClusterNeedsConsentEvenIfEveryKeyHasALease") {
-  const Loss loss =
-      WeighLoss(etcd::CopyAtRevision("member", 9), etcd::CopyAtRevision("cluster", 1), {});
-  CHECK(loss.is_ahead);
-  CHECK(loss.needs_consent());
-  CHECK(!loss.is_proven_none());
+  CHECK(LossOf(Branch().Put("leased", {}, 7), Branch()).needs_consent());
 }
 
-TEST_CASE("RequestsInTheWalThatMayHaveFailedDoNotPutAMemberAhead") {
-  etcd::Copy member = etcd::CopyAtRevision("member", 21);
+TEST_CASE("ARecordThatIsNotInTheWalIsCorruptAndNotLost") {
+  const etcd::Copy cluster = CommonPast().Delete("old9").Serving("cluster");
+  for (const std::string key : {"old3", "old19"}) {
+    etcd::Copy member = CommonPast().Corrupt(key).OnDisk("member");
+    CHECK(WeighLoss(member, cluster, true).lost_keys() == Keys{key});
+    const auto marked = std::make_shared<etcd::KeyIndex>(*member.keys);
+    marked->Find(etcd::HashOfKey(key))->is_unlogged = true;
+    member.keys = marked;
+    const Loss loss = WeighLoss(member, cluster, true);
+    CHECK((!loss.needs_consent() && loss.unproven() == 1));
+  }
+}
+
+TEST_CASE("WhatCannotBeReadIsNeverProven") {
+  etcd::Copy member;
+  member.has_log = true;
+  // These requests may all have failed.
   member.unapplied_writes = 40;
-  CHECK(!WeighLoss(member, etcd::CopyAtRevision("cluster", 30), KeysLostAfter(21, 0)).is_ahead);
+  const Loss same_ids = WeighLoss(member, CommonPast().Serving("cluster"), true);
+  CHECK((!same_ids.needs_consent() && !same_ids.is_proven_none()));
+  CHECK(WeighLoss(member, CommonPast().Serving("cluster"), false).needs_consent());
 }
 
 TEST_CASE("AConsentCoversOnlyTheStatedLoss") {
-  const Loss stated = LossAt(24, 51);
-  CHECK(!ExceedsConsent(LossAt(24, 90), stated, false));
-  CHECK(!ExceedsConsent(LossAt(21, 51), stated, false));
-  CHECK(ExceedsConsent(stated, LossAt(21, 51), false));
-  CHECK(ExceedsConsent(LossAt(25, 51), stated, false));
+  const Loss stated = LossAt(3, 30);
+  const Branch cluster = CommonPast().PutMany("other", 30);
+  CHECK(!ExceedsConsent(LossAt(3, 70), stated, false));
+  CHECK(!ExceedsConsent(LossAt(0, 30), stated, false));
+  CHECK(!ExceedsConsent(LossOf(CommonPast().PutMany("own", 3).Beat(5), cluster), stated, false));
+  CHECK(ExceedsConsent(stated, LossAt(0, 30), false));
+  CHECK(ExceedsConsent(LossAt(4, 30), stated, false));
+  CHECK(ExceedsConsent(LossOf(CommonPast().PutMany("third", 3), cluster), stated, false));
+  CHECK(ExceedsConsent(LossOf(CommonPast().PutMany("own", 3).Put("own0"), cluster), stated, false));
 
-  Loss other_key = stated;
-  other_key.keys.keys[0] = "other";
-  CHECK(ExceedsConsent(other_key, stated, false));
-  Loss same_keys_again = stated;
-  same_keys_again.only_member = {4, 4};
-  CHECK(ExceedsConsent(same_keys_again, stated, false));
-
-  CHECK(!ExceedsConsent(LossAt(25, 51), stated, true));
-  CHECK(ExceedsConsent(LossAt(52, 51), stated, true));
+  CHECK(!ExceedsConsent(LossAt(4, 30), stated, true));
+  CHECK(ExceedsConsent(LossAt(31, 30), stated, true));
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
 #include "rescue/live/rejoin/old_data.h"
 
-#include "rescue/common/edit/overlay.h"
+#include "rescue/common/base/side_by_side.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/live/cluster/running_member.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/plan.h"
 #include "rescue/repair/datadir/rescue_records.h"
@@ -88,36 +90,72 @@ bool HoldsNoWrites(const FileView& files, const etcd::Findings& findings) {
   return database ? database->size == 0 : IsNotFound(database.error());
 }
 
-ClusterKeys KeysOf(const ClusterMember& leader, EtcdClient& client) {
-  const std::string& endpoint = leader.endpoint;
-  return {.revision = leader.status->revision,
-          .read = [&](std::string_view key,
-                      std::uint64_t revision) -> Result<std::optional<etcd::KeyState>> {
-            const auto state = client.GetKey(endpoint, key, revision);
-            if (state) return *state;
-            if (EtcdSaid(state.error(), "compacted")) return std::nullopt;
-            if (EtcdSaid(state.error(), "future revision")) return etcd::KeyState();
-            return Fail(state.error());
-          },
-          .for_each =
-              [&](const std::string& from, const std::string& to, const KeyVisitor& visit) {
-                return client.ForEachKey(endpoint, from, to, visit);
-              },
-          .hash = [&](std::uint64_t revision) { return client.HashKeys(endpoint, revision); }};
+// Sets both hashes if they are equal at the member's last revision, which proves that the cluster
+// has all of its writes.
+bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& client,
+                 etcd::Copy& member, etcd::Copy& cluster) {
+  // Above this size, hashing is faster than fetching the keys.
+  constexpr std::uint64_t kBytesWorthHashing = 32 * kMiB;
+  const auto& backend = data.findings->backend;
+  if (!backend || backend->file_size < kBytesWorthHashing || member.unapplied_writes > 0 ||
+      !member.damage.empty() || !member.is_log_intact ||
+      !client.GetKey(endpoint, "/", member.revision)) {
+    return false;
+  }
+  const auto hash_own = [&](std::optional<std::uint64_t> compacted) -> Result<etcd::KeySpaceHash> {
+    ASSIGN_OR_RETURN(const auto file, data.files->Open(data.findings->backend_path));
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+    return etcd::HashKeySpace(database, {.compact_revision = compacted, .progress = {}});
+  };
+  Result<etcd::KeySpaceHash> own;
+  Result<KeyHash> theirs;
+  SideBySide(2, [&](std::size_t side) {
+    if (side == 0) own = hash_own(std::nullopt);
+    if (side == 1) theirs = client.HashKeys(endpoint, member.revision);
+  });
+  if (!own || !theirs) return false;
+  const auto compacted =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(theirs->compact_revision, 0));
+  if (compacted != own->compact_revision) own = hash_own(compacted);
+  if (!own || own->revision != member.revision || own->hash != theirs->hash) return false;
+  member.hash = cluster.hash = *own;
+  return true;
 }
 
-Result<LostWrites> CompareKeys(const OldData& data, const ClusterKeys& keys, bool has_same_ids) {
-  const auto compare = [&](const FileView& view, const etcd::Findings& findings) {
-    return FindLostWrites(ReadHistory(view, findings), keys, has_same_ids,
-                          [&] { return rejoin::ReplayWholeWal(view, findings); });
-  };
-  auto lost = compare(*data.files, *data.findings);
-  if (!lost || lost->count == 0 || !has_same_ids) return lost;
-  // Stale pages look like writes that the cluster lacks. Only the slow, full inspection finds them.
+// Stale pages and flipped bits look like writes that the cluster lacks. Only the slow, full
+// inspection and the WAL tell them apart.
+void RuleOutCorruption(const OldData& data, etcd::Copy& member) {
   const auto checked = etcd::Inspect(*data.files);
-  if (!checked || checked->recovery.cause.empty()) return lost;
-  ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(*data.files, checked->amends));
-  return compare(*recovered, *checked);
+  const auto keys = checked ? etcd::ReadKeys(*data.files, *checked) : nullptr;
+  if (!keys) return;
+  etcd::MarkUnloggedValues(*data.files, *checked, *keys);
+  member.keys = keys;
+  if (keys->is_corrupt) member.damage.push_back(keys->gap);
+}
+
+Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const Cluster& cluster,
+                           EtcdClient& client) {
+  const std::string& endpoint = cluster.leader().endpoint;
+  const bool has_same_ids = HasSameIds(local, cluster);
+  etcd::Copy member = etcd::DescribeCopy(*data.files, *data.findings, "this member", data.traces);
+  member.serves = local.serves_other_cluster.is_yes();
+  etcd::Copy theirs =
+      etcd::CopyAtRevision("the cluster", cluster.leader().status->revision, cluster.id);
+  theirs.is_running = theirs.serves = true;
+  live::AskPosition(client, endpoint, theirs);
+  if (MatchHashes(data, endpoint, client, member, theirs))
+    return WeighLoss(member, theirs, has_same_ids);
+  member.keys = etcd::ReadKeys(*data.files, *data.findings);
+  if (member.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
+  Loss loss = WeighLoss(member, theirs, has_same_ids);
+  if (loss.lost_key_count() == 0 || !(has_same_ids || loss.parting.differs)) return loss;
+  RuleOutCorruption(data, member);
+  // A running etcd has gone on writing.
+  if (member.keys->revision > theirs.revision && local.is_running) {
+    live::AskPosition(client, endpoint, theirs);
+    RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
+  }
+  return WeighLoss(member, theirs, has_same_ids);
 }
 
 // A strategy that only lacks an option, such as the member's name, counts as a repair.
@@ -163,7 +201,7 @@ Result<OldData> ReadOldData(const datadir::Target& target) {
     return Fail(*unknown);
   }
   data.findings = *std::move(findings);
-  data.recorded_bumps = datadir::ReadRescueRecords(target).bumps;
+  data.traces = datadir::ReadRescueRecords(target);
   return data;
 }
 
@@ -202,16 +240,12 @@ Result<Loss> CompareWithCluster(const OldData& data, LocalMember local, const Cl
                                 EtcdClient& client) {
   if (!data.findings || HoldsNoWrites(*data.files, *data.findings)) return Loss();
   TakeFindings(*data.findings, local);
-  const ClusterKeys keys = KeysOf(cluster.leader(), client);
-  auto lost = CompareKeys(data, keys, HasSameIds(local, cluster));
-  if (!lost) {
+  auto loss = CompareCopies(data, local, cluster, client);
+  if (!loss) {
     return Fail(
-        std::move(lost.error().Within("cannot compare this member's keys with the cluster")));
+        std::move(loss.error().Within("cannot compare this member's keys with the cluster")));
   }
-  Loss loss =
-      WeighLoss(etcd::DescribeCopy(*data.files, *data.findings, "this member", data.recorded_bumps),
-                etcd::CopyAtRevision("the cluster", keys.revision, cluster.id), *std::move(lost));
-  loss.is_beyond_repair = loss.is_ahead && IsBeyondRepair(*data.files);
+  loss->is_beyond_repair = loss->is_preferred() && IsBeyondRepair(*data.files);
   return loss;
 }
 

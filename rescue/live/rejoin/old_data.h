@@ -21,8 +21,8 @@ struct DataPosition {
 struct OldData {
   // It includes what an interrupted run has already moved, and leaves out that run's guard.
   std::unique_ptr<FileView> files;
-  std::optional<etcd::Findings> findings;          // absent without member/
-  std::vector<etcd::RevisionBump> recorded_bumps;  // by earlier rescues
+  std::optional<etcd::Findings> findings;  // absent without member/
+  etcd::RescueTraces traces;
 
   DataPosition Position() const;
 };

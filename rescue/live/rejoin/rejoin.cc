@@ -60,8 +60,8 @@ Status Rejoin::StateLoss(const Cluster& cluster, const ClusterMember* own, Plan&
   const bool serves_alone = own != nullptr && own->status && own->status->leader == own->member.id;
   const bool is_apart = serves_alone || local.cluster_id != cluster.id || plan.loss.needs_consent();
   plan.may_lose_more = plan.has_data && local.is_running && is_apart && !plan.was_serving;
-  if (plan.may_lose_more && plan.loss.keys.gap.empty()) {
-    plan.loss.keys.gap = "etcd is running here, and may accept further writes";
+  if (plan.may_lose_more && plan.loss.gap.empty()) {
+    plan.loss.gap = "etcd is running here, and may accept further writes";
   }
   stated_ = plan.loss;
   return {};

@@ -2,6 +2,7 @@
 
 #include "rescue/advice/causes/names.h"
 #include "rescue/common/base/json.h"
+#include "rescue/common/base/step_list.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/programs/toolbox/look.h"
 #include "rescue/repair/report/cluster_plan_text.h"
@@ -97,17 +98,39 @@ std::unexpected<Error> RefuseKeep(std::string_view reason) {
               "data");
 }
 
-// Adds the commands that print the plans for the other choices.
-void OfferOtherChoices(const causes::ClusterPlan& plan, const std::vector<std::string>& paths,
-                       std::vector<report::AnswerLine>& lines) {
-  std::string command = "etcd-rescue compare";
-  for (const std::string& path : paths) command += " " + ShellWord(path);
-  std::string label = "otherwise";
+// Returns the commands that print the plans for the choices other than the plan's.
+Steps OtherChoices(const causes::ClusterPlan& plan, const std::vector<std::string>& paths) {
+  std::vector<std::string> files;
+  files.reserve(paths.size());
+  for (const std::string& path : paths) files.push_back(ShellWord(path));
+  Steps steps;
   for (const etcd::Choice& choice : plan.choices) {
     const std::string& name = plan.comparison.survivors[choice.kept].label;
     if (name == plan.kept) continue;
-    lines.push_back({std::exchange(label, ""), command + " --keep " + ShellWord(name), true});
+    steps.push_back({.command = RescueCommand("compare", fmt::format("{}", fmt::join(files, " ")),
+                                              {{"--keep", name}}),
+                     .action = Action::kCompare});
   }
+  return steps;
+}
+
+void ShowPlan(causes::ClusterPlan plan, const etcd::Comparison& comparison, const PlaceWords& words,
+              Found& found) {
+  Steps others = OtherChoices(plan, words.directories);
+  if (plan.needs_choice) {
+    plan.steps = {{Heading("choose one of these, which prints its plan and changes nothing")}};
+    Append(plan.steps.front(), std::exchange(others, {}));
+  }
+  found.document["plan"] = causes::ToJson(plan);
+  if (!words.verbose) {
+    found.lines.clear();
+    report::OfferListsOfKeys(plan.comparison, plan.choices);
+  }
+  std::vector<report::AnswerLine> answer = report::Answer(plan, comparison);
+  std::string label = "otherwise";
+  for (const Step& step : others)
+    answer.push_back({std::exchange(label, ""), step.command.text(), true});
+  std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
 }
 
 std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t directories,
@@ -149,7 +172,7 @@ void NameByNode(std::vector<etcd::Copy>& survivors) {
 // To be run where the survivors are, so that their data is compared, too.
 void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Found& found) {
   const bool all = std::ranges::all_of(comparison.survivors, [](const auto& survivor) {
-    return survivor.hash || !survivor.has_backend;
+    return survivor.hash || survivor.keys || !survivor.has_backend;
   });
   if (all || !comparison.common) return;
   found.lines.push_back(
@@ -206,11 +229,7 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::st
     return RefuseKeep(fmt::format("no report has usable data of {}", Printable(keep, 40)));
   }
   if (plan) {
-    found.document["plan"] = causes::ToJson(*plan);
-    if (!words.verbose) found.lines.clear();
-    std::vector<report::AnswerLine> answer = report::Answer(*plan, comparison);
-    OfferOtherChoices(*plan, words.directories, answer);
-    std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
+    ShowPlan(*plan, comparison, words, found);
     return JudgeBesidePlan(comparison);
   }
   if (!words.verbose) found.lines = report::Brief(comparison);
@@ -239,7 +258,7 @@ struct CompareCommand {
     command
         .add_option(
             "--keep", keep,
-            "print the plan that keeps this member's data; default: the one with most writes")
+            "print the plan that keeps this member's data; needed if each has objects of its own")
         ->type_name("MEMBER");
     places.Add(command, session::Option::kReading);
   }

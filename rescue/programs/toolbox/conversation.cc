@@ -286,6 +286,7 @@ Status Conversation::Work() {
   }
   request_ = *std::move(request);
   request_->diagnose = command_ != session::Command::kUndo;
+  request_->reads_keys = command_ == session::Command::kInspect && json_ && !request_->quick;
   request_->before_undo = command_ == session::Command::kUndo && only_shows_;
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   session::ChangeRequest& change = request_->change;
@@ -487,7 +488,10 @@ report::NextCommands Conversation::CommandsForThisPlan() const {
 
 void Conversation::Say(const Status& status, Console& out) const {
   if (json_) {
-    out.Line(JsonText(report::ToJson(request_ ? request_->command : command_, outcome_, status)));
+    nlohmann::json document =
+        report::ToJson(request_ ? request_->command : command_, outcome_, status);
+    if (command_ == session::Command::kInspect) report::AddKeys(outcome_, document);
+    out.Line(JsonText(document));
     return;
   }
   if (status || status.error().code == "not-confirmed") {

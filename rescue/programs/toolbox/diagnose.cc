@@ -144,6 +144,7 @@ struct DiagnoseCommand {
     words.request.disk_words = WordsForSameData(typed, typed.words);
     ASSIGN_OR_RETURN(session::Request request, MakeRequest(words));
     request.command = session::Command::kDiagnose;
+    request.reads_keys = places.json && !request.quick;
     request.access = WithSchemes(access);
     request.change.options.name = name;
     if (request.disk && !access.endpoints.empty()) {
@@ -179,13 +180,15 @@ struct DiagnoseCommand {
   }
 
   static nlohmann::json JsonOf(const std::vector<DiagnosedCluster>& all) {
-    const bool are_several = all.size() > 1 || all.front().members.size() > 1;
+    std::size_t members = 0;
+    for (const DiagnosedCluster& cluster : all) members += cluster.members.size();
     std::vector<nlohmann::json> documents;
     for (const DiagnosedCluster& cluster : all) {
       for (const DiagnosedEtcd& one : cluster.members) {
         nlohmann::json& document = documents.emplace_back(
             report::ToJson(session::Command::kDiagnose, one.outcome, one.status));
-        if (are_several) document["directory"] = one.directory;
+        report::AddKeys(one.outcome, document, members);
+        if (members > 1) document["directory"] = one.directory;
         if (cluster.plan) document["cluster_plan"] = causes::ToJson(cluster.plan->plan);
       }
     }

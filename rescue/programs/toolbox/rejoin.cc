@@ -48,6 +48,7 @@ struct RejoinCommand {
   bool dry_run = false;
   bool yes = false;
   bool json = false;
+  bool verbose = false;
 
   void Declare(CLI::App& command);
   int Run(const Typed& typed) const;
@@ -96,12 +97,14 @@ void RejoinCommand::Declare(CLI::App& command) {
                    "do not ask for confirmation; at worst, a stopped but intact member has to copy "
                    "all data again");
   Group(command, kOutput);
+  command.add_flag("-v,--verbose", verbose, "list the keys that are lost");
   command.add_flag("--json", json, "print the result as JSON");
 }
 
 Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   const rejoin::Plan& plan = *outcome.plan;
-  if (plan.loss.needs_consent() && !accept_loss) {
+  // A restore has already decided against the old data, so the prompt is enough.
+  if (plan.loss.needs_consent() && !accept_loss && !(plan.loss.follows_restore() && asks())) {
     return Fail(rejoin::RefuseLoss(plan.loss, outcome.diagnose));
   }
   if (yes) return {};
@@ -117,8 +120,7 @@ Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   }
   if (plan.name == "default") words.insert(words.begin(), "rejoin");
   const std::string loss = plan.loss.needs_consent()
-                               ? fmt::format("This gives up this member's writes: {}.\r\n",
-                                             rejoin::DescribeBothSides(plan.loss))
+                               ? fmt::format("This loses {}.\r\n", rejoin::DescribeLoss(plan.loss))
                                : "";
   const std::string question = fmt::format(
       "\r\n{}"
@@ -149,7 +151,7 @@ int RejoinCommand::Run(const Typed& typed) const {
   const Status status = [&]() -> Status {
     ASSIGN_OR_RETURN(SecretBytes password, ReadEtcdPassword(request.user, password_file));
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
-    out.Lines(report::ToText(rejoin::DescribePlan(outcome), out.emphasis()));
+    out.Lines(report::ToText(rejoin::DescribePlan(outcome, verbose), out.emphasis()));
     if (dry_run) return {};
     RETURN_IF_ERROR(Confirm(outcome));
     return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},

@@ -41,6 +41,14 @@ RescueRecords ReadRescueRecords(const Target& target) {
     const auto report = ParseJson(text ? AsText(*text) : "");
     if (!report) continue;
     records.removed = RemovedIn(*report);
+    const std::string cluster = TextAt(*report, "/plan/cluster_id");
+    if (const auto id = ParseHex16(cluster);
+        id && cluster != TextAt(*report, "/plan/former_cluster_id") &&
+        TextAt(*report, "/plan/strategy") == "restore") {
+      const bool goes_back =
+          report->contains("restored") && PlanField(*report, "carried_entries") == 0;
+      records.origins[*id] = goes_back ? etcd::LogOrigin::kRestore : etcd::LogOrigin::kRepair;
+    }
     const nlohmann::json from = PlanField(*report, "revision_before");
     const nlohmann::json to = PlanField(*report, "revision_after");
     // For a restore from a backup, the revision before is that of the replaced data.

@@ -2,13 +2,12 @@
 // source is the reports beside the undo journals, which every release has written.
 #pragma once
 
-#include "rescue/etcd/inspect/history_samples.h"
+#include "rescue/etcd/inspect/copy.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::datadir {
 
-struct RescueRecords {
-  std::vector<etcd::RevisionBump> bumps;
+struct RescueRecords : etcd::RescueTraces {
   std::vector<raftlog::Member> removed;  // by the newest rescue
 };
 

@@ -14,9 +14,8 @@ namespace {
 
 etcd::Copy DescribeDirectory(const std::string& directory, bool with_records) {
   const Target target = live::OpenDirectory(directory, {}).value();
-  return etcd::DescribeCopy(
-      *target.data, etcd::Inspect(*target.data).value(), directory,
-      with_records ? ReadRescueRecords(target).bumps : std::vector<etcd::RevisionBump>());
+  return etcd::DescribeCopy(*target.data, etcd::Inspect(*target.data).value(), directory,
+                            with_records ? ReadRescueRecords(target) : RescueRecords());
 }
 
 TEST_CASE("ARescueAddsNoWriteWhateverItsBumpAndShowsWhereItForked") {

@@ -1,9 +1,19 @@
 #include "rescue/repair/observe/live_source.h"
 
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/observe/listed_members.h"
 #include "rescue/repair/observe/observe.h"
 
 namespace rescue::observe {
+
+void Observation::ReadKeys() {
+  etcd::Copy& summary = seen.data.summary;
+  if (!has_data() || summary.keys) return;
+  const std::shared_ptr<etcd::KeyIndex> keys = etcd::ReadKeys(*target.data, *findings);
+  // Beside a running etcd, corruption is found by a check of its own.
+  if (keys && !seen.data.corruption.database.empty()) keys->is_corrupt = true;
+  summary.keys = keys;
+}
 
 void LiveSource::ProbeMembers(Observation& observation) {
   const bool has_data = observation.has_data();

@@ -26,6 +26,8 @@ struct Observation {
   causes::Observations seen = {};
 
   bool has_data() const { return seen.data.state == causes::DataState::kPresent; }
+  // Adds the keys to the summary of the data, unless it has them. That reads the whole database.
+  void ReadKeys();
 };
 
 // Observe() calls the functions in this order. A source may serve several observations of the same

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/certificate_checks.h"
@@ -75,11 +76,21 @@ class Observer {
                                                   moved_to.empty() ? self.peer_urls : moved_to,
                                                   live_.CheckCertificates(observation_));
     seen().commands = MakeCommands(target_, seen(), findings(), faults);
-    if (!options_.is_for_apply) return Diagnose(faults);
+    if (!options_.is_for_apply) {
+      Diagnose(faults);
+      if (options_.reads_keys || MayBeComparedWithNeighbors()) observation_.ReadKeys();
+      return;
+    }
     live_.PrepareChoice(observation_);
     if (!MayHaveOtherCopies(target_)) return;
     if (has_data()) seen().data.summary = SummarizeData(target_, *findings());
-    seen().copies = ReadOtherCopies(target_, seen());
+    seen().copies = ReadOtherCopies(observation_);
+  }
+
+  bool MayBeComparedWithNeighbors() {
+    return !target_.other_directories.empty() &&
+           (!result_.diagnosis.is_healthy() ||
+            (seen().data.summary.alone && !datadir::ReadRescueRecords(target_).removed.empty()));
   }
 
   causes::Observations& seen() { return observation_.seen; }
@@ -104,7 +115,7 @@ class Observer {
 
   void Diagnose(const node::CertificateFaults& faults) {
     live_.CompareMembers(observation_);
-    seen().copies = ReadOtherCopies(target_, seen());
+    seen().copies = ReadOtherCopies(observation_);
     live_.PrepareChoice(observation_);
     if (seen().data.alarms.no_space) {
       AddUsage(target_, *findings(), seen().configuration.quota, seen().data);
@@ -160,7 +171,9 @@ class Observer {
     if (needs_full_check) {
       full = InspectUntilSettled(target_, /*check_database=*/true);
       if (!full.findings || !full.is_settled) return;
+      const bool needs_keys = data.summary.keys || options_.reads_keys;
       data.summary = SummarizeData(target_, *full.findings);
+      if (needs_keys) data.summary.keys = etcd::ReadKeys(*target_.data, *full.findings);
     }
     data.repair = AssessRepair(target_, needs_full_check ? *full.findings : *findings(),
                                options_.advice, data.alarms, data.summary);

@@ -12,6 +12,8 @@ struct Options {
   bool check_database = true;  // read every page, and compare the members' hashes
   // Observe only what causes::MayApply needs, and make no diagnosis.
   bool is_for_apply = false;
+  bool is_for_restore = false;         // with `is_for_apply`: from a backup
+  bool reads_keys = false;             // also where the diagnosis does not need them
   std::string name = {};               // of this member, for data without a WAL
   datadir::ClusterAccess access = {};  // for live::ObserveDirectory
   // If it is set, the data is read on a thread of its own, which calls this first.

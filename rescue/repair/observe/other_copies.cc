@@ -3,8 +3,10 @@
 #include "rescue/advice/node/data_search.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/datadir/set_aside.h"
+#include "rescue/repair/observe/observe.h"
 #include "rescue/repair/observe/repair.h"
 
 namespace rescue::observe {
@@ -26,11 +28,12 @@ bool MayHaveNeighbors(const datadir::Target& target) {
 
 class CopyReader {
  public:
-  CopyReader(const datadir::Target& target, const causes::Observations& seen)
-      : target_(target),
-        seen_(seen),
-        own_(seen.data.summary),
-        serves_(seen.self.reach == causes::Reach::kHasLeader || seen.process.commits) {}
+  explicit CopyReader(Observation& observation)
+      : observation_(observation),
+        target_(observation.target),
+        seen_(observation.seen),
+        own_(seen_.data.summary),
+        serves_(seen_.self.reach == causes::Reach::kHasLeader || seen_.process.commits) {}
 
   std::vector<causes::OtherCopy> Run() && {
     for (const datadir::SetAside& copy : datadir::FindSetAside(target_)) AddSetAside(copy);
@@ -44,22 +47,24 @@ class CopyReader {
   }
 
  private:
-  bool MayHaveMoreWrites(const FileView& data) const {
-    const auto backend = etcd::ReadBackend(data, etcd::kBackendPath);
-    return backend && etcd::Compare({own_, etcd::CopyAtRevision("", backend->latest.main)})
-                          .HasMoreWrites(1, 0);
-  }
-
   // Every page is checked only if the copy has writes that this member lacks, or could repair it.
   etcd::Copy Read(const FileView& data, const std::string& label) const {
     const auto quick = etcd::Inspect(data, {.check_backend = false, .progress = {}});
     if (!quick) return etcd::UnreadableCopy(label, quick.error().message);
     etcd::Copy copy = etcd::DescribeCopy(data, *quick, label);
     const bool is_own_intact = !seen_.data.corruption.any() && own_.damage.empty();
-    if (serves_ || (is_own_intact && etcd::Compare({own_, copy}).Lost(0, 1).none())) return copy;
+    // A restore is compared with every copy, whatever the member has.
+    const bool is_contained = is_own_intact && etcd::FindParting(own_, copy).second.none();
+    if (is_contained && !observation_.options.is_for_restore) return copy;
+    observation_.ReadKeys();
+    if (serves_ || is_contained) {
+      copy.keys = etcd::ReadKeys(data, *quick);
+      return copy;
+    }
     const auto full = etcd::Inspect(data);
     if (!full) return etcd::UnreadableCopy(label, full.error().message);
     copy = etcd::DescribeCopy(data, *full, label);
+    copy.keys = etcd::ReadKeys(data, *full);
     if (!copy.damage.empty()) AssessCopy(target_, data, *full, copy);
     return copy;
   }
@@ -85,10 +90,11 @@ class CopyReader {
     if (copy.is_given_up && serves_) return;
     const std::string label = Printable(aside.path, 200);
     const auto data = datadir::OpenSetAside(target_, aside);
-    if (serves_ && (!data || !MayHaveMoreWrites(**data))) return;
+    if (serves_ && (!data || IsAbandoned(**data))) return;
     copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
     if (!aside.is_inside && !IsOfThisMember(copy.data)) return;
     copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
+    copy.is_outside = !aside.is_inside;
     copy.is_partial = aside.origin == Origin::kPartialRestore;
     copy.put_back = datadir::PutBackSteps(target_, aside);
     copies_.push_back(std::move(copy));
@@ -135,6 +141,7 @@ class CopyReader {
            log->metadata.node_id != own_.member_id;
   }
 
+  Observation& observation_;
   const datadir::Target& target_;
   const causes::Observations& seen_;
   const etcd::Copy& own_;
@@ -144,9 +151,8 @@ class CopyReader {
 
 }  // namespace
 
-std::vector<causes::OtherCopy> ReadOtherCopies(const datadir::Target& target,
-                                               const causes::Observations& seen) {
-  return CopyReader(target, seen).Run();
+std::vector<causes::OtherCopy> ReadOtherCopies(Observation& observation) {
+  return CopyReader(observation).Run();
 }
 
 bool MayHaveOtherCopies(const datadir::Target& target) {

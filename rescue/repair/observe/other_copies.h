@@ -1,16 +1,16 @@
 // Reads the other copies of this cluster's data on the same machine or disk: those that were set
-// aside, and those of other members. Private to this library.
+// aside, and those of other members.
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
 #include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/observe/live_source.h"
 
 namespace rescue::observe {
 
-// `seen` must have the member's own data, with its summary. While the member serves, only copies
-// that may have more writes are read.
-std::vector<causes::OtherCopy> ReadOtherCopies(const datadir::Target& target,
-                                               const causes::Observations& seen);
+// The observation must have the member's own data, with its summary. The keys of both are read if
+// a copy may have something that the member lacks.
+std::vector<causes::OtherCopy> ReadOtherCopies(Observation& observation);
 
 // Whether ReadOtherCopies may find anything. It reads no data.
 bool MayHaveOtherCopies(const datadir::Target& target);

@@ -31,8 +31,8 @@ std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) 
 }  // namespace
 
 etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
-  etcd::Copy summary = etcd::DescribeCopy(*target.data, findings, target.name,
-                                          datadir::ReadRescueRecords(target).bumps);
+  etcd::Copy summary =
+      etcd::DescribeCopy(*target.data, findings, target.name, datadir::ReadRescueRecords(target));
   if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
   return summary;
 }

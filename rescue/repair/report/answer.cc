@@ -225,6 +225,8 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   // What etcd has written since is not taken back.
   if (!next.undo.empty() && outcome.leads != true) lines.push_back({"undo", next.undo, true});
   SayNumberedSteps(UpToUnsafeBoot(outcome, NextSteps(outcome)), lines);
+  if (std::string fetch = FetchCommand(outcome); !fetch.empty())
+    lines.push_back({"fetch", std::move(fetch), true});
   // Of a disk, the node that gets it back may not have this program.
   if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
   if (outcome.closed && !outcome.closed->used_by.empty()) {

@@ -246,7 +246,13 @@ TextLines Brief(const etcd::MembershipAudit& audit) {
   return lines;
 }
 
-TextLines Brief(const etcd::Comparison& comparison) {
+void OfferListsOfKeys(const etcd::Comparison& comparison, std::vector<etcd::Choice>& choices) {
+  for (etcd::Choice& choice : choices) {
+    if (!etcd::ListLostKeys(comparison, choice.kept).empty()) choice.text += " (-v lists them)";
+  }
+}
+
+TextLines Brief(const etcd::Comparison& comparison, bool lists_keys) {
   TextLines lines;
   Row(lines, "recommended", "{}",
       comparison.recommended ? SurvivorName(comparison.survivors[*comparison.recommended])
@@ -254,11 +260,19 @@ TextLines Brief(const etcd::Comparison& comparison) {
   List(lines, "because", comparison.reasons);
   List(lines, "DIVERGENCE", comparison.divergence);
   List(lines, "warning", comparison.warnings);
-  TextLines choices;
-  for (etcd::Choice& choice : etcd::ListChoices(comparison)) {
-    choices.push_back(std::move(choice.text));
+  std::vector<etcd::Choice> choices = etcd::ListChoices(comparison);
+  if (!lists_keys) OfferListsOfKeys(comparison, choices);
+  TextLines texts;
+  for (const etcd::Choice& choice : choices) texts.push_back(choice.text);
+  List(lines, "choice", texts);
+  for (const std::size_t kept : lists_keys ? comparison.ranking : std::vector<std::size_t>()) {
+    const bool is_choice =
+        choices.empty() || std::ranges::contains(choices, kept, &etcd::Choice::kept);
+    const TextLines keys = is_choice ? etcd::ListLostKeys(comparison, kept) : TextLines();
+    if (keys.empty()) continue;
+    Row(lines, "keeping", "{}", comparison.survivors[kept].label);
+    for (const std::string& key : keys) lines.push_back("  " + key);
   }
-  List(lines, "choice", choices);
   return lines;
 }
 
@@ -275,7 +289,7 @@ TextLines ToText(const etcd::Comparison& comparison) {
       Row(lines, "corrupt", "{}: {}", Letter(i), damage);
     }
   }
-  std::ranges::move(Brief(comparison), std::back_inserter(lines));
+  std::ranges::move(Brief(comparison, /*lists_keys=*/true), std::back_inserter(lines));
   return lines;
 }
 

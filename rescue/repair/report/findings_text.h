@@ -21,6 +21,8 @@ std::vector<std::string> ToText(const etcd::MembershipAudit& audit);
 std::vector<std::string> ToText(const etcd::Comparison& comparison);
 // Without -v: who is in the cluster; which survivor to take.
 std::vector<std::string> Brief(const etcd::MembershipAudit& audit);
-std::vector<std::string> Brief(const etcd::Comparison& comparison);
+std::vector<std::string> Brief(const etcd::Comparison& comparison, bool lists_keys = false);
+// Adds "(-v lists them)" to the choices that lose keys.
+void OfferListsOfKeys(const etcd::Comparison& comparison, std::vector<etcd::Choice>& choices);
 
 }  // namespace rescue::report

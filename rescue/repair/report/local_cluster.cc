@@ -62,6 +62,10 @@ std::optional<causes::ClusterPlan> PlanToKeep(std::string_view keep,
                                               const std::vector<causes::NodeReport>& nodes,
                                               const node::LocalCluster& cluster) {
   auto plan = causes::PlanCluster(nodes, keep);
+  if (plan && plan->needs_choice) {
+    plan->steps = {{{.sentence = "choose one of the following plans"}}};
+    return plan;
+  }
   if (!plan || std::ranges::none_of(plan->steps | std::views::join, ChangesSomething)) {
     return std::nullopt;
   }
@@ -88,8 +92,11 @@ std::vector<causes::Cause> FindFurtherCauses(const MemberOutcomes& members,
   return further;
 }
 
-void SayOtherChoice(const causes::ClusterPlan& plan, std::vector<AnswerLine>& lines) {
-  lines.push_back({"otherwise", fmt::format("to keep the data of {} instead:", plan.kept)});
+void SayOtherChoice(const causes::ClusterPlan& plan, bool has_default,
+                    std::vector<AnswerLine>& lines) {
+  lines.push_back(
+      {has_default ? "otherwise" : "either",
+       fmt::format("to keep the data of {}{}:", plan.kept, has_default ? " instead" : "")});
   for (const std::string& loss : plan.lost) {
     lines.push_back({"", "lost: " + loss, false, AnswerLine::Weight::kBad});
   }
@@ -194,7 +201,8 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
   std::vector<AnswerLine> plan = Answer(local.plan, local.plan.comparison);
   plan.front().label = "plan";
   std::ranges::move(plan, std::back_inserter(lines));
-  for (const causes::ClusterPlan& other : local.otherwise) SayOtherChoice(other, lines);
+  for (const causes::ClusterPlan& other : local.otherwise)
+    SayOtherChoice(other, !local.plan.needs_choice, lines);
   return lines;
 }
 

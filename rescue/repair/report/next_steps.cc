@@ -169,6 +169,19 @@ std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> ite
   return items;
 }
 
+std::string FetchCommand(const Outcome& outcome) {
+  const etcd::Plan& plan = *outcome.plan;
+  const auto is_exchange = [](const edit::Edit& edit) {
+    return std::holds_alternative<edit::Exchange>(edit);
+  };
+  const auto exchange = std::ranges::find_if(plan.edits, is_exchange);
+  if (!outcome.backup || plan.loss.none() || plan.edits.end() - exchange < 2) return {};
+  const auto* const aside = std::get_if<edit::Rename>(&*std::next(exchange));
+  if (aside == nullptr) return {};
+  return causes::FetchCommand(ShellWord(outcome.data_path), JoinPath(outcome.data_path, aside->to))
+      .text();
+}
+
 std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;

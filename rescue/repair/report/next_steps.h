@@ -21,4 +21,7 @@ bool IsFull(const Outcome& outcome);
 // Whether neither the recovered data nor the node's configuration lists another member.
 bool HadOnlyOneMember(const Outcome& outcome);
 
+// After a restore from a backup: the command that prints what it has given up, or an empty string.
+std::string FetchCommand(const Outcome& outcome);
+
 }  // namespace rescue::report

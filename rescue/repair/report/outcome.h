@@ -91,6 +91,7 @@ struct Site {
   bool new_machine = false;    // nothing that would start etcd is installed yet
   Steps full_disk;             // free space for etcd; empty if there is enough
   Steps api_server;            // end kube-apiserver's back-off; empty without one
+  std::string data_path;       // as its node sees it
   std::string journal_path;
   std::string log_path;                        // empty if the WAL is in the data directory
   std::vector<std::string> other_directories;  // beside this one, of other clusters

@@ -284,6 +284,12 @@ json PlanJson(const Outcome& outcome) {
   return document;
 }
 
+void AddKeys(const Outcome& outcome, json& document, std::size_t members) {
+  if (!outcome.summary || !outcome.summary->keys) return;
+  document["survivor"]["keys"] =
+      etcd::KeysToJson(*outcome.summary->keys, etcd::kReportedKeyBytes / members);
+}
+
 json ToJson(const Command& command, const Outcome& outcome, const Status& status) {
   json document = FrameJson(Name(command), status);
   if (command == Command::kDiagnose && status && outcome.diagnosis &&
@@ -320,6 +326,8 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
     const std::vector<Steps> items = NextSteps(outcome);
     document["next_steps"] = TextsOf(items);
     document["steps"] = NumberedSteps(items);
+    if (std::string fetch = FetchCommand(outcome); !fetch.empty())
+      document["fetch"] = std::move(fetch);
     document["applied"] = {{"journal", outcome.applied->journal_name},
                            {"journal_bytes", outcome.applied->journal_bytes},
                            {"data_bytes", outcome.applied->data_bytes}};

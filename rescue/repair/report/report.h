@@ -19,6 +19,9 @@ nlohmann::json PlanJson(const Outcome& outcome);
 
 // Keys are stable; identifiers are 16-digit hexadecimal strings, sizes bytes, times milliseconds.
 nlohmann::json ToJson(const Command& command, const Outcome& outcome, const Status& status);
+// Adds the member's keys for `compare`, if they were read. They are too large for a serial line, so
+// only the command line does that. `members` is the number of documents that share the output.
+void AddKeys(const Outcome& outcome, nlohmann::json& document, std::size_t members = 1);
 
 // Returns the outcome of a failed run without "safe to boot: yes", which operators take for success.
 Outcome AfterFailure(Outcome outcome);

@@ -3,12 +3,14 @@
 namespace rescue::session {
 namespace {
 
-observe::Options OptionsForApply(const etcd::PlanOptions& plan, const Inspected& inspected) {
+observe::Options OptionsForApply(const Request& request, const Inspected& inspected) {
+  const etcd::PlanOptions& plan = request.change.options;
   observe::Options options;
   // Nothing overrides the refusal to compact beside a leader.
   options.probe = plan.compact || !plan.accepted.contains("members-answer");
   options.check_database = false;
   options.is_for_apply = true;
+  options.is_for_restore = RestoresBackup(request);
   options.name = plan.name;
   options.findings = inspected.findings.get();
   return options;
@@ -20,13 +22,14 @@ Status ApplyGate::Check(const Request& request, const datadir::Target& target,
                         const Planned& planned) {
   const etcd::PlanOptions& options = request.change.options;
   if (!observed_) {
-    auto observed = observer_.Observe(request, target, OptionsForApply(options, planned));
+    auto observed = observer_.Observe(request, target, OptionsForApply(request, planned));
     // The data cannot be opened, so there is nothing to write to.
     if (!observed) return {};
     observed_ = *std::move(observed);
   }
   causes::ApplyIntent intent = {.restores_backup = RestoresBackup(request),
                                 .backup_revision = planned.backup ? planned.backup->revision : 0,
+                                .backup_keys = planned.backup ? planned.backup->keys : nullptr,
                                 .compacts = options.compact,
                                 .accepts_loss = options.accept_loss,
                                 .writes = planned.plan && !planned.plan->nothing_to_do(),

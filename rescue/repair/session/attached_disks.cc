@@ -13,6 +13,7 @@ Result<std::vector<MemberCopy>> InspectDisk(Request request) {
   request.disk->wait = {};
   request.disk->compares_attached = false;
   request.diagnose = false;
+  request.reads_keys = !request.quick;
   request.confirm = {};
   request.begin_writing = {};
   Observer silent;
@@ -74,7 +75,7 @@ std::string DescribeSize(const etcd::Comparison& comparison, std::size_t positio
 std::optional<std::uint64_t> CountMostWrites(const etcd::Comparison& comparison) {
   std::map<std::size_t, std::uint64_t> by_history;
   for (std::size_t i = 1; i < comparison.survivors.size(); ++i) {
-    const auto at_most = comparison.Lost(0, i).at_most;
+    const auto at_most = comparison.Lost(0, i).writes.at_most;
     if (!at_most) return std::nullopt;
     std::uint64_t& most = by_history[comparison.standings[i].history];
     most = std::max(most, *at_most);
@@ -105,16 +106,16 @@ bool IsImageFile(const disk::FoundDisk& disk) {
 }  // namespace
 
 std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
-                                std::optional<std::uint64_t> backup_revision) {
+                                const std::optional<backup::Moment>& backup) {
   std::vector<GivenUp> losses;
   for (const MemberCopy& own : copies.own) {
-    if (!backup_revision && !own.data.usable()) continue;
+    if (!backup && !own.data.usable()) continue;
     std::vector<etcd::Copy> others;
     for (const MemberCopy& other : copies.others) {
       if (MayBeOneCluster(own, other)) others.push_back(other.data);
     }
-    GivenUp given_up = backup_revision ? KeepBackup(*backup_revision, std::move(others))
-                                       : KeepCopy(own.data, std::move(others));
+    GivenUp given_up =
+        backup ? KeepBackup(*backup, std::move(others)) : KeepCopy(own.data, std::move(others));
     if (!given_up.lines.empty()) losses.push_back(std::move(given_up));
   }
   return losses;
@@ -191,6 +192,7 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::strin
   for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, warnings);
   const bool is_compared = plans && !copies_.others.empty();
   if (is_compared) {
+    request_.reads_keys = RestoresBackup(request_);
     Request inspection = request_;
     inspection.disk->may_be_emptied = RestoresBackup(request_);
     // If the disk itself cannot be read, the run goes on to report why.
@@ -228,14 +230,14 @@ Status AttachedDisks::Weigh(Planned& planned) {
   if (!copies_.own.empty() && planned.backup && !planned.plan->nothing_to_do()) {
     // With its own WAL on top of the backup, the member keeps its position.
     const bool keeps_wal = planned.plan->carried_entries > 0;
-    judged = Judge(keeps_wal ? std::nullopt : std::optional(planned.backup->revision));
+    judged = Judge(keeps_wal ? std::nullopt : planned.backup);
   }
   AddLossesTo(*planned.plan);
   return judged;
 }
 
-Status AttachedDisks::Judge(std::optional<std::uint64_t> backup_revision) {
-  losses_ = FindLosses(copies_, backup_revision);
+Status AttachedDisks::Judge(const std::optional<backup::Moment>& backup) {
+  losses_ = FindLosses(copies_, backup);
   return request_.change.options.accept_loss ? Status() : RefuseLosses(losses_);
 }
 

@@ -15,9 +15,9 @@ struct AttachedCopies {
 };
 
 // Returns what is given up for each of the disk's own copies, if that is anything. With
-// `backup_revision`, a backup replaces them. Pure.
+// `backup`, a backup replaces them. Pure.
 std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
-                                std::optional<std::uint64_t> backup_revision = {});
+                                const std::optional<backup::Moment>& backup = {});
 
 // Error: kRefused "better-copy", unless `losses` is empty. Pure.
 Status RefuseLosses(const std::vector<GivenUp>& losses);
@@ -45,7 +45,7 @@ class AttachedDisks {
   Result<secret::Secret> ReadSecretOnce();
   void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
                      std::vector<std::string>& warnings);
-  Status Judge(std::optional<std::uint64_t> backup_revision);
+  Status Judge(const std::optional<backup::Moment>& backup);
 
   const Context context_;
   Request request_;

@@ -16,6 +16,7 @@ MemberCopy Member(const std::string& name) {
   Request request;
   request.live = live::ThisNode();
   request.data_directory = members.path() / name;
+  request.reads_keys = true;
   Observer silent;
   Outcome outcome;
   REQUIRE(Run(request, silent, outcome));
@@ -65,12 +66,18 @@ TEST_CASE("ALockedDiskMayHaveAnyNumberOfWrites") {
   CHECK_FALSE(plan.loss.has_upper_bound());
 }
 
-TEST_CASE("ABackupIsRefusedOnlyBesideADiskThatMayHaveMoreWrites") {
+TEST_CASE("ABackupIsRefusedOnlyBesideADiskThatMayHaveOtherWrites") {
   const AttachedCopies emptied = {{MemberCopy()}, {Member("older")}};
   CHECK(FindLosses(emptied).empty());
-  CHECK(FindLosses(emptied, 331).empty());
-  CHECK(RefuseLosses(FindLosses(emptied, 201)).error().message.contains("backup has 200 writes"));
-  CHECK(RefuseLosses(FindLosses(emptied, 0)).error().message.contains("an unknown number"));
+  CHECK(FindLosses(emptied, backup::Moment{.keys = Member("newer").data.keys}).empty());
+  // A higher revision alone proves nothing.
+  CHECK_FALSE(FindLosses(emptied, backup::Moment{.revision = 331}).empty());
+  CHECK(RefuseLosses(FindLosses(emptied, backup::Moment{.revision = 201}))
+            .error()
+            .message.contains("backup has 200 writes"));
+  CHECK(RefuseLosses(FindLosses(emptied, backup::Moment{.revision = 0}))
+            .error()
+            .message.contains("an unknown number"));
 }
 
 }  // namespace

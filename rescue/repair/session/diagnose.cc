@@ -13,6 +13,7 @@ Result<causes::Diagnosis> MakeDiagnosis(Session& session) {
   const observe::Options options = {
       .probe = !request.change.options.accepted.contains("members-answer"),
       .check_database = !request.quick,
+      .reads_keys = request.reads_keys && !known.summary,
       .name = request.change.options.name,
       .access = request.access,
       .findings = known.findings.get(),

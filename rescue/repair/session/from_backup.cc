@@ -10,9 +10,11 @@
 #include "rescue/common/base/command.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/repair/datadir/node_etcd.h"
+#include "rescue/repair/observe/other_copies.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
@@ -86,6 +88,8 @@ class FromElsewhere final : public Change {
   Result<Location> Locate(const Request& request, const datadir::Target& target);
   Status OpenSource(const Request& request, const datadir::Target& target,
                     const etcd::Findings* old);
+  void ReadBackupKeys(const Request& request, const datadir::Target& target,
+                      const etcd::Findings* old);
   Status CheckRoom(const datadir::Target& target) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
@@ -97,6 +101,7 @@ class FromElsewhere final : public Change {
   std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
   backup::RestorePlan restore_;
+  backup::Moment compared_;                    // the backup whose keys have been read
   std::optional<etcd::BumpBasis> bump_basis_;  // once for the whole run
 };
 
@@ -178,6 +183,19 @@ Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& 
   return {};
 }
 
+// That takes a pass over the backup, so it is done once, and only if there is a copy to lose.
+void FromElsewhere::ReadBackupKeys(const Request& request, const datadir::Target& target,
+                                   const etcd::Findings* old) {
+  backup::Moment& moment = source_.moment;
+  if (moment.at == compared_.at && moment.revision == compared_.revision)
+    moment.keys = compared_.keys;
+  const bool has_own_keys = old != nullptr && old->backend && !backup::NeedsBase(old);
+  if (!moment.keys && (request.reads_keys || has_own_keys || observe::MayHaveOtherCopies(target))) {
+    moment.keys = backup::ReadKeys(source_);
+  }
+  compared_ = moment;
+}
+
 // The new member is built beside the old one, which goes only when the new one is proven.
 Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
   const std::uint64_t needed = restore_.bytes + kSmallestPage * 16;
@@ -227,6 +245,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Place& pla
   const auto& findings = result.findings;
   const etcd::Findings* const old = findings.get();
   RETURN_IF_ERROR(OpenSource(context.request, target, old));
+  ReadBackupKeys(context.request, target, old);
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);
   const auto first = finish ? finish->edits : edit::EditList();
@@ -257,13 +276,12 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Place& pla
       return CheckConfirmed(change, prepared).has_value();
     }));
   }
-  if (context.request.change.same_past && restore_.is_other_past) {
+  if (context.request.change.same_past && (restore_.is_other_past || restore_.loses_keys)) {
     return Fail(
         ErrorKind::kRefused, "another-past",
-        fmt::format(
-            "refusing to restore {}: the backup has higher revisions but lacks this member's data, "
-            "so it is from another cluster or from before an earlier restore",
-            source_.label),
+        fmt::format("refusing to restore {}: the backup has higher revisions, but is not known to "
+                    "continue this member's history. It would lose {}",
+                    source_.label, restore_.plan.lost.front().WithoutOptions()),
         Offer("use a backup from this member's history[, or run `apply --from` to discard the "
               "member's data]"));
   }

@@ -5,6 +5,7 @@
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/report/compaction_text.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
@@ -273,6 +274,7 @@ Result<std::string> InspectMember(const Context& context, const datadir::Target&
   const etcd::Findings& findings = *result.findings;
   if (context.request.command == Command::kInspect) {
     auto summary = SummaryOf(target, findings);
+    if (context.request.reads_keys) summary.keys = etcd::ReadKeys(*target.data, findings);
     if (context.request.hash_at && summary.has_backend) {
       ASSIGN_OR_RETURN(summary.hash, HashAt(target, findings.backend_path, findings.amends,
                                             *context.request.hash_at));

@@ -63,13 +63,9 @@ GivenUp KeepCopy(etcd::Copy kept, std::vector<etcd::Copy> others) {
   return given_up;
 }
 
-GivenUp KeepBackup(std::uint64_t revision, std::vector<etcd::Copy> others) {
-  const etcd::Copy backup = etcd::CopyAtRevision("the backup", revision);
-  std::erase_if(others, [&](const etcd::Copy& other) {
-    return other.unreadable.empty() && !etcd::Compare({backup, other}).HasMoreWrites(1, 0);
-  });
-  GivenUp given_up = KeepCopy(backup, std::move(others));
-  if (revision != 0) return given_up;
+GivenUp KeepBackup(const backup::Moment& backup, std::vector<etcd::Copy> others) {
+  GivenUp given_up = KeepCopy(backup::CopyOf(backup), std::move(others));
+  if (given_up.comparison.survivors.front().revision != 0) return given_up;
   given_up.lines.clear();
   for (const etcd::Copy& other : std::span(given_up.comparison.survivors).subspan(1)) {
     given_up.lines.push_back(

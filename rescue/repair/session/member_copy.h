@@ -33,8 +33,6 @@ struct GivenUp {
   std::vector<std::string> lines;  // as etcd::DescribeLosses; empty if nothing is lost
 };
 GivenUp KeepCopy(etcd::Copy kept, std::vector<etcd::Copy> others);
-// The same for a backup. Only its revision is known, or not even that if it is 0, so a copy counts
-// unless it is known to have no more writes than the backup.
-GivenUp KeepBackup(std::uint64_t revision, std::vector<etcd::Copy> others);
+GivenUp KeepBackup(const backup::Moment& backup, std::vector<etcd::Copy> others);
 
 }  // namespace rescue::session

@@ -39,6 +39,9 @@ std::function<Status()> Place::CheckAfterLastEdit() const {
 
 report::Site Place::Describe(const etcd::Plan* plan) const {
   report::Site site;
+  site.data_path = target_.volume != nullptr && target_.node
+                       ? "/" + target_.node->layout.data_directory
+                       : target_.name;
   site.journal_path = target_.journal.display_path;
   site.log_path = target_.places.log_path;
   site.kind = target_.places.kind;

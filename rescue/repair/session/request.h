@@ -102,6 +102,8 @@ struct Request {
   std::optional<DiskRequest> disk;
   std::string disk_words;  // the arguments that name the disk, for printed commands; may be empty
   bool quick = false;      // do not look at every page of the backend
+  // The result will be compared with other copies, so read the keys of the member or the backup.
+  bool reads_keys = false;
 
   bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
   // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.

@@ -3,6 +3,7 @@
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/observe/repair.h"
 
 namespace rescue::session {
@@ -10,8 +11,7 @@ namespace {
 
 struct OpenSurvivor {
   const datadir::Target* target = nullptr;
-  std::string backend_path;
-  edit::EditList amends;
+  const etcd::Findings* findings = nullptr;
   etcd::Copy summary;
 };
 
@@ -23,7 +23,8 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
   if (const auto common = etcd::FindCommonRevision(summaries)) {
     for (std::size_t i = 0; i < open.size(); ++i) {
       if (!summaries[i].has_backend) continue;
-      auto hash = HashAt(*open[i].target, open[i].backend_path, open[i].amends, *common);
+      auto hash = HashAt(*open[i].target, open[i].findings->backend_path, open[i].findings->amends,
+                         *common);
       if (hash) {
         summaries[i].hash = *hash;
       } else if (IsReadError(hash.error())) {
@@ -32,6 +33,13 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
         summaries[i].damage.push_back(hash.error().message);
       }
     }
+  }
+  // This comes after the hashes, so that the memory of the two does not add up.
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    const auto read = [&](const FileView& data) -> Result<std::shared_ptr<const etcd::KeyIndex>> {
+      return etcd::ReadKeys(data, *open[i].findings);
+    };
+    ASSIGN_OR_RETURN(summaries[i].keys, ReadAll(*open[i].target->data, read));
   }
   return etcd::Compare(std::move(summaries));
 }
@@ -75,14 +83,16 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
     observer_.Progress(Stage::kLook, done, total);
   };
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, options));
-  survivor.backend_path = findings.backend_path;
-  survivor.amends = findings.amends;
+  survivor.findings = &findings;
   survivor.summary = SummaryOf(target, findings);
-  // A comparison rests on the samples, so a read error must not pass for a lack of them.
-  const auto sample = [&](const FileView& data) -> Result<etcd::HistorySamples> {
-    return etcd::SampleHistory(data, findings, survivor.summary.bumps).samples;
+  // A read error must not pass for a lack of evidence.
+  const auto sample = [&](const FileView& data) -> Status {
+    etcd::Copy again = etcd::DescribeCopy(data, findings, "", {survivor.summary.bumps});
+    survivor.summary.samples = std::move(again.samples);
+    survivor.summary.entry_samples = std::move(again.entry_samples);
+    return {};
   };
-  ASSIGN_OR_RETURN(survivor.summary.samples, ReadAll(*target.data, sample));
+  RETURN_IF_ERROR(ReadAll(*target.data, sample));
   std::string text =
       fmt::format("the WAL ends at term {}, index {}; revision {}", survivor.summary.last_term,
                   survivor.summary.last_index, survivor.summary.revision);

@@ -1,0 +1,55 @@
+#include "rescue/etcd/backup/backup_keys.h"
+
+#include "rescue/etcd/backup/events.h"
+#include "rescue/etcd/bolt/leaves.h"
+#include "rescue/etcd/inspect/key_index_builder.h"
+
+namespace rescue::backup {
+namespace {
+
+// A compressed or remote snapshot is slow to read in any other order than that of the file.
+Result<etcd::RevisionBounds> AddSnapshot(const Source& source, etcd::KeyIndexBuilder& builder) {
+  ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(etcd::kKeyBucket)));
+  Status decoded;
+  const auto add = [&](ByteView key, ByteView value, bool /*is_bucket*/) {
+    const auto record = etcd::DecodeKeyRecord(key, value);
+    if (record) {
+      builder.Add(AsText(record->key), record->revision.main, etcd::StateOf(*record));
+    } else {
+      decoded = Fail(record.error());
+    }
+    return record.has_value();
+  };
+  if (bucket) RETURN_IF_ERROR(bolt::ForEachInFileOrder(*file, database.meta(), *bucket, add));
+  RETURN_IF_ERROR(decoded);
+  return etcd::ReadRevisionBounds(database);
+}
+
+Result<etcd::KeyIndex> ReadBackupKeys(const Source& source, StoreObject& reading) {
+  etcd::KeyIndexBuilder builder;
+  ASSIGN_OR_RETURN(const etcd::RevisionBounds base, AddSnapshot(source, builder));
+  std::uint64_t revision = base.latest;
+  for (const StoreObject& delta : source.deltas) {
+    reading = delta;
+    RETURN_IF_ERROR(ForEachEvent(*source.files, delta, [&](const Event& event) -> Status {
+      if (event.main <= base.latest || event.main > source.target) return {};
+      const etcd::KeyState state = {event.create_revision, event.main, event.version, event.lease,
+                                    etcd::DigestOf(AsBytes(event.value))};
+      builder.Add(event.key, event.main, event.tombstone ? etcd::KeyState() : state);
+      revision = std::max(revision, event.main);
+      return {};
+    }));
+  }
+  return std::move(builder).Finish(revision, base.compacted);
+}
+
+}  // namespace
+
+std::shared_ptr<const etcd::KeyIndex> ReadKeys(const Source& source) {
+  auto keys = ReadSound(source, ReadBackupKeys);
+  return keys ? std::make_shared<const etcd::KeyIndex>(*std::move(keys)) : nullptr;
+}
+
+}  // namespace rescue::backup

@@ -1,0 +1,111 @@
+#include "rescue/live/cluster/running_member.h"
+
+#include "rescue/common/base/json.h"
+#include "rescue/etcd/inspect/key_index_builder.h"
+
+namespace rescue::live {
+namespace {
+
+constexpr int kAttemptsToReadKeys = 3;
+constexpr std::size_t kMaxFollowers = 64;
+
+Status AddKeysAt(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
+                 std::uint64_t revision, etcd::KeyIndexBuilder& builder) {
+  const KeyVisitor add = [&](std::string_view key, const etcd::KeyState& state) {
+    builder.Add(key, state.modified, state);
+  };
+  std::string from(1, '\0');
+  for (const std::string& to : local.range_starts) {
+    if (to > from)
+      RETURN_IF_ERROR(client.ForEachKey(endpoint, std::exchange(from, to), to, revision, add));
+  }
+  return client.ForEachKey(endpoint, from, "", revision, add);
+}
+
+// Bisects the local writes for the last one that the member has had, and the first that it has not.
+Status AskAboutPast(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
+                    etcd::KeyIndex& index) {
+  std::vector<const etcd::KeyVersion*> writes;
+  for (const etcd::KeyVersions shard : local.shards) {
+    for (const etcd::KeyVersion& write : shard) {
+      if (write.is_live() && write.modified <= index.revision && !local.NameOf(write.key).empty()) {
+        writes.push_back(&write);
+      }
+    }
+  }
+  std::ranges::sort(writes, {},
+                    [](const etcd::KeyVersion* it) -> std::uint64_t { return it->modified; });
+  for (std::size_t low = 0, high = writes.size(); low < high;) {
+    // A member that only lags takes one request.
+    const std::size_t middle = high == writes.size() ? high - 1 : low + (high - low) / 2;
+    const etcd::KeyVersion& write = *writes[middle];
+    const auto then = client.GetKey(endpoint, local.NameOf(write.key), write.modified);
+    if (!then && !EtcdSaid(then.error(), "compacted")) return Fail(then.error());
+    const bool has_had = then && then->modified == write.modified &&
+                         etcd::ChecksumOfValue(then->value) == write.value;
+    if (then) index.answers.push_back({write, has_had});
+    if (then && !has_had) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+void TakeRaftStatus(std::string_view variables, etcd::Copy& copy) {
+  const auto document = ParseJson(variables);
+  if (!document || !document->contains("raft.status")) return;
+  const auto number = [](const nlohmann::json& object, const char* name) -> std::uint64_t {
+    return object.contains(name) && object.at(name).is_number_unsigned()
+               ? object.at(name).get<std::uint64_t>()
+               : 0;
+  };
+  const nlohmann::json& status = document->at("raft.status");
+  if (number(status, "commit") == 0 ||
+      raftlog::ParseMemberId(TextAt(status, "/id")) != copy.member_id)
+    return;
+  copy.last_term = number(status, "term");
+  copy.last_index = number(status, "commit");
+  copy.followers.clear();
+  if (!status.contains("progress") || status.at("progress").size() > kMaxFollowers) return;
+  for (const auto& [id, progress] : status.at("progress").items()) {
+    copy.followers.push_back({raftlog::ParseMemberId(id).value_or(0), number(progress, "match"),
+                              number(progress, "next")});
+  }
+}
+
+void AskPosition(EtcdClient& client, const std::string& endpoint, etcd::Copy& copy) {
+  // The fields of one status are read at different moments, and the index must not be the older one.
+  const auto first = client.GetStatus(endpoint);
+  const auto second = first ? client.GetStatus(endpoint) : first;
+  if (second && second->cluster_id == copy.cluster_id) {
+    copy.member_id = second->member_id;
+    copy.revision = first->revision;
+    copy.last_term = second->term;
+    copy.last_index = second->commit_index;
+  }
+  TakeRaftStatus(client.GetDebugVariables(endpoint).value_or(""), copy);
+}
+
+Status AskKeys(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
+               etcd::Copy& copy) {
+  for (int attempt = 1;; ++attempt) {
+    etcd::KeyIndexBuilder builder;
+    const Status read = AddKeysAt(client, endpoint, local, copy.revision, builder);
+    if (!read && EtcdSaid(read.error(), "compacted") && attempt < kAttemptsToReadKeys) {
+      AskPosition(client, endpoint, copy);
+      continue;
+    }
+    RETURN_IF_ERROR(read);
+    // A range shows no deletions, as if they were all compacted.
+    etcd::KeyIndex index = std::move(builder).Finish(copy.revision, copy.revision);
+    RETURN_IF_ERROR(AskAboutPast(client, endpoint, local, index));
+    copy.keys = std::make_shared<const etcd::KeyIndex>(std::move(index));
+    return {};
+  }
+}
+
+}  // namespace rescue::live
