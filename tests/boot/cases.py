@@ -50,7 +50,7 @@ class Bench(TierBench):
     def _make_state_disk(folder):
         cluster, tree, secret = (os.path.join(folder, name) for name in ("cluster", "tree", "secret.json"))
         os.mkdir(folder, 0o700)
-        disaster.run([os.path.join(REPOSITORY, "tests/peers/lose-quorum"), "--keys", "200", "--out", cluster, "--etcd",
+        disaster.run([os.path.join(REPOSITORY, "tests/peers/lose-quorum"), "--young", "--keys", "200", "--out", cluster, "--etcd",
                       versions.program(versions.of("3.5")[-1], "etcd")])
         with open(os.path.join(cluster, "expected.json"), encoding="utf-8") as file:
             disaster.make_tree(os.path.join(cluster, "survivor"), json.load(file), tree)

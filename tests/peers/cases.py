@@ -14,7 +14,7 @@ ROLES = ("leader", "follower")
 JOINERS = ("learner", "learner", "learner", "voter")  # a voter may cost 6 s of waiting
 # What the survivor's log looks like: options of lose-quorum.
 LOGS = {
-    "nosnap": (),
+    "nosnap": ("--young",),
     "snap50": ("--snapshot-count", "50"),
     "snap150": ("--snapshot-count", "150"),
     "snap400": ("--snapshot-count", "400"),
@@ -39,6 +39,7 @@ def kill_case(bench, version, role, log):
     # From 3.8 on a snapshot is a record in the log, and no file.
     check((max(observed["snapshot_records"]) > 0) == (log != "nosnap"), "snapshots at %s" % observed["snapshot_records"])
     check((len(observed["wal_files"]) > 1) == (log == "rotated"), "%d log segments" % len(observed["wal_files"]))
+    check((observed["first_index"] == 1) == (log == "nosnap"), "the WAL begins at entry %d" % observed["first_index"])
     promises.every_death_can_be_undone(bench, survivor, promises.KEEP_LOG)
     if role == "leader":  # the role makes no difference to what restore writes
         promises.every_death_can_be_undone(bench, survivor, promises.RESTORE)

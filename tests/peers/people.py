@@ -171,8 +171,8 @@ class Nodes(Cluster):
     member_class = Node
     name_prefix = "cp-"
 
-    def __init__(self, bench, version, data, flags=()):
-        super().__init__(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS)
+    def __init__(self, bench, version, data, flags, is_aged):
+        super().__init__(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS, is_aged)
         self.flags.update(flags)
         self.bench, self.data = bench, data
         self.leader = None  # the first one
@@ -189,9 +189,9 @@ class Nodes(Cluster):
                 os.remove(node.path(MANIFEST))
 
 
-def three_nodes(bench, version, data, flags=()):
+def three_nodes(bench, version, data, flags=(), is_aged=True):
     """Returns a cluster that serves, and has some keys."""
-    cluster = Nodes(bench, version, data, flags)
+    cluster = Nodes(bench, version, data, flags, is_aged)
     for node in cluster.create_members(3):
         if data == KUBEADM_NODE:
             node.write(MANIFEST, node.arguments())

@@ -182,7 +182,7 @@ def after_a_rescue(bench, version, strategy):
         cluster.write("missed", 3, others[0])
         for member in others:
             member.power_off()
-        cluster.written = {key: key for key in cluster.written if b"missed" not in key}
+        cluster.written = {key: value for key, value in cluster.written.items() if b"missed" not in key}
         printed = survivor.run("apply", survivor.data, "--yes", "--strategy", strategy).stdout
         survivor.start()
         survivor.wait_ready()

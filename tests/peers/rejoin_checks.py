@@ -75,8 +75,9 @@ def obstacles(bench, version):
 
 
 def only_copy(bench, version):
-    """The others have bootstrapped again with the same IDs. One key is the same, at the same revision."""
-    with RejoinCluster(bench, version) as cluster:
+    """The others have bootstrapped again with the same IDs. One key is the same, at the same revision.
+    The cluster is young, so that the new one can reach that revision."""
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
         *others, member = cluster.members
         member.client.snapshot()   # commits the database
         member.power_off()
@@ -128,8 +129,9 @@ def others_lost(bench, version):
 
 
 def first_node_emptied(bench, version):
-    """The founding member is emptied, and bootstraps again with the same member ID and cluster ID."""
-    with RejoinCluster(bench, version, size=1) as cluster:
+    """The founding member is emptied, and bootstraps again with the same member ID and cluster ID.
+    The cluster is young, because an aged one would overwrite that member with a snapshot."""
+    with RejoinCluster(bench, version, size=1, is_aged=False) as cluster:
         member = cluster.members[0]
         for number in (1, 2):
             joined = cluster.start_learner(number)

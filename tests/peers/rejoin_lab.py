@@ -1,5 +1,5 @@
 """Clusters for the `rejoin` cases. Each member has its own /etc with a systemd unit, and a
-supervisor that restarts etcd with unchanged flags. A client writes throughout."""
+supervisor that restarts etcd with unchanged flags. No client writes unless a case starts one."""
 
 import contextlib
 import json
@@ -138,8 +138,8 @@ class RejoinCluster(Cluster):
     patience = SECONDS
 
     def __init__(self, bench, version, size=3, tls=False, auth=False, hosts="ipv4",
-                 has_wal_dir=False, flags=()):
-        super().__init__(bench.work, versions.program(version, "etcd"), flags)
+                 has_wal_dir=False, flags=(), is_aged=True):
+        super().__init__(bench.work, versions.program(version, "etcd"), flags, is_aged)
         self.bench, self.etcdctl = bench, versions.program(version, "etcdctl")
         self.tls, self.auth, self.hosts, self.has_wal_dir = tls, auth, hosts, has_wal_dir
         self.writer = None
@@ -154,7 +154,11 @@ class RejoinCluster(Cluster):
         self.start(size)
         self.write("first", 30)
         if auth:
-            self.enable_authentication(PASSWORD)
+            self.require_login()
+
+    def require_login(self):
+        self.auth = True
+        self.enable_authentication(PASSWORD)
 
     def start_learner(self, number):
         """Returns a further machine, which the caller powers off or appends to `members`."""

@@ -6,6 +6,7 @@ import urllib.request
 
 import people
 from bench import check, versions
+from etcdlab import aging
 from etcdlab.client import EtcdClient
 from etcdlab.join import repeat
 
@@ -52,8 +53,8 @@ def v2_data_case(bench, version, snapshot_count):
 
 
 def v2_in_new_snap_case(bench, version):
-    """The default strategy writes a first .snap file, and states that it has no v2 keys."""
-    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE, {"enable-v2": "true"})
+    """In a young cluster, the default strategy writes a first .snap file, and states that it has no v2 keys."""
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE, {"enable-v2": "true"}, is_aged=False)
     survivor = cluster.leader
     put = urllib.request.Request(survivor.url + "/v2/keys/old", b"value=1", method="PUT")
     with urllib.request.urlopen(put, timeout=10):
@@ -94,7 +95,7 @@ def groups():
     if not versions.of("3.6"):
         return []
     v2_data = [{"v2-data-%s-%s" % (place, version): functools.partial(v2_data_case, version=version, snapshot_count=count)
-                for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", 100000))]
+                for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", aging.SNAPSHOT_COUNT))]
     v2_data[1].update({"v2-data-in-new-snap-" + version:
                        functools.partial(v2_in_new_snap_case, version=version)
                        for version in versions.of("3.5")})

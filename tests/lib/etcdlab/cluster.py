@@ -7,6 +7,7 @@
     ...
     cluster.check_serves()
 
+A cluster is aged when it starts (aging.py), unless a case needs a young one and says so.
 A suite that runs its members differently subclasses Member, and names it in `member_class`.
 Members that need networks of their own are machines of a Rack (machines.py).
 """
@@ -15,8 +16,9 @@ import functools
 import os
 import subprocess
 
-from . import check, process
+from . import aging, check, process
 from .client import EtcdClient
+from .pipeline import Pipeline
 from .waiting import PATIENCE, wait_until
 
 QUICK_ELECTIONS = dict(flag.removeprefix("--").split("=") for flag in process.QUICK_ELECTIONS)
@@ -76,12 +78,25 @@ class Member:
         """A new client, so that threads do not share one, and no connection outlives a restart."""
         return EtcdClient(self.url, timeout=10)
 
+    def open_pipeline(self):
+        return Pipeline(self.client.host, self.client.port)
+
+    def path(self, path):
+        """Returns the path at which the test sees one of this member's files."""
+        return path
+
+    def directories(self):
+        """Returns the WAL directory and the snap directory."""
+        wal = self.flags.get("wal-dir", self.data + "/member/wal")
+        return self.path(wal), self.path(self.data + "/member/snap")
+
     def arguments(self):
         """Returns etcd's command line, without the program."""
         flags = {"name": self.name, "data-dir": self.data,
                  "listen-client-urls": self.url, "advertise-client-urls": self.url,
                  "listen-peer-urls": self.peer_url, "initial-advertise-peer-urls": self.peer_url,
                  "initial-cluster": initial_cluster(self.cluster.members),
+                 **({"snapshot-count": aging.SNAPSHOT_COUNT} if self.cluster.is_aged else {}),
                  **self.cluster.flags, **self.flags}
         return ["--%s=%s" % flag for flag in flags.items()]
 
@@ -126,9 +141,10 @@ class Cluster:
     name_prefix, first_number = "m", 0
     patience = PATIENCE
 
-    def __init__(self, directory, binary, flags=()):
+    def __init__(self, directory, binary, flags=(), is_aged=True):
         """`flags` are those of every member, as {name: value}. Each start of etcd reads them."""
         self.directory, self.binary, self.flags = directory, binary, dict(flags)
+        self.is_aged = is_aged
         self.members = []
         self.written = {}  # every acknowledged key, with its value
 
@@ -157,7 +173,17 @@ class Cluster:
         for member in self.create_members(size):
             member.start()
         self.wait_ready()
+        if self.is_aged:
+            self.age()
         return self.members
+
+    def age(self):
+        leader = self.find_leader()
+        with leader.open_pipeline() as pipeline:
+            aging.age(pipeline, [member.directories() for member in self.members])
+        self.wait_ready()
+        keys = self.wait("the aged keys", leader.client.range_all)[1]
+        self.written |= {key: state["value"] for key, state in keys.items()}
 
     def wait_ready(self):
         for member in self.members:

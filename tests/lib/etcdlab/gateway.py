@@ -49,6 +49,11 @@ class Gateway(EtcdClient):
     def accepts(self, key, value=""):
         return self.ask("kv/put", put_request(key, value)) is not None
 
+    def serves(self):
+        """Returns whether the cluster has a quorum and no alarm. This adds no Raft entry."""
+        status = self.ask("kv/range", {"key": encode("probe")}) and self.ask("maintenance/status")
+        return bool(status) and not status.get("errors")
+
     def has_committed(self):
         """Makes etcd commit its database, which it does before it computes a hash."""
         return self.ask("maintenance/hash") is not None

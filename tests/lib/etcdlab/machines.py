@@ -25,6 +25,7 @@ import traceback
 
 from . import LabError, Skipped, check, network, versions
 from .gateway import Gateway
+from .pipeline import Pipeline
 
 SUBNET = "10.77.0"
 TICK_SECONDS = 0.08
@@ -180,6 +181,10 @@ class Machine:
     def network(self):
         """Returns the path of the machine's network namespace."""
         return f"/proc/{self._init.pid}/ns/net"
+
+    def open_pipeline(self):
+        with in_network(self.supervisor.network()):
+            return Pipeline("127.0.0.1", 2379, self.rack.tls and self.rack.make_tls_context())
 
     def reaches(self, other):
         return other.is_on and other not in self._cut_off_from and self not in other._cut_off_from
@@ -360,7 +365,7 @@ class Rack:
               "ip link add name switch type bridge\n"
               "ip link set switch address 02:00:00:00:00:01 up\n"
               'ip address add "$2.254/24" dev switch', directory, SUBNET)
-        self.tls = self._make_context() if make_supervisor.tls_files else None
+        self.tls = self.make_tls_context() if make_supervisor.tls_files else None
         self.scheme = "https" if self.tls else "http"
         self.cleanup = contextlib.ExitStack()  # runs after the machines have ended
         self.cleanup.callback(shell, 'exec umount --lazy "$1"', self.directory)
@@ -408,7 +413,7 @@ class Rack:
             shell(MAKE_CERTIFICATES, ",".join(names), cwd=made)
         return made
 
-    def _make_context(self):
+    def make_tls_context(self):
         made = self.authority("server")
         context = ssl.create_default_context(cafile=made / "ca.crt")
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
