@@ -23,6 +23,7 @@ class Clients:
     def __init__(self, rack, chance, do_delete):
         self._rack, self._chance, self._do_delete = rack, chance, do_delete
         self.serial = 0
+        self.have_left = False  # `write` then only counts the clusters that would accept requests
         self.most_clusters = 0  # that have accepted writes at the same time
         self.founding_probes = 0  # the lab's own writes before the first request
         self.attempted = []  # oldest first; a request that failed may still have taken effect
@@ -30,8 +31,10 @@ class Clients:
 
     def write(self, count):
         """Sends `count` requests to each leader. Returns the number that accepted them all."""
-        clusters = sum(all(self._request(leader, number) for number in range(count))
-                       and leader.client.leads() for leader in self._rack.leaders())
+        def accepts(leader):
+            return leader.client.serves() if self.have_left else self.write_to(leader, count)
+
+        clusters = sum(accepts(leader) and leader.client.leads() for leader in self._rack.leaders())
         self.most_clusters = max(self.most_clusters, clusters)
         return clusters
 

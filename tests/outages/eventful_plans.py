@@ -128,7 +128,7 @@ def draw(seed):
     chance = random.Random(seed)
     cluster = [chance.choice(["kubeadm", "new", "new", "existing"]),
                chance.choice(["3.4", "3.5", "3.6", "3.7"]), "3",
-               chance.choice(["full", "full", "snap", "short"]),
+               chance.choice(["aged", "aged", "aged", "full"]),
                *chance.choice([[], ["deletions"]])]
     opening, = chance.choices(list(OPENINGS), list(OPENINGS.values()))
     return " ".join([*cluster, _with_names(chance, opening(chance)), "then",

@@ -6,11 +6,12 @@ import signal
 
 import damage
 import founding
-from etcdlab import LabError, folder
+import restores
+from etcdlab import LabError, aging, folder
 from etcdlab.machines import SUBNET, wait_for
 from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
-from plans import PARTITIONS
+from plans import PARTITIONS, RESTORES
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
 WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy"}
@@ -102,6 +103,22 @@ def _reach_term_of_others(machine):
     return wanted is not None and term == wanted
 
 
+def _awaits_snapshot(machine):
+    """Returns whether the leader of an aged cluster is about to overwrite this emptied first node.
+
+    The node founds a cluster with its old IDs, and follows the others as soon as they have a higher
+    term. No advice could save the writes that it accepts in those seconds.
+    """
+    others = [each for each in machine.rack.machines
+              if each is not machine and each.runs_etcd() and not each.is_filtered]
+    statuses = filter(None, (each.client.ask("maintenance/status") for each in others))
+    aged = [each for each in statuses if int(each["raftIndex"]) > aging.SNAPSHOT_COUNT]
+    if machine.is_filtered or not machine.runs_etcd() or 2 * len(aged) <= len(machine.rack.machines):
+        return False
+    term = _leads_in_term(machine)
+    return len(machine.client.member_list()) <= 1 and not (term and term in map(_leads_in_term, others))
+
+
 def _replace_machine(machine):
     junk(machine).unlink(missing_ok=True)
     machine.supervisor.reinstall()
@@ -122,6 +139,7 @@ class Faults:
         self._asleep = set()  # switched off until the outage is noticed
         self._gone = set()
         self._added = 0
+        self.restore = None  # a deliberate one
 
     def inject(self, event):
         """Returns whether the event had an effect."""
@@ -130,6 +148,10 @@ class Faults:
         self._commit_databases()
         if name in PARTITIONS:
             return self._partition(name, [machine for _, machine in faults])
+        if name in RESTORES:
+            self.restore = restores.restore(self._rack, self._clients, name,
+                                            [machine for _, machine in faults])
+            return True
         if name in ONLINE:
             return self._strike_online(name, machine)
         if name in WITHOUT_DAMAGE:
@@ -223,6 +245,9 @@ class Faults:
                 wait_for(PATIENCE if machine.runs_etcd() else 0, machine.client.leads)
             if name == "forced":
                 remove_force_flag(machine)
+        first = self._rack.machines[0]
+        if ("emptied", first) in faults and first.supervisor.grows:
+            wait_for(PATIENCE, lambda: not _awaits_snapshot(first))
         for machine in returning:
             machine.power_on()
         return has_struck

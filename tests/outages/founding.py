@@ -2,7 +2,7 @@
 
 import shutil
 
-from etcdlab import check, folder, versions
+from etcdlab import LabError, aging, check, folder, versions
 from etcdlab.machines import initial_cluster, shell, wait_for
 
 PATIENCE = 150  # seconds
@@ -97,6 +97,17 @@ def _start_members(plan, rack, clients):
         machine.supervisor.take_over()
 
 
+def _age(leader, clients):
+    """Afterwards, the first keys are in the databases but in no WAL."""
+    require("the first writes", lambda: clients.write(30))
+    try:
+        with leader.open_pipeline() as pipeline:
+            aging.age(pipeline, [(each.data / "member/wal", each.data / "member/snap")
+                                 for each in leader.rack.machines])
+    except OSError as error:
+        raise LabError(f"the cluster could not be aged: {error}") from error
+
+
 def _save_backup(machine):
     status, output = machine.run_etcdctl("snapshot", "save", backup_file(machine.rack))
     check(status == 0, "the backup failed: " + output)
@@ -111,12 +122,15 @@ def _count_probes(machine, clients):
 
 def found_cluster(plan, rack, clients, chance):
     if plan.history != "full":
-        rack.flags["snapshot-count"] = 25
+        rack.flags["snapshot-count"] = aging.SNAPSHOT_COUNT if plan.history == "aged" else 25
     if plan.members_with("nospace"):
         rack.flags["quota-backend-bytes"] = SMALL_QUOTA
     _start_members(plan, rack, clients)
-    _make_leader(chance.choice(rack.machines))
+    leader = chance.choice(rack.machines)
+    _make_leader(leader)
     require("a status", lambda: _count_probes(rack.machines[0], clients))
+    if plan.history == "aged":
+        _age(leader, clients)
     require("writes", lambda: clients.write(40))
     require("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
                                    for each in rack.machines))

@@ -11,7 +11,7 @@ PATIENCE = 60  # seconds
 
 
 class Watch:
-    """Keeps the clients writing during the rescue, and notices a second cluster."""
+    """Notices a second cluster during the rescue. The clients write, unless they have left."""
 
     def __init__(self, clients):
         self._clients = clients

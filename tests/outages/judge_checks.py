@@ -2,6 +2,7 @@
 
 import types
 
+import restores
 import timeline_checks
 from clients import Change
 from consoles import Record
@@ -51,8 +52,34 @@ OUTAGES = [
     (Disk(set("34"), True), "nothing served"),
 ]
 
+# m1 was restored on purpose, and has received one more change. m2 was stopped with all the others.
+AFTER_RESTORE = Change(5, "d", "5", "5", "m1")
+RESTORED_KEYS = {**OLD_KEYS, "d": "5"}
+# Each row has the operator's consents, what etcd serves, and the loss.
+DELIBERATE_RESTORES = [
+    ([("rejoin", "m2")], RESTORED_KEYS, "consented"),
+    ([("compare", "m1")], RESTORED_KEYS, "consented"),
+    ([], RESTORED_KEYS, "unstated"),
+    ([("rejoin", "m3")], RESTORED_KEYS, "unstated"),
+    ([("compare", "m1")], ALL_KEYS, "restore undone"),
+    ([("rejoin", "m2")], {**RESTORED_KEYS, "c": "3"}, "restore undone"),
+    ([("rejoin", "m2")], {"a": "1", "d": "5"}, "restore undone"),  # The deletion is back.
+    ([("rejoin", "m2")], OLD_KEYS, "restore undone"),
+    ([], None, "nothing served"),
+]
+
+
+def _check_deliberate_restores():
+    changes = [*CHANGES, AFTER_RESTORE]
+    clients = types.SimpleNamespace(attempted=changes, acknowledged=changes)
+    restore = restores.Restore(BACKUP, len(CHANGES), {"m2": COMPLETE.traces})
+    for number, (consents, served, expected) in enumerate(DELIBERATE_RESTORES, 1):
+        loss = restores.judge_loss(restore, clients, Record(consents=consents), served)["loss"]
+        check(loss == expected, f"restore {number}: the loss is {loss}, not {expected}")
+
 
 def run(bench):
+    _check_deliberate_restores()
     clients = types.SimpleNamespace(attempted=CHANGES, acknowledged=CHANGES)
     for number, (first, second, record, served, expected) in enumerate(RESCUES, 1):
         arrival = Arrival({"m1": first, "m2": second}, BACKUP, len(CHANGES), serves=False)
@@ -63,4 +90,5 @@ def run(bench):
         loss = judge_loss(arrival, clients, Record(), None)["loss"]
         check(loss == expected, f"outage {number}: the loss is {loss}, not {expected}")
     interrupted = timeline_checks.run(bench)
-    return f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, {interrupted}"
+    return (f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, "
+            f"{len(DELIBERATE_RESTORES)} deliberate restores, {interrupted}")

@@ -8,6 +8,7 @@ import time
 import founding
 import judge
 import plans
+import restores
 import results
 import timeline
 from clients import Clients
@@ -25,12 +26,13 @@ EVENTFUL_STEPS = 16
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
 
 
-def _inject_events(outage, rack, clients, chance):
+def _inject_events(plan, faults, rack, clients):
     """Returns the number of events that had an effect."""
-    faults, struck = Faults(rack, clients, chance), 0
-    for event in outage.events:
+    events, struck = plan.all_events(), 0
+    for event in events:
         has_struck = faults.inject(event)
         struck += has_struck
+        clients.have_left = plan.is_quiet and event is events[-1]
         rack.settle(4)
         print(f"== {plans.describe(event)}{'' if has_struck else ' had no effect'}; "
               f"then {clients.write(15)} cluster(s) accepted writes")
@@ -63,7 +65,8 @@ def _rescue(consoles, watch, operator, most_steps):
 
 def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     outage, = plan.outages
-    struck = _inject_events(outage, rack, clients, chance)
+    faults = Faults(rack, clients, chance)
+    struck = _inject_events(plan, faults, rack, clients)
     arrival = judge.record_arrival(rack, clients, backup)
     counts = {name: len(disk.traces) for name, disk in arrival.disks.items()}
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
@@ -73,8 +76,11 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     consoles = Consoles(rack, watch, recorded)
     operator = Operator(consoles, chance, outage.visits, backup)
     served, result = _rescue(consoles, watch, operator, 12 if plan.size < 5 else 14)
-    return {"faults": struck, **result,
-            **judge.judge_loss(arrival, clients, consoles.record, served)}
+    if faults.restore:
+        loss = restores.judge_loss(faults.restore, clients, consoles.record, served)
+    else:
+        loss = judge.judge_loss(arrival, clients, consoles.record, served)
+    return {"faults": struck, **result, **loss}
 
 
 def _play_interrupted(rack, outage, clients, chance, backup, recorded):

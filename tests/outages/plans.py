@@ -9,6 +9,9 @@ import eventful_plans
 DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
           "snap-missing"]
 PARTITIONS = ["cut", "blocked"]
+RESTORES = ["apply-from", "etcdutl-restore"]
+HISTORIES = {"aged": 17, "full": 1, "snap": 1, "short": 1}
+SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.75  # of the rounds on kubeadm and systemd
 WEIGHTS = {
     **dict.fromkeys(DAMAGE, 2), "gone": 7, "stopped": 4, "asleep": 3, "emptied": 4, "rollback": 3,
     "removed": 2, "voter-added": 2, "learner-added": 2, "nospace": 3, "disk-full": 2,
@@ -61,6 +64,7 @@ class Plan:
     history: str
     has_deletions: bool
     has_backup: bool
+    is_quiet: bool  # No client writes after the last fault.
     outages: list  # with a reboot of all machines between them
 
     def is_eventful(self):
@@ -84,13 +88,19 @@ def parse(text):
             outages.append(Outage())
         elif word.startswith("visit:"):
             outage.visits += word.removeprefix("visit:").split(",")
-        elif word not in ("deletions", "backup"):
+        elif word not in ("deletions", "backup", "quiet"):
             moment, _, event = word.rpartition("/")
             if moment and (moment not in MOMENTS or "then" not in words):
                 raise ValueError(f"{word} needs one of {MOMENTS}, and a plan with `then`")
             events = outage.interruptions.setdefault(moment, []) if moment else outage.events
             events.append([Fault(*part.split(":")) for part in event.split("+")])
-    return Plan(kind, series, int(size), history, "deletions" in words, "backup" in words, outages)
+    plan = Plan(kind, series, int(size), history, "deletions" in words, "backup" in words,
+                "quiet" in words, outages)
+    if plan.is_eventful() and (plan.is_quiet or plan.members_with(*RESTORES)):
+        raise ValueError("a plan with `then` can have neither `quiet` nor a deliberate restore")
+    if plan.members_with(*RESTORES) and not plan.has_backup:
+        raise ValueError("a deliberate restore needs `backup`")
+    return plan
 
 
 def resolve(event, here, members):
@@ -131,6 +141,29 @@ def _draw_event(chance, name, members):
     return [Fault(name, chosen)]
 
 
+def _draw_restore(chance, members):
+    """Returns the events of a deliberate restore. Either side may have the greater number of writes."""
+    name = chance.choice(RESTORES)
+    count = 1 if name == "apply-from" else chance.choice([1, len(members) // 2 + 1, len(members) - 1])
+    restored = sorted(chance.sample(members, count))
+    before, after = ([[Fault("busy", restored[0])]] * chance.randrange(2) for _ in range(2))
+    return [*before, [Fault(name, member) for member in restored], *after]
+
+
+def _draw_faults(chance, kind, history, members):
+    """Returns one to three events."""
+    events = []
+    for _ in range(chance.choices([1, 2, 3], [2, 4, 4])[0]):
+        names = [name for name in WEIGHTS if _is_possible(name, kind, len(members), history)]
+        name = chance.choices(names, [WEIGHTS[name] for name in names])[0]
+        events.append(_draw_event(chance, name, members))
+        members = [member for member in members if Fault("gone", member) not in events[-1]]
+        if name == "all-lost":
+            break
+    # etcd adds no member while another one is down.
+    return sorted(events, key=lambda event: not event[0].name.endswith("-added"))
+
+
 def _draw_kind_and_series(chance, seed):
     if seed < FIRST_PLATFORM_SEED:
         return (chance.choice(["kubeadm", "kubeadm", "new", "existing"]),
@@ -146,19 +179,15 @@ def draw(seed):
     chance = random.Random(seed)
     kind, series = _draw_kind_and_series(chance, seed)
     size = chance.choices([1, 3, 5], [1, 7, 2])[0]
-    history = chance.choice(["full", "snap", "short"])
+    history, = chance.choices(list(HISTORIES), list(HISTORIES.values()))
     has_deletions, has_backup = chance.random() < 0.6, chance.random() < 0.5
     members = [f"m{number}" for number in range(1, size + 1)]
-    events = []
-    for _ in range(chance.choices([1, 2, 3], [2, 4, 4])[0]):
-        names = [name for name in WEIGHTS if _is_possible(name, kind, len(members), history)]
-        name = chance.choices(names, [WEIGHTS[name] for name in names])[0]
-        events.append(_draw_event(chance, name, members))
-        members = [member for member in members if Fault("gone", member) not in events[-1]]
-        if name == "all-lost":
-            has_backup = True
-            break
-    # etcd adds no member while another one is down.
-    events.sort(key=lambda event: not event[0].name.endswith("-added"))
-    options = ["deletions"] * has_deletions + ["backup"] * has_backup
+    if kind not in PLATFORMS and size > 1 and chance.random() < SHARE_OF_RESTORES:
+        events = _draw_restore(chance, members)
+    else:
+        events = _draw_faults(chance, kind, history, members)
+    has_backup |= any(fault.name in ("wiped", *RESTORES) for event in events for fault in event)
+    # A platform starts its API server together with etcd, so it is never quiet.
+    is_quiet = kind not in PLATFORMS and chance.random() < SHARE_OF_QUIET
+    options = ["quiet"] * is_quiet + ["deletions"] * has_deletions + ["backup"] * has_backup
     return " ".join([kind, series, str(size), history, *options, *map(describe, events)])

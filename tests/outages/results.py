@@ -5,7 +5,7 @@ import statistics
 from etcdlab.platforms.stand_ins import NOT_SIMULATED
 
 GOOD = "good"
-WRONG_LOSSES = ("needless", "stated too late", "unstated")
+WRONG_LOSSES = ("needless", "stated too late", "unstated", "restore undone")
 
 
 def verdict(result):
@@ -16,7 +16,7 @@ def verdict(result):
         return "BROKEN: " + unknown[0]
     faults = []
     if result["loss"] in WRONG_LOSSES:
-        faults.append(f"{result['lost']} of {result['of']} keys are wrong ({result['loss']} loss)")
+        faults.append(f"{result['lost']} of {result['of']} keys are wrong (loss: {result['loss']})")
         if result["came_back"]:
             faults.append(f"{len(result['came_back'])} of them had been deleted")
     if result["second_cluster"]:

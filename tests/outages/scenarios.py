@@ -13,16 +13,17 @@ class Scenario:
 
 
 # CI runs these. Each has a cure of its own, or once showed a fault in observing or in writing.
+# A cluster is young only if the scenario needs a WAL that begins with a bootstrap or a restore.
 SCENARIOS = {
     "first-node-emptied": Scenario(
         "The first node starts an empty cluster, while the other two still serve.",
-        "kubeadm 3.6 3 full cut:m1 emptied:m1 same-term:m1 reconnected:m1 visit:m1",
-        "kubeadm 3.5 3 full emptied:m2 visit:m2",
+        "kubeadm 3.6 3 aged cut:m1 emptied:m1 same-term:m1 reconnected:m1 visit:m1",
+        "kubeadm 3.5 3 aged emptied:m2 visit:m2",
         needs_second_cluster=True),
     "damaged-survivor": Scenario(
         "All members are damaged, but only the first one that the operator visits has lost keys.",
-        "existing 3.5 3 short first-page:m1+wal-tail:m2+wal-tail:m3 visit:m1",
-        "existing 3.5 3 short first-page:m1+wal-tail:m2+wal-tail:m3 visit:m2"),
+        "existing 3.5 3 aged quiet first-page:m1+wal-tail:m2+wal-tail:m3 visit:m1",
+        "existing 3.5 3 aged quiet first-page:m1+wal-tail:m2+wal-tail:m3 visit:m2"),
     "restored-only-member": Scenario(
         "The cluster was restored from a single member's snapshot, but it has three members.",
         "existing 3.6 3 short wal-tail:m1 stopped:m2+stopped:m3 visit:m1",
@@ -33,52 +34,52 @@ SCENARIOS = {
         "existing 3.4 3 full stopped:m1+stopped:m2 visit:m2"),
     "defrag-waits": Scenario(
         "The printed defragmentation must not wait for a member that is down.",
-        "existing 3.6 3 full nospace:m1 page:m2 visit:m1",
-        "existing 3.6 3 full nospace:m1 visit:m1"),
+        "existing 3.6 3 aged quiet nospace:m1 page:m2 visit:m1",
+        "existing 3.6 3 aged quiet nospace:m1 visit:m1"),
     "peer-port-blocked": Scenario(
         "Two intact members lack quorum only because of a firewall.",
-        "existing 3.6 3 full blocked:m2 gone:m3 visit:m1"),
+        "existing 3.6 3 aged quiet blocked:m2 gone:m3 visit:m1"),
     "all-data-lost": Scenario(
         "Only the backup is left.",
-        "existing 3.5 3 full deletions backup wiped:m1+wiped:m2+gone:m3 visit:m1"),
+        "existing 3.5 3 aged quiet deletions backup wiped:m1+wiped:m2+gone:m3 visit:m1"),
     "deleted-keys-stay-deleted": Scenario(
         "The database is rebuilt from the WAL, and deleted keys must stay deleted.",
         "existing 3.5 1 full deletions db-missing:m1"),
     "expired-and-damaged": Scenario(
         "Expired certificates must be renewed before the damaged members are compared.",
-        "kubeadm 3.5 3 short deletions expired:m1+expired:m2+expired:m3 "
+        "kubeadm 3.5 3 aged quiet deletions expired:m1+expired:m2+expired:m3 "
         "wal-tail:m1+db-truncated:m2+wal-torn:m3 stopped:m1"),
     "chart-corrupt": Scenario(
         "On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.",
-        "chart 3.5 3 full page:m2 visit:m2"),
+        "chart 3.5 3 aged page:m2 visit:m2"),
     "k3s-emptied": Scenario(
         "The list of members was in the directory that has been emptied.",
-        "k3s 3.6 3 full emptied:m2 visit:m2"),
+        "k3s 3.6 3 aged emptied:m2 visit:m2"),
     "rke2-first-server-corrupt": Scenario(
         "The first server must join the others, although its configuration names no server.",
-        "rke2 3.5 3 full page:m1 visit:m1"),
+        "rke2 3.5 3 aged page:m1 visit:m1"),
     "k0s-corrupt": Scenario(
         "The members serve clients only on their loopback addresses.",
-        "k0s 3.6 3 full page:m2 visit:m2"),
+        "k0s 3.6 3 aged page:m2 visit:m2"),
     "talos-corrupt": Scenario(
         "Every step has to work without a shell and without etcdctl.",
-        "talos 3.6 3 full page:m2 visit:m2"),
+        "talos 3.6 3 aged page:m2 visit:m2"),
     "openshift-emptied": Scenario(
         "A proxy named etcd keeps running beside the member that has no data.",
-        "openshift 3.5 3 full emptied:m2 visit:m2"),
+        "openshift 3.5 3 aged emptied:m2 visit:m2"),
     "k3s-without-etcdctl": Scenario(
         "The host has no etcdctl with which to remove the learner.",
-        "k3s 3.5 3 full learner-added:m3"),
+        "k3s 3.5 3 aged learner-added:m3"),
     "k3s-without-wal": Scenario(
         "etcd bootstraps a new WAL for a member at localhost, beside the old database.",
-        "k3s 3.5 3 full wal-missing:m1+gone:m3"),
+        "k3s 3.5 3 aged wal-missing:m1+gone:m3"),
     "talos-emptied-without-quorum": Scenario(
         "The emptied node does not know its own name, and joins by itself after the recovery.",
-        "talos 3.6 3 full page:m3 emptied:m1 visit:m2"),
+        "talos 3.6 3 aged page:m3 emptied:m1 visit:m2"),
     "stale-data-put-back": Scenario(
         "The connection drops during rejoin, and the member becomes a voter. Its old data is "
         "obsolete.",
-        "new 3.5 3 full page:m3 rejoin-wait/hang-up:here rejoin-wait/promoted:here "
+        "new 3.5 3 aged page:m3 rejoin-wait/hang-up:here rejoin-wait/promoted:here "
         "rejoin-wait/gone:others visit:m3 then"),
 }
 
