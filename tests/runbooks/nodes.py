@@ -9,6 +9,7 @@ import http.client
 import os
 import re
 import shutil
+import signal
 import socket
 import ssl
 import struct
@@ -20,6 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 from etcdlab import Skipped, check, network, process, tier, versions  # noqa: E402
 from etcdlab.client import EtcdClient  # noqa: E402
 from etcdlab.cluster import Cluster, Member, make_certificates, tls_flags  # noqa: E402
+from etcdlab.pipeline import Pipeline  # noqa: E402
 
 PATIENCE = 180  # seconds
 DATA = "/var/lib/etcd"
@@ -86,6 +88,10 @@ class Node(Member):
     def client(self):
         return TlsClient(self.url, self.path(PKI))
 
+    def open_pipeline(self):
+        client = self.client
+        return Pipeline(client.host, client.port, client.context)
+
     def path(self, path):
         return self.root + path
 
@@ -148,10 +154,18 @@ class Node(Member):
         return ["nsenter", "--mount=%smnt" % namespaces, "--uts=%suts" % namespaces, "--pid=%spid_for_children" % namespaces,
                 "env", "--chdir=/root", *command]
 
+    def _stop_container(self):
+        """nsenter does not pass signals on, so its child gets the SIGTERM."""
+        if self.container and self.container.poll() is None:
+            with open("/proc/{0}/task/{0}/children".format(self.container.pid), encoding="ascii") as children:
+                os.kill(int(children.read()), signal.SIGTERM)
+            self.container.wait(PATIENCE)
+        self.container = None
+
     def run_kubelet(self):
         """Runs etcd while its manifest exists. A killed etcd restarts at once, a crashed one after the back-off."""
         if not os.path.exists(self.path(MANIFEST)):
-            check(not self.container, "stopping a running etcd is not simulated")
+            self._stop_container()
             self.is_backing_off = False
             return
         if self.container and self.container.poll() is not None:

@@ -29,6 +29,11 @@ class Page:
                       for number, line in enumerate(self.lines) if (match := prompt.fullmatch(line))]
         check(self.steps, "%s has no command" % name)
 
+    def split_at(self, heading):
+        """Returns the steps before this line, and those after it."""
+        line = self.lines.index(heading)
+        return [step for step in self.steps if step.start < line], [step for step in self.steps if step.start > line]
+
     def _read_step(self, match, start, prompt):
         indent, end = match["indent"], start
         for number, line in enumerate(self.lines[start:], start):

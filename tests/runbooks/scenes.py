@@ -1,5 +1,7 @@
 """The outage that each runbook starts from."""
 
+import collections
+import json
 import os
 import re
 import shutil
@@ -23,7 +25,7 @@ def _cut_power(cluster, node):
     for namespace in ("blog", "wiki"):
         cluster.write_and_commit(namespace, 5)
     node.power_off()
-    value = list(cluster.written.values())[20]
+    value = cluster.written[b"/registry/configmaps/shop/settings-20"]
     with open(node.path(DATA + "/member/snap/db"), "r+b") as database:
         offsets = [match.start() for match in re.finditer(value, database.read())]
         check(offsets, "the database lacks a key")
@@ -31,6 +33,21 @@ def _cut_power(cluster, node):
             database.seek(offset - offset % PAGE_SIZE)
             database.write(bytes(PAGE_SIZE))
     cluster.boot_into_crash_loop(node)
+
+
+def _save_backup(cluster, node):
+    subprocess.run(node.inside(
+        versions.program(cluster.version, "etcdctl"), "--endpoints=" + node.url, "--cacert=%s/ca.crt" % PKI,
+        "--cert=%s/server.crt" % PKI, "--key=%s/server.key" % PKI, "--dial-timeout=60s", "snapshot", "save", BACKUP),
+        env=process.environment(), check=True)
+
+
+def _put_object(cluster, api_version, kind, name, **fields):
+    """Returns the key and the value. The cluster is not expected to keep them."""
+    key = ("/registry/%ss/shop/%s" % (kind.lower(), name)).encode()
+    value = json.dumps({"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "namespace": "shop"}, **fields}).encode()
+    cluster.wait("a write", lambda: cluster.members[0].client.put(key, value))
+    return key, value
 
 
 def quorum_loss(cluster):
@@ -59,14 +76,27 @@ def broken_member(cluster):
 def restore(cluster):
     first, *_ = cluster.start(3)
     cluster.write_and_commit("shop", 40)
-    subprocess.run(first.inside(
-        versions.program(cluster.version, "etcdctl"), "--endpoints=" + first.url, "--cacert=%s/ca.crt" % PKI,
-        "--cert=%s/server.crt" % PKI, "--key=%s/server.key" % PKI, "--dial-timeout=60s", "snapshot", "save", BACKUP),
-        env=process.environment(), check=True)
+    _save_backup(cluster, first)
     for node in cluster.members:
         _lose_disk(node)
     first.write_manifest("existing")
     cluster.boot_into_crash_loop(first)
 
 
-SCENES = {scene.__name__.replace("_", "-"): scene for scene in (quorum_loss, corrupt_member, broken_member, restore)}
+def rollback(cluster):
+    """After the backup, a faulty job changes and deletes objects, and users create others."""
+    first, *_ = cluster.start(3)
+    cluster.written.update([_put_object(cluster, "v1", "ConfigMap", "prices", data={"currency": "EUR"})])
+    cluster.write_and_commit("shop", 40)
+    _save_backup(cluster, first)
+    _put_object(cluster, "v1", "ConfigMap", "prices", data={"currency": ""})
+    cluster.wait("a deletion", lambda: first.client.delete(b"/registry/configmaps/shop/settings-0"))
+    _put_object(cluster, "v1", "Secret", "payment-key", data={"key": "c2VjcmV0"})
+    _put_object(cluster, "apps/v1", "Deployment", "checkout", spec={"replicas": 2})
+    cluster.wait_ready()
+
+
+# The scenes for a page's last section, which starts from a situation of its own.
+Section = collections.namedtuple("Section", "page heading")
+SECTIONS = {"rollback": Section("restore", "## Rolling back a healthy cluster")}
+SCENES = {scene.__name__.replace("_", "-"): scene for scene in (quorum_loss, corrupt_member, broken_member, restore, rollback)}
