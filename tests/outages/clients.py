@@ -42,6 +42,10 @@ class Clients:
         """Returns whether the machine's cluster accepted all of `count` requests."""
         return all(self._request(machine, number) for number in range(count))
 
+    def delete(self, leader, key):
+        """Returns whether the deletion was acknowledged."""
+        return self._request(leader, 0, deleted=key)
+
     def forget_all_but(self, served):
         """Keeps the newest change that explains each key, so that an old loss counts only once."""
         newest = {change.key: change for change in self.attempted
@@ -49,15 +53,16 @@ class Clients:
         self.acknowledged = sorted(newest.values(), key=lambda change: change.serial)
         self.attempted = list(self.acknowledged)
 
-    def _request(self, leader, number):
+    def _request(self, leader, number, deleted=None):
         self.serial += 1
         value = f"<{self.serial:05d}:{self._chance.randbytes(120).hex()}>"
         key = self._existing_key() if number % 5 == 4 else f"{PREFIX}{self.serial:05d}"
         changes = [Change(self.serial, key, value, value, leader.name)]
         method, body = "kv/put", put_request(key, value)
         if self._do_delete and number % 5 == 2:
-            # A deletion has no bytes of its own. The put in its transaction shows where it is.
             deleted = self._existing_key()
+        if deleted:
+            # A deletion has no bytes of its own. The put in its transaction shows where it is.
             changes.append(Change(self.serial, deleted, None, value, leader.name))
             method, body = "kv/txn", {"success": [
                 {"request_delete_range": {"key": encode(deleted)}}, {"request_put": body}]}

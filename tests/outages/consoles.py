@@ -24,6 +24,7 @@ REJOIN_WAITS = "waiting for etcd"
 class Record:
     commands: int = 0
     steps: int = 0  # diagnoses that the operator followed
+    questions: int = 0  # that the operator answered, including choices between copies
     repairs: int = 0  # successful runs of apply and rejoin
     applied: list = dataclasses.field(default_factory=list)  # machines where apply succeeded
     restored: list = dataclasses.field(default_factory=list)  # the same, from the backup

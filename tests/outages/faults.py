@@ -11,9 +11,10 @@ from etcdlab import LabError, aging, folder
 from etcdlab.machines import SUBNET, wait_for
 from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
+from judge import traces_in
 from plans import PARTITIONS, RESTORES
 
-ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung"}
+ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung", "elected", "compacted"}
 WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy"}
 STAYS_OFF = {"gone", "off", "asleep"}
 POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
@@ -207,6 +208,11 @@ class Faults:
         if not leaders:
             return False
         leader = leaders[0]
+        if name == "elected":
+            founding.make_leader(machine)
+            return True
+        if name == "compacted":
+            return self._compact_past(machine, leader)
         if name == "nospace":
             filler = self._chance.randbytes(16384).hex()
             return not all(leader.client.accepts("filler", filler) for _ in range(500))
@@ -218,6 +224,16 @@ class Faults:
         url = f"{self._rack.scheme}://{SUBNET}.{100 + self._added}:2380"
         body = {"peerURLs": [url], "isLearner": name == "learner-added"}
         return _change_members(leader, "add", body)
+
+    def _compact_past(self, machine, leader):
+        """The cluster deletes the newest key on this machine, and compacts the deletion away."""
+        traces = traces_in(machine.data.glob("member/snap/db"), self._clients)
+        keys = [change.key for change in self._clients.acknowledged if change.value in traces]
+        if not keys or not self._clients.delete(leader, max(keys)):
+            return False
+        with leader.open_pipeline() as pipeline:
+            aging.compact_past_now(pipeline)
+        return True
 
     def _strike_offline(self, faults):
         """The machines lose power at the same moment, and are damaged while they are off."""

@@ -37,7 +37,7 @@ def restore(database, machine, members):
     machine.adopt_data()
 
 
-def _make_leader(machine):
+def make_leader(machine):
     def transfer():
         for leader in set(machine.rack.leaders()) - {machine}:
             leader.client.ask("maintenance/transfer-leadership",
@@ -127,7 +127,7 @@ def found_cluster(plan, rack, clients, chance):
         rack.flags["quota-backend-bytes"] = SMALL_QUOTA
     _start_members(plan, rack, clients)
     leader = chance.choice(rack.machines)
-    _make_leader(leader)
+    make_leader(leader)
     require("a status", lambda: _count_probes(rack.machines[0], clients))
     if plan.history == "aged":
         _age(leader, clients)

@@ -147,6 +147,7 @@ def _draw_restore(chance, members):
     count = 1 if name == "apply-from" else chance.choice([1, len(members) // 2 + 1, len(members) - 1])
     restored = sorted(chance.sample(members, count))
     before, after = ([[Fault("busy", restored[0])]] * chance.randrange(2) for _ in range(2))
+    after += [[Fault("compacted", restored[0])]] * chance.randrange(2)
     return [*before, [Fault(name, member) for member in restored], *after]
 
 

@@ -10,6 +10,7 @@ class Scenario:
     control: str = ""  # a similar plan without the special condition; it runs with --long
     needs_second_cluster: bool = False
     most_applies: int | None = None  # in the last outage
+    only_starts: bool = False  # whether starting etcd must be the whole advice
 
 
 # CI runs these. Each has a cure of its own, or once showed a fault in observing or in writing.
@@ -42,6 +43,24 @@ SCENARIOS = {
     "all-data-lost": Scenario(
         "Only the backup is left.",
         "existing 3.5 3 aged quiet deletions backup wiped:m1+wiped:m2+gone:m3 visit:m1"),
+    "restore-stands": Scenario(
+        "One member was restored on purpose, and the stopped majority has more writes.",
+        "kubeadm 3.7 3 aged quiet deletions backup busy:m1 apply-from:m1 visit:m2"),
+    "old-member-has-higher-term": Scenario(
+        "If it were started, the old member would overwrite the restored and compacted cluster.",
+        "new 3.6 3 aged quiet backup elected:m1 elected:m2 elected:m3 "
+        "etcdutl-restore:m1+etcdutl-restore:m2 busy:m1 compacted:m1 visit:m3"),
+    "follower-far-behind": Scenario(
+        "The member only lags, although it has a key of which the cluster has no trace.",
+        "existing 3.5 3 aged quiet elected:m1 stopped:m3 compacted:m3 visit:m3",
+        only_starts=True),
+    "leader-far-behind": Scenario(
+        "The same, but the new leader has never replicated its log to that member.",
+        "existing 3.6 3 aged quiet elected:m3 stopped:m3 compacted:m3 visit:m3",
+        only_starts=True),
+    "rolled-back-and-compacted": Scenario(
+        "The stopped member seems to lag, but has writes that the rolled-back majority lacks.",
+        "existing 3.5 3 aged quiet rollback:m1+rollback:m2+stopped:m3 compacted:m1 visit:m3"),
     "deleted-keys-stay-deleted": Scenario(
         "The database is rebuilt from the WAL, and deleted keys must stay deleted.",
         "existing 3.5 1 full deletions db-missing:m1"),

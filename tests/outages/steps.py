@@ -20,6 +20,7 @@ START_OR_STOP = re.compile(
 BRING_BACK = re.compile(r"bring (.*) back\b.*:")
 THE_SAME = "then do the same with "
 ACCEPTS_LOSS = re.compile(r"--accept(-loss|-cut-tail| survivor-removed)\b")
+CHOICE = re.compile(r"etcd-rescue compare .*--keep[ =].*")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 WRITTEN_FILE = re.compile(r"etcd-rescue snapshot save .*--out (\S+)")
 COPY_FILE = re.compile(r"copy (\S+) to (\S+)")
@@ -106,7 +107,12 @@ class Steps:
         skips_check = "--accept " in ACCEPTS_LOSS.sub("", answer.text("override"))
         overrides = [] if skips_check else answer["override"]
         items = answer["next"] or overrides or answer["what next"]
+        if choices := list(filter(CHOICE.search, items)):
+            print("\n== the operator takes the first choice")
+            self._record.questions += 1
+            items = [CHOICE.search(choices[0])[0]]
         if answer["question"]:
+            self._record.questions += 1
             is_yes = self._reply(machine, answer.text("question"))
             print(f"\n== the operator answers {'yes' if is_yes else 'no'}")
             if is_yes:
@@ -121,6 +127,8 @@ class Steps:
 
     def _reply(self, machine, question):
         """The operator knows which machines are gone, and what diagnose has said on the others."""
+        if question.startswith("do you want the data in "):
+            return True
         if not ABOUT_LOST_MACHINES.search(question):
             self._note_unclear(question)
             return False

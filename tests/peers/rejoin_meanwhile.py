@@ -64,17 +64,17 @@ def writes_at_prompt(bench, version):
         with subprocess.Popen(words, stdin=other_end, stdout=other_end, stderr=subprocess.PIPE, text=True) as run:
             os.close(other_end)
             shown = read_until(terminal, "to cancel")
-            for number in range(40):
+            for number in range(60):
                 member.client.put(b"/meanwhile/%d" % number, b"")
             member.client.snapshot()
             os.write(terminal, member.name.encode() + b"\n")
             said = " ".join(run.communicate()[1].split())
         os.close(terminal)
-        check(shown.count("this member has 1 write and the cluster has 33 writes") == 2, shown)
-        check(run.returncode == 7 and "this member has 41 writes and the cluster has 33 writes" in said, said)
+        check("/before" in shown and "This loses 1 key " in shown, shown)
+        check(run.returncode == 7 and "61 keys" in said, said)
         check("next etcd-rescue diagnose" in said and "override etcd-rescue rejoin" in said, said)
         check(first.client.members() == members and os.listdir(member.data) == ["member"], "the refusal left a change")
-    return "a consent to 1 write does not cover 41"
+    return "a consent to 1 key does not cover 61"
 
 
 def writes_before_stop(bench, version):

@@ -82,7 +82,7 @@ def recipes_are_half_followed(lab):
     member.stop()
     os.rename(os.path.join(member.data, "member"), os.path.join(member.data, "member.bak"))
     member.restart()
-    cause = expect(lab, "better-copy", names="the current data has none")
+    cause = expect(lab, "better-copy", names="member.bak loses nothing")
     member.stop()
     type_in(lab, cause)
 

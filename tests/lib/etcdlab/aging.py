@@ -104,6 +104,13 @@ def _purge_snapshots(directory):
         file.unlink(missing_ok=True)
 
 
+def compact_past_now(pipeline):
+    """Lets two periods pass, after which no revision up to the present one is left to read."""
+    history = _History(pipeline)
+    for number in (PERIODS, PERIODS + 1):
+        history.add_period(number)
+
+
 def age(pipeline, directories):
     """Ages the cluster that `pipeline` is connected to. All of its members must be running.
 
