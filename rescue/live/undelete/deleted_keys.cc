@@ -30,8 +30,8 @@ Status AddDivergedKeys(const LostValues& values, const WantsKey& wants,
     row.kind = "key";
     row.place = row.key = key;
     row.is_from_copy = true;
-    row.revision = difference.state.modified;
-    row.had_lease = difference.state.lease != 0;
+    row.revision = difference.revision;
+    row.had_lease = diverged.copy.HasLease(key);
     const bool needs_consent = difference.exists || diverged.WasDeleted(key, values.HistoryOf(key));
     row.state = needs_consent ? ObjectState::kOlder : ObjectState::kLast;
     RETURN_IF_ERROR(take(row, difference.value));

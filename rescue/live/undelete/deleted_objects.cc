@@ -276,7 +276,7 @@ Status DeletedObjects::AddFromDiverged() {
     DeletedObject& object = Add(key);
     object.row.is_from_copy = true;
     KeyCopy& copy = copies_[key];
-    copy.found = object.row.revision = difference.state.modified;
+    copy.found = object.row.revision = difference.revision;
     copy.value = std::move(difference.value);
     copy.is_last = difference.exists || !diverged.WasDeleted(key, values_->HistoryOf(key));
     if (!difference.exists) continue;

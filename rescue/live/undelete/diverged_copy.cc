@@ -5,15 +5,16 @@
 namespace rescue::undelete {
 
 bool DivergedCopy::Differs(std::string_view key) const {
-  const etcd::KeyState theirs = copy.Find(key);
-  const etcd::KeyState ours = cluster.Find(key);
+  const etcd::KeyVersion theirs = copy.Find(key);
+  const etcd::KeyVersion ours = cluster.Find(key);
   return theirs.created != 0 && (ours.created == 0 || ours.value != theirs.value);
 }
 
 Result<KeyDifferences> DivergedCopy::ReadDifferences(const WantsKey& wants) const {
   KeyDifferences found;
   const auto add = [&](std::string_view key, ByteView value) {
-    found[std::string(key)] = {copy.Find(key), ToBytes(value), cluster.Find(key).created != 0, {}};
+    found[std::string(key)] = {
+        copy.Find(key).modified, ToBytes(value), cluster.Find(key).created != 0, {}};
   };
   RETURN_IF_ERROR(
       copy.ForEachValue([&](std::string_view key) { return Differs(key) && wants(key); }, add));

@@ -12,7 +12,7 @@ inline constexpr std::string_view kVersionOfCopy = "copy";
 
 // A key of the copy that the cluster lacks, or has with another value.
 struct KeyDifference {
-  etcd::KeyState state;  // in the copy, like the value
+  std::uint64_t revision = 0;  // in the copy, like the value
   Bytes value;
   bool exists = false;  // in the cluster
   Bytes current;        // its value there

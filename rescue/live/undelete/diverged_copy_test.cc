@@ -18,7 +18,10 @@ struct Fork {
       side->Create("configmaps/shop/settings", "v1 ConfigMap");
     }
   }
-  bool Conflicts() { return StatesOf(lost.Source()).ConflictsWith(StatesOf(kept.Source())); }
+  bool Conflicts() {
+    return etcd::MatchKeys(StatesOf(lost.Source()).keys(), StatesOf(kept.Source()).keys())
+        .forked.has_value();
+  }
   RestorePlan Plan(bool older = false) {
     DataSource source = kept.Source();
     const DivergedCopy diverged{"old", StatesOf(lost.Source()), StatesOf(source)};

@@ -8,7 +8,6 @@
 namespace rescue::undelete {
 namespace {
 
-constexpr std::hash<std::string_view> kHashOfKey;
 constexpr int kMaxReads = 5;
 
 // The keys that the outcome of some requests depends on, or that they may change.
@@ -94,36 +93,42 @@ Result<KeyStates> KeyStates::Read(const FileView& data, std::string_view databas
   for (int reads = 1;; ++reads) {
     KeyStates states(data, database);
     const Status read = states.ReadFiles(has_wal);
-    const bool was_changed = read ? states.compacted_ > states.database_revision_
+    const bool was_changed = read ? states.index_.compacted > states.database_revision_
                                   : IsNotFound(read.error()) || read.error().code == "log-changed";
     if (was_changed && reads < kMaxReads) continue;
     RETURN_IF_ERROR(read);
     if (was_changed) states.gap_ = "it was compacted while it was being read";
+    if (!states.gap_.empty()) states.index_.is_corrupt = true;
     return states;
   }
 }
 
 Status KeyStates::ReadFiles(bool has_wal) {
   ASSIGN_OR_RETURN(ReplayBase base, ReadReplayBase(*data_, database_));
-  revision_ = database_revision_ = base.revision;
+  database_revision_ = base.revision;
   raftlog::Log log;
   if (has_wal) {
     ASSIGN_OR_RETURN(log, ReadUnappliedEntries(base.rules.index));
   }
   ASSIGN_OR_RETURN(const InvolvedKeys involved, FindInvolvedKeys(*data_, log));
+  etcd::KeyIndexBuilder builder;
+  etcd::RevisionBounds bounds;
   if (!database_.empty()) {
-    RETURN_IF_ERROR(ForEachState(*data_, database_, revision_, [&](const etcd::HeldRecord& it) {
-      (states_[kHashOfKey(it.key)] = it.state).modified = it.revision.main;
+    RETURN_IF_ERROR(ForEachState(*data_, database_, base.revision, [&](const etcd::HeldRecord& it) {
+      builder.Add(it.key, it.revision.main, it.state);
+      NoteLease(it.key, it.state.lease);
       if (involved.Contains(it.key, it.state.lease) || base.space.keys().contains(it.key)) {
         base.space.Take({}, {.records = {{it.key, it.state, std::nullopt}}});
       }
     }));
-    ASSIGN_OR_RETURN(const auto bounds, ReadBoundsBeside(*data_, database_));
-    compacted_ = bounds.compacted;
+    ASSIGN_OR_RETURN(bounds, ReadBoundsBeside(*data_, database_));
   }
   ASSIGN_OR_RETURN(base.space.admission(),
                    etcd::Admission::After(*data_, log, base.rules.index, base.rules));
-  return Replay(log, std::move(base.space));
+  ASSIGN_OR_RETURN(const std::uint64_t revision, Replay(log, std::move(base.space), builder));
+  index_ = std::move(builder).Finish(revision, bounds.compacted);
+  scale_ = {index_.gaps};
+  return {};
 }
 
 Result<raftlog::Log> KeyStates::ReadUnappliedEntries(std::uint64_t applied) {
@@ -137,9 +142,10 @@ Result<raftlog::Log> KeyStates::ReadUnappliedEntries(std::uint64_t applied) {
 }
 
 // Entries above the commit index on disk count too, because they may have been acknowledged.
-Status KeyStates::Replay(const raftlog::Log& log, etcd::KeySpace space) {
+Result<std::uint64_t> KeyStates::Replay(const raftlog::Log& log, etcd::KeySpace space,
+                                        etcd::KeyIndexBuilder& builder) {
   const etcd::HeldRecords none{{}, [](std::uint64_t) { return true; }};
-  etcd::KeyReplay replay(std::move(space), revision_, none);
+  etcd::KeyReplay replay(std::move(space), database_revision_, none);
   raftlog::EntryReader reader(*data_, log);
   for (const raftlog::EntryRef& entry : log.entries) {
     ASSIGN_OR_RETURN(const auto request, etcd::ReadKeyRequest(reader, entry));
@@ -147,20 +153,28 @@ Status KeyStates::Replay(const raftlog::Log& log, etcd::KeySpace space) {
     const etcd::Applied applied = replay.Apply(*request);
     if (!applied.is_exact) gap_ = "its WAL has requests that etcd may have rejected";
     for (const etcd::WrittenRecord& record : applied.records) {
-      (states_[kHashOfKey(record.key)] = record.state).modified = applied.revision;
+      builder.Add(record.key, applied.revision, record.state);
+      NoteLease(record.key, record.state.lease);
       if (record.deletes()) wal_values_.erase(record.key);
       if (record.value) wal_values_[record.key] = ToBytes(*record.value);
     }
   }
-  revision_ = replay.revision();
-  return {};
+  return replay.revision();
 }
 
-etcd::KeyState KeyStates::Find(std::string_view key) const { return FindHash(kHashOfKey(key)); }
+void KeyStates::NoteLease(std::string_view key, std::uint64_t lease) {
+  if (lease != 0) {
+    leased_.insert(etcd::HashOfKey(key));
+  } else {
+    leased_.erase(etcd::HashOfKey(key));
+  }
+}
 
-etcd::KeyState KeyStates::FindHash(std::uint64_t hash) const {
-  const auto found = states_.find(hash);
-  return found == states_.end() ? etcd::KeyState() : found->second;
+etcd::KeyVersion KeyStates::Find(std::string_view key) const {
+  const std::uint64_t hash = etcd::HashOfKey(key);
+  const etcd::KeyVersions shard = index_.shards[etcd::KeyIndex::ShardOf(hash)];
+  const auto writes = std::ranges::equal_range(shard, hash, {}, &etcd::KeyVersion::key);
+  return writes.empty() ? etcd::KeyVersion() : writes.front();
 }
 
 Status KeyStates::ForEachValue(const WantsKey& wants,
@@ -169,49 +183,14 @@ Status KeyStates::ForEachValue(const WantsKey& wants,
     if (wants(key)) visit(key, value);
   }
   if (database_.empty()) return {};
-  // The digest identifies the record, because a put in the WAL may have kept the previous value.
+  // The checksum identifies the record, because a put in the WAL may have kept the previous value.
   const auto is_newest = [&](const etcd::KeyRecord& record) {
     const std::string_view key = AsText(record.key);
-    const etcd::KeyState state = Find(key);
+    const etcd::KeyVersion state = Find(key);
     return state.created != 0 && !wal_values_.contains(key) && wants(key) &&
-           etcd::DigestOf(record.value) == state.value;
+           etcd::ChecksumOfValue(etcd::DigestOf(record.value)) == state.value;
   };
   return ForEachPut(*data_, database_, database_revision_, is_newest, visit);
-}
-
-bool KeyStates::CanFollow(const KeyStates& earlier) const {
-  const auto follows = [&](const auto& entry) {
-    const auto& [hash, now] = entry;
-    const etcd::KeyState before = earlier.FindHash(hash);
-    if (now.created == 0) return before.created == 0 || now.modified > earlier.revision_;
-    if (now.created > earlier.revision_) return true;
-    if (now.created != before.created) return false;
-    // A revision bump renumbers the writes in the WAL, and etcd-backup-restore drops leases.
-    if (now.version == before.version) return now.value == before.value;
-    return now.version > before.version && now.modified > earlier.revision_;
-  };
-  // A key vanishes without a trace only if its deletion has been compacted.
-  return std::ranges::all_of(states_, follows) &&
-         (compacted_ > earlier.revision_ || !earlier.HasKeysUnknownTo(*this));
-}
-
-bool KeyStates::ConflictsWith(const KeyStates& other) const {
-  if (!gap_.empty() || !other.gap_.empty()) return false;
-  return revision_ >= other.revision_ ? !CanFollow(other) : !other.CanFollow(*this);
-}
-
-bool KeyStates::HasKeysUnknownTo(const KeyStates& other) const {
-  return std::ranges::any_of(states_, [&](const auto& it) {
-    return it.second.created != 0 && it.second.lease == 0 && !other.states_.contains(it.first);
-  });
-}
-
-bool KeyStates::SharesKeysWith(const KeyStates& other) const {
-  return std::ranges::any_of(states_, [&](const auto& it) {
-    const etcd::KeyState theirs = other.FindHash(it.first);
-    return theirs.created != 0 && theirs.created == it.second.created &&
-           theirs.value == it.second.value;
-  });
 }
 
 }  // namespace rescue::undelete

@@ -1,11 +1,11 @@
-// The state of every key in one copy of etcd's data, after the writes that are only in its WAL. Keys
-// are held as hashes, and values are read on demand. etcd may write to the copy meanwhile.
+// The key index of one copy of etcd's data, with access to the values, also to those that are only in
+// its WAL. etcd may write to the copy meanwhile.
 #pragma once
 
-#include <unordered_map>
+#include <unordered_set>
 
-#include "rescue/etcd/mvcc/backend.h"
-#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/etcd/inspect/key_index_builder.h"
+#include "rescue/etcd/inspect/key_match.h"
 
 namespace rescue::undelete {
 
@@ -17,21 +17,15 @@ class KeyStates {
 
   // For a key that does not exist, `created` is 0, and `modified` is the revision of its deletion
   // unless that has been compacted.
-  etcd::KeyState Find(std::string_view key) const;
+  etcd::KeyVersion Find(std::string_view key) const;
+  bool HasLease(std::string_view key) const { return leased_.contains(etcd::HashOfKey(key)); }
   // Visits the value of each key that exists and is wanted, possibly more than once.
   Status ForEachValue(const std::function<bool(std::string_view key)>& wants,
                       const std::function<void(std::string_view key, ByteView value)>& visit) const;
 
-  // Returns true if neither copy can be an earlier state of the other. False proves nothing, because
-  // compactions remove the evidence.
-  bool ConflictsWith(const KeyStates& other) const;
-  // Returns whether a key without a lease exists here, of which `other` has no record at all.
-  bool HasKeysUnknownTo(const KeyStates& other) const;
-  // Returns whether any key was created at the same revision, and has the same value, in both.
-  bool SharesKeysWith(const KeyStates& other) const;
-
-  std::uint64_t revision() const { return revision_; }
-  bool has_compacted() const { return compacted_ != 0; }
+  etcd::ScaledKeys keys() const { return {index_, scale_}; }
+  // The newest revision, without the bumps.
+  std::uint64_t position() const { return scale_.NumberOf(index_.revision); }
   // Why the states may be incomplete, as a clause such as "its WAL is corrupt"; or an empty string.
   const std::string& gap() const { return gap_; }
 
@@ -40,17 +34,18 @@ class KeyStates {
 
   Status ReadFiles(bool has_wal);
   Result<raftlog::Log> ReadUnappliedEntries(std::uint64_t applied);
-  Status Replay(const raftlog::Log& log, etcd::KeySpace space);
-  etcd::KeyState FindHash(std::uint64_t hash) const;
-  bool CanFollow(const KeyStates& earlier) const;
+  // Returns the revision after the last entry.
+  Result<std::uint64_t> Replay(const raftlog::Log& log, etcd::KeySpace space,
+                               etcd::KeyIndexBuilder& builder);
+  void NoteLease(std::string_view key, std::uint64_t lease);
 
   const FileView* data_;
   std::string database_;
-  std::unordered_map<std::uint64_t, etcd::KeyState> states_;
+  etcd::KeyIndex index_;
+  etcd::RevisionScale scale_;
+  std::unordered_set<std::uint64_t> leased_;  // hashes of keys
   std::map<std::string, Bytes, std::less<>> wal_values_;
   std::uint64_t database_revision_ = 1;
-  std::uint64_t revision_ = 1;
-  std::uint64_t compacted_ = 0;
   std::string gap_;
 };
 

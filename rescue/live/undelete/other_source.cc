@@ -55,7 +55,7 @@ Status CheckStoredSnapshot(const KeyStates& cluster, const ReadableFile& snapsho
                            std::string_view name) {
   const auto view = ViewOfSnapshot(snapshot);
   const auto states = KeyStates::Read(*view, etcd::kBackendPath, /*has_wal=*/false);
-  if (!states || !states->ConflictsWith(cluster)) return {};
+  if (!states || !etcd::MatchKeys(states->keys(), cluster.keys()).forked) return {};
   return Fail(ErrorKind::kUsage, "other-past",
               fmt::format("cannot use {}: the backup is from another cluster, or from a history "
                           "that was discarded by an earlier restore",
@@ -136,8 +136,13 @@ Status OtherSource::CompareSnapshot(bool is_diverged, const DataSource& cluster)
   if (!compared) return compared.error().kind == ErrorKind::kDataDamaged ? Status() : compared;
   const KeyStates& theirs = diverged_->copy;
   const KeyStates& ours = diverged_->cluster;
-  if (theirs.revision() > ours.revision() || theirs.ConflictsWith(ours)) return {};
-  has_unexplained_keys_ = theirs.HasKeysUnknownTo(ours);
+  if (theirs.position() > ours.position() || etcd::MatchKeys(theirs.keys(), ours.keys()).forked)
+    return {};
+  const auto note_key = [&](etcd::KeyVersions in_copy, etcd::KeyVersions in_cluster) {
+    if (in_cluster.empty() && in_copy[0].is_live() && !in_copy[0].is_heartbeat)
+      has_unexplained_keys_ = true;
+  };
+  etcd::ForEachKeyOfBoth(theirs.keys().index, ours.keys().index, note_key);
   diverged_.reset();
   return {};
 }

@@ -206,10 +206,10 @@ void FinishComparison(Missing& missing, const DivergedCopy& diverged) {
         Printable(scope.prefix), Printable(scope.other_example)));
   }
   if (missing.objects.empty()) return;
-  if (!diverged.copy.SharesKeysWith(diverged.cluster)) {
+  if (etcd::MatchKeys(diverged.copy.keys(), diverged.cluster.keys()).identical == 0) {
     missing.notes.emplace_back(
-        "no key is identical in both, so check that the copy is from the right cluster");
-  } else if (diverged.cluster.has_compacted()) {
+        "no write was found in both, so check that the copy is from the right cluster");
+  } else if (diverged.cluster.keys().index.compacted != 0) {
     missing.notes.emplace_back(
         "a key that is only in the copy may also have been deleted on purpose");
   }
