@@ -39,13 +39,15 @@ Status RefuseTail(const SavedSnapshot& saved) {
                 "inspect the data directory, or omit --with-tail to save only the database");
   }
   if (saved.entries == 0) return {};
-  return Fail(
-      ErrorKind::kRefused, "tail-not-in-snapshot",
-      fmt::format("cannot save a snapshot with --with-tail: entries {} to {} (up to {} writes) "
-                  "exist only in the WAL, and a snapshot cannot contain WAL entries",
-                  saved.first_index, saved.last_index, saved.may_write),
-      "recover the member with apply, start etcd and run etcdctl snapshot save; or omit "
-      "--with-tail to save a snapshot without these entries");
+  return Fail(ErrorKind::kRefused, "tail-not-in-snapshot",
+              fmt::format("cannot save a snapshot with --with-tail: entries {} to {} ({}) "
+                          "exist only in the WAL, and a snapshot cannot contain WAL entries",
+                          saved.first_index, saved.last_index,
+                          saved.may_write == 0
+                              ? "which write no keys"
+                              : fmt::format("of which {} may write keys", saved.may_write)),
+              "recover the member with apply, start etcd and run etcdctl snapshot save; or omit "
+              "--with-tail to save a snapshot without these entries");
 }
 
 // The database may be right in these cases, so they do not prevent a snapshot.
