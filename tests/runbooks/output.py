@@ -12,7 +12,7 @@ VARIABLE = {
     "AGE": r"taken just now|\d+ minutes old",
     "SIZE": r"[\d.]+ (bytes|[KM]iB)",
     "REVISION": r"\b\d{10,}\b",  # after a bump, which is derived from the clock
-    "POSITION": r"(?<=index )\d+|(?<=revision )\d+|(?<=ends at )\d+",  # aging repeats the requests that time out
+    "POSITION": r"(?<=index )\d+|(?<=revision )\d+",  # aging repeats the requests that time out
     "READABLE": r"\d+(?= keys; the database is corrupt)",  # depends on the layout of the pages
     "PROCESS": r"(?<=process )\d+",
     "TERM": r"(?<=term )\d+",
