@@ -143,7 +143,7 @@ def wrong_options(program: str, text: str) -> Iterator[str]:
     known = OF_OTHERS.union(options(program, "snapshot", "save"), *(options(program, command) for command in commands(program)))
     for words in typed(text):
         if words[0].startswith("--"):
-            yield from (f"no command has {word}" for word in words if word.startswith("--") and word not in known)
+            yield from (f"no command has {word}" for word in words if word.startswith("--") and word.removesuffix(":") not in known)
 
 
 def wrong_jobs(program: str, text: str) -> Iterator[str]:
