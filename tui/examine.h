@@ -41,7 +41,7 @@ struct Examined : session::MemberCopy {
 
   bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }
   bool is_empty() const { return !status && session::MeansNoData(status.error()); }
-  // Its repair is refused, because another directory on its node has more writes.
+  // Its repair is refused, because another directory on its node has better data.
   bool has_better_copy() const { return !status && status.error().code == "better-copy"; }
   bool has_data() const { return data.usable(); }
   // What an undo would roll back; null if there is nothing, or etcd runs on the data.

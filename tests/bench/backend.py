@@ -36,7 +36,7 @@ def provide(work, etcd, mib):
     server.start()
     server.wait_ready(60)
     client = EtcdClient(client_url, timeout=60)
-    _fill(client, mib)
+    fill(client, mib)
     # Two peers that never start: the first leaves no quorum, so both in this order.
     client.member_add("http://127.0.0.1:%d" % (base + 2), learner=True)
     client.member_add("http://127.0.0.1:%d" % (base + 3))
@@ -46,7 +46,7 @@ def provide(work, etcd, mib):
     return data_dir
 
 
-def _fill(client, mib):
+def fill(client, mib):
     rng = random.Random(SEED)
     keys = [b"/registry/configmaps/ns-%d/object-%04d" % (n % 16, n) for n in range(DISTINCT)]
     for start in range(0, DISTINCT, PUTS):

@@ -20,7 +20,7 @@ def provide_keys(work, mib, keys):
     directory = os.path.join(work, "source")
     os.makedirs(directory)
     flags = {"quota-backend-bytes": QUOTA, "unsafe-no-fsync": "true"}
-    member, = Cluster(directory, backend.program("etcd"), flags).start(1)
+    member, = Cluster(directory, backend.program("etcd"), flags, is_aged=False).start(1)
     client = EtcdClient(member.url, timeout=120)
     size = max(int(PAGE_FILL * (mib << 20) / keys) - RECORD_OVERHEAD, 8)
     step = max(min(PUTS, (1 << 20) // size), 1)
@@ -36,7 +36,7 @@ def start_three_members(work, mib, keys):
     """They start from a restored snapshot, so that the leader sends a snapshot to a new member."""
     binary = backend.program("etcd")
     source = provide_keys(work, mib, keys) if keys else backend.provide(work, binary, mib)
-    cluster = Cluster(work, binary, {"quota-backend-bytes": QUOTA, "election-timeout": 5000})
+    cluster = Cluster(work, binary, {"quota-backend-bytes": QUOTA, "election-timeout": 5000}, is_aged=False)
     cluster.patience = 300
     for member in cluster.create_members(3):
         subprocess.run([backend.program("etcdutl"), "snapshot", "restore", source + "/member/snap/db",

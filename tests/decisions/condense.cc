@@ -101,11 +101,16 @@ Result<Recording> Condense(const std::vector<Recording>& plays) {
   const Recording first = WithoutRepetitions(plays.front());
   Recording recording = {.about = first.about, .scene = first.scene, .commands = {}};
   HistoryNumbers numbers;
+  HistoryNumbers entries;
   for (Command command : first.commands) {
     if (command.compare.empty()) {
       ShortenLog(command);
       numbers.Replace(command.observed.data.summary.samples);
-      for (causes::OtherCopy& copy : command.observed.copies) numbers.Replace(copy.data.samples);
+      entries.Replace(command.observed.data.summary.entry_samples);
+      for (causes::OtherCopy& copy : command.observed.copies) {
+        numbers.Replace(copy.data.samples);
+        entries.Replace(copy.data.entry_samples);
+      }
       command.like = FindMostSimilar(command, recording);
     }
     Command replayed = Replay(command, recording);

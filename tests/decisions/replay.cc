@@ -5,6 +5,7 @@
 #include "rescue/advice/causes/names.h"
 #include "rescue/repair/report/cluster_plan_text.h"
 #include "rescue/repair/report/diagnosis_text.h"
+#include "rescue/repair/report/findings_text.h"
 
 namespace rescue::decisions {
 namespace {
@@ -41,17 +42,23 @@ void ReplayCompare(Command& command, const Recording& recording) {
                        name.substr(0, name.find('/')) + ".json"});
     reports.back().data.label = causes::NameOf(report->member);
   }
-  const auto plan =
+  auto plan =
       reports.size() == command.compare.size() ? causes::PlanCluster(reports) : std::nullopt;
   command.apply.clear();
   command.advice = {.keep = plan && !plan->kept.empty() ? plan->kept : "nothing"};
-  if (plan && plan->needs_choice) command.advice.keep = "choice";
   if (!plan) {
     command.prints = "There is no plan for the whole cluster.\n";
     return;
   }
-  for (const Steps& steps : plan->steps) AddActions(steps, command.advice.next);
+  report::OfferListsOfKeys(plan->comparison, plan->choices);
   command.prints = JoinLines(report::ToText(report::Answer(*plan, plan->comparison)));
+  // The operator takes the first choice, with `compare --keep`.
+  if (plan->needs_choice) {
+    command.advice = {.keep = plan->comparison.survivors[plan->choices.front().kept].label,
+                      .next = {"compare"}};
+    plan = causes::PlanCluster(reports, command.advice.keep);
+  }
+  for (const Steps& steps : plan->steps) AddActions(steps, command.advice.next);
 }
 
 }  // namespace

@@ -34,8 +34,8 @@ std::vector<Row> MakeRows() {
       {"other-directory", OtherDirectory, "The node's etcd uses another data directory",
        "Run `diagnose` on that directory."},
       {"better-copy", BetterCopy, "Better data was set aside",
-       "A directory such as `member.bak` has writes that the current data lacks. `diagnose` counts "
-       "the writes of both, and prints the commands that put it back. They delete nothing."},
+       "A directory such as `member.bak` has writes that the current data lacks. `diagnose` states "
+       "both losses, and prints the commands that put it back. They delete nothing."},
       {"unfinished-repair", UnfinishedRepair, "An earlier `apply` or `rejoin` was interrupted",
        "Undo an interrupted `apply`. Run an interrupted `rejoin` again."},
       {"force-flag-left", ForceFlagLeft, "`--force-new-cluster` is still set",
@@ -136,7 +136,7 @@ std::vector<Row> MakeRows() {
        MembersDiverged,
        "Members of one cluster have different data",
        "Keep one history, and replace the other members. `diagnose` names `rejoin` for a member "
-       "that is outvoted, and otherwise `compare`.",
+       "that is outvoted or predates a restore, and otherwise `compare`.",
        {{"found data inconsistency with peers",
          "The corruption check at etcd's start found that this member's hash differs."}}},
       {"address-changed",
@@ -279,7 +279,8 @@ std::vector<Row> MakeRows() {
       {"stopped",
        Stopped,
        "etcd is not running, although nothing prevents it from starting",
-       "Start it. Clients print these messages whatever has stopped etcd.",
+       "Start it, unless `diagnose` asks for a comparison first. Clients print these messages "
+       "whatever has stopped etcd.",
        {{"dial tcp ...:2379: connect: connection refused", "No etcd listens at that address."},
         {"etcd cluster is unavailable or misconfigured",
          "A client of the v2 API could not connect to etcd."},

@@ -267,7 +267,7 @@ TEST_CASE("TablesFitAnEightyColumnTerminal") {
     survivor.last_index = survivor.revision = 18446744073709551615ull;
     comparison.survivors.push_back(survivor);
     comparison.ranking.push_back(i);
-    comparison.standings.emplace_back().loses.resize(6);
+    comparison.standings.emplace_back().partings.resize(6);
   }
   for (const auto& line : report::ToText(comparison)) CHECK(line.size() <= 80);
   for (const auto& line : report::Brief(comparison)) CHECK(line.size() <= 80);

@@ -132,7 +132,7 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
       sizes.push_back(DescribeSize(comparison, i));
       has_unreadable = has_unreadable || !comparison.survivors[i].unreadable.empty();
     }
-    sentences.push_back(fmt::format("refusing to lose {}: {}", fmt::join(lines, ", and "),
+    sentences.push_back(fmt::format("refusing to lose {}; {}", fmt::join(lines, ", and "),
                                     fmt::join(sizes, ", and ")));
   }
   Error error(

@@ -239,7 +239,7 @@ commands:
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m1.json m2.json m3.json
   - compare: [m1, m2, m3/2]
-    advice: {keep: m3, next: [stop, stop, apply, diagnose]}
+    advice: {keep: m3, next: [compare, stop, stop, apply, diagnose]}
     prints: |
       m3 has the best copy, and has to be recovered.
       because   m3: its Raft log ends at term 3, index 70

@@ -305,7 +305,7 @@ commands:
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m1.json m2.json m3.json
   - compare: [m1, m2, m3/2]
-    advice: {keep: m3, next: [apply, diagnose]}
+    advice: {keep: m3, next: [compare, apply, diagnose]}
     prints: |
       m3 has the best copy, and has to be recovered.
       because   m3: its Raft log ends at term 2, index 95

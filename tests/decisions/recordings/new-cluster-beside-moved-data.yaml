@@ -125,7 +125,7 @@ commands:
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, other members,
                 reads, "etcd's log"]
-    advice: {cause: better-copy, next: [stop, diagnose]}
+    advice: {cause: better-copy, next: [], if_yes: [stop, diagnose]}
     apply: in-use
     prints: |
       m1 has better data in a directory that was set aside.

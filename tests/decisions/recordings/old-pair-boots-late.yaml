@@ -320,7 +320,7 @@ commands:
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m2.json m1.json m3.json
   - compare: [m2, m1/2, m3/2]
-    advice: {keep: m1, next: [stop, stop, rejoin, rejoin, diagnose]}
+    advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
     prints: |
       No rescue is needed: m1 is intact, and has quorum.
       because   the survivors belong to different clusters (00fb2a1dda88565b,

@@ -297,7 +297,7 @@ commands:
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m3.json m1.json m2.json
   - compare: [m3/2, m1, m2/2]
-    advice: {keep: m1, next: [stop, wait, wait, rejoin, diagnose]}
+    advice: {keep: m1, next: [compare, stop, wait, wait, rejoin, diagnose]}
     prints: |
       No rescue is needed: m1 and m2 are intact, and have quorum.
       because   m1: its Raft log ends at term 3, index 176

@@ -93,7 +93,7 @@ commands:
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, reads, "etcd's log"]
     advice: {cause: better-copy, next: [stop, diagnose]}
-    apply: allowed
+    apply: better-copy
     prints: |
       m1 has better data in a directory that was set aside.
       evidence  /srv/m1/etcd/member.bak has 40 writes, and the current data has none
