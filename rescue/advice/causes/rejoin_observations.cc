@@ -55,8 +55,13 @@ RejoinFacts GatherRejoinFacts(const JoiningMember& local, const ClusterToJoin& c
     if (facts.name.empty()) facts.name = own->name;
     if (!local.is_configured) facts.peer_urls = own->peer_urls;
     facts.is_raft_learner = is_false_voter(*own);
-    facts.has_data_of_listed = is_same_cluster && local.id != 0 && own->id == local.id &&
-                               !local.is_damaged && !local.is_alone && !has_corrupt_alarm(*own);
+    // A restore can give a member that has yet to start the IDs of its old data. Started on that
+    // data, it would overwrite the restored cluster.
+    const bool has_run_in_other_cluster = own->name.empty() && own->client_urls.empty() &&
+                                          local.in_data && !local.in_data->client_urls.empty();
+    facts.has_data_of_listed = !has_run_in_other_cluster && is_same_cluster && local.id != 0 &&
+                               own->id == local.id && !local.is_damaged && !local.is_alone &&
+                               !has_corrupt_alarm(*own);
   }
   for (ClusterPeer other : cluster.members) {
     if (other.member == own) continue;

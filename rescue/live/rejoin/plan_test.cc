@@ -92,6 +92,10 @@ TEST_CASE("ARunContinuesOnlyWithIntactDataOfTheListedLearner") {
   SECTION("another member") { local.id = 7; }
   SECTION("another cluster") { local.cluster_id = 7; }
   SECTION("it was rescued since") { local.is_alone = true; }
+  SECTION("a restore has listed it again, and it has served before that") {
+    cluster.members[0].member = {1, "", local.peer_urls, {}};
+    local.in_data = {1, "m1", local.peer_urls, {"http://10.0.0.1:2379"}};
+  }
   CHECK(!MakePlan(local, cluster, Health::kDown).value().continues());
 }
 
