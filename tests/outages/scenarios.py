@@ -46,6 +46,12 @@ SCENARIOS = {
     "restore-stands": Scenario(
         "One member was restored on purpose, and the stopped majority has more writes.",
         "kubeadm 3.7 3 aged quiet deletions backup busy:m1 apply-from:m1 visit:m2"),
+    "restore-lists-old-member": Scenario(
+        "The restored cluster waits for a third member, whose old data has the same IDs.",
+        "existing 3.5 3 aged quiet backup busy:m1 etcdutl-restore:m1+etcdutl-restore:m2 compacted:m1"),
+    "forced-in-quiet-cluster": Scenario(
+        "--force-new-cluster replaces the last entry, which was applied, and no write follows.",
+        "existing 3.4 3 aged quiet deletions forced:m2"),
     "old-member-has-higher-term": Scenario(
         "If it were started, the old member would overwrite the restored and compacted cluster.",
         "new 3.6 3 aged quiet backup elected:m1 elected:m2 elected:m3 "

@@ -105,10 +105,23 @@ class HistoryComparison {
     };
   }
 
+  // --force-new-cluster replaces the entries above the recorded commit index with membership
+  // changes, even if they were applied. Returns how many such changes follow the newest write.
+  std::uint64_t CountReplacedEntries() const {
+    if (writes_.empty()) return 0;
+    const auto first = std::ranges::upper_bound(log_.entries, writes_.front().logged.entry.index,
+                                                {}, &raftlog::EntryRef::index);
+    const auto end = std::find_if(first, log_.entries.end(), [](const raftlog::EntryRef& entry) {
+      return entry.type != raftlog::EntryType::kConfChange;
+    });
+    return static_cast<std::uint64_t>(end - first);
+  }
+
   // A write counts as found only while every newer revision has a writer, too. The exception is
   // the revisions that are newer than the whole WAL.
   void CountWrites() {
-    const std::uint64_t ahead = applied_ - std::min(applied_, log_.last_index());
+    const std::uint64_t ahead =
+        applied_ - std::min(applied_, log_.last_index()) + CountReplacedEntries();
     std::size_t at = 0;  // the newest revision whose writer has not come yet
     while (at < std::min(ahead, revisions_.size()) && !revisions_[at]->writer) ++at;
     if (at == revisions_.size() || !revisions_[at]->writer) at = 0;
