@@ -75,24 +75,45 @@ class KeyLossFinder {
   bool CanHaveHad(const KeyVersion& write, const KeyVersion* theirs) const {
     const std::uint64_t revision = own_.Modified(write);
     if (match_.forked && revision >= *match_.forked) return false;
-    if (theirs == nullptr) {
-      return revision < kept_.scale.NumberOf(kept_.index.compacted);
+    if (const Fact answer = AnswerAbout(write); !answer.is_unknown()) return answer.is_yes();
+    // The key is still live here, so a deletion must be after the common past.
+    const std::uint64_t live_until = std::max(revision, match_.agreed);
+    if (theirs == nullptr) return live_until < kept_.scale.NumberOf(kept_.index.compacted);
+    if (!theirs->is_live()) return kept_.Modified(*theirs) > live_until;
+    return kept_.Created(*theirs) > live_until || CanFollow(own_, write, kept_, *theirs);
+  }
+
+  // Whether a running member has said that it has had this write.
+  Fact AnswerAbout(const KeyVersion& write) const {
+    for (const auto& [asked, has_had_it] : kept_.index.answers) {
+      if (asked.key == write.key && asked.modified == write.modified &&
+          asked.value == write.value && kept_.Modified(asked) == own_.Modified(write)) {
+        return Fact::Observed(has_had_it);
+      }
     }
-    if (!theirs->is_live()) return kept_.Modified(*theirs) > revision;
-    return kept_.Created(*theirs) > revision || CanFollow(own_, write, kept_, *theirs);
+    return Fact::Unknown();
+  }
+
+  // A member that has served alone can follow the leader again with its own writes still in its
+  // database. So once the two differ within their common past, it vouches for no missing key.
+  bool IsCommon(const KeyVersion& write, const KeyVersion* theirs) const {
+    if (own_.Modified(write) > match_.agreed) return false;
+    return theirs != nullptr || !match_.has_other_writes || AnswerAbout(write).is_yes();
   }
 
   // Whether the value is more likely to be corrupt than to have been written.
   bool IsCorrupt(const KeyVersion& write, const KeyVersion* theirs) const {
     const bool is_same_write = theirs != nullptr && theirs->version == write.version &&
                                kept_.Modified(*theirs) == own_.Modified(write);
-    if (own_.Modified(write) <= match_.agreed) return write.is_unlogged || own_.index.is_corrupt;
-    return write.is_unlogged && is_same_write && match_.has_common_past();
+    if (write.is_unlogged && is_same_write && match_.has_common_past()) return true;
+    const bool is_replaced = theirs != nullptr && CanFollow(own_, write, kept_, *theirs);
+    return own_.Modified(write) <= match_.agreed &&
+           (own_.index.is_corrupt || (write.is_unlogged && is_replaced));
   }
 
   void JudgePut(const KeyVersion& write, const KeyVersion* theirs) {
     const std::uint64_t revision = own_.Modified(write);
-    const bool is_common = revision <= match_.agreed;
+    const bool is_common = IsCommon(write, theirs);
     const bool can_have_had = CanHaveHad(write, theirs);
     const std::uint64_t unlisted = theirs == nullptr ? UnlistedUpTo(kept_, write) : 0;
     const bool is_live_there = theirs != nullptr && theirs->is_live();

@@ -90,7 +90,10 @@ void ForEachProof(const MatchSide& a, const MatchSide& b, const auto& same, cons
     in_b = WithoutPresumed(in_b);
     const std::uint64_t first =
         std::min(Contradict(a, in_a, b, in_b), Contradict(b, in_b, a, in_a));
-    if (first <= end) differs(first);
+    const bool is_same_write = !in_a.empty() && !in_b.empty() &&
+                               in_a[0].version == in_b[0].version &&
+                               a.Modified(in_a[0]) == b.Modified(in_b[0]);
+    if (first <= end) differs(first, /*is_other_write=*/!is_same_write);
   });
   for (const auto& [asked, other] : {std::pair(&a, &b), std::pair(&b, &a)}) {
     for (const auto& [write, has_had_it] : asked->index.answers) {
@@ -102,7 +105,7 @@ void ForEachProof(const MatchSide& a, const MatchSide& b, const auto& same, cons
       if (has_had_it) {
         same(revision);
       } else if (is_reliable && !write.is_presumed) {
-        differs(revision);
+        differs(revision, /*is_other_write=*/false);
       }
     }
   }
@@ -124,7 +127,7 @@ KeyMatch MatchKeys(const ScaledKeys& a, const ScaledKeys& b) {
         match.agreed = std::max(match.agreed, revision);
         ++match.identical;
       },
-      [&](std::uint64_t revision) { KeepLowest(match.different, revision); });
+      [&](std::uint64_t revision, bool) { KeepLowest(match.different, revision); });
   if (!match.different || *match.different > match.agreed) {
     match.shared = match.agreed;
     match.forked = match.different;
@@ -143,9 +146,10 @@ KeyMatch MatchKeys(const ScaledKeys& a, const ScaledKeys& b) {
           match.shared = std::max(match.shared, revision);
         }
       },
-      [&](std::uint64_t revision) {
+      [&](std::uint64_t revision, bool is_other_write) {
         if (revision <= match.agreed) {
           ++different_before;
+          if (is_other_write) match.has_other_writes = true;
         } else {
           KeepLowest(match.forked, revision);
         }
@@ -154,6 +158,7 @@ KeyMatch MatchKeys(const ScaledKeys& a, const ScaledKeys& b) {
     match.agreed = match.shared;
     match.forked = match.different;
     match.identical -= identical_after;
+    match.has_other_writes = false;
   }
   return match;
 }

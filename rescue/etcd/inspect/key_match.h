@@ -31,6 +31,8 @@ struct KeyMatch {
   std::optional<std::uint64_t> different = {};  // They differ at this revision, or before it.
   std::optional<std::uint64_t> forked = {};     // the first such revision after `agreed`
   std::uint64_t identical = 0;                  // writes up to `agreed`
+  // Before `agreed`, they differ in more than the value of a record that both have.
+  bool has_other_writes = false;
 
   // Every new cluster may begin with the same few writes.
   bool has_common_past() const { return identical > 0 && agreed > kWritesOfAnyCluster + 1; }

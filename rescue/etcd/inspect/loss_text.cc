@@ -36,10 +36,11 @@ std::string DescribeNamespaces(const KeySet& keys) {
     inside += count;
   }
   if (inside == 0) return {};
-  return fmt::format("{} in {}", inside == keys.count ? "" : fmt::format(", {} of them", inside),
-                     namespaces.size() > kNamespacesShown
-                         ? fmt::format("{} namespaces", namespaces.size())
-                         : JoinWithAnd({namespaces.begin(), namespaces.end()}));
+  const std::string places = namespaces.size() > kNamespacesShown
+                                 ? fmt::format("{} namespaces", namespaces.size())
+                                 : JoinWithAnd({namespaces.begin(), namespaces.end()});
+  if (inside == keys.count) return " in " + places;
+  return fmt::format(" ({} of the {} in {})", inside, keys.count, places);
 }
 
 // "6 objects: 4 Secrets and 2 Deployments in shop". `qualifier` follows the noun.

@@ -125,7 +125,7 @@ class CopyPair {
 
   void AddHashes() {
     // A copy that is known to be corrupt has wrong records, and not writes of its own.
-    if (!match_.forked && (!a_.copy.damage.empty() || !b_.copy.damage.empty())) {
+    if (!has_keys_ && !match_.forked && (!a_.copy.damage.empty() || !b_.copy.damage.empty())) {
       match_.different.reset();
       match_.shared = match_.agreed;
     }

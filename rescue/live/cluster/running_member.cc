@@ -8,6 +8,7 @@ namespace {
 
 constexpr int kAttemptsToReadKeys = 3;
 constexpr std::size_t kMaxFollowers = 64;
+constexpr std::size_t kMaxQuestions = 100;
 
 Status AddKeysAt(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
                  std::uint64_t revision, etcd::KeyIndexBuilder& builder) {
@@ -22,7 +23,20 @@ Status AddKeysAt(EtcdClient& client, const std::string& endpoint, const etcd::Ke
   return client.ForEachKey(endpoint, from, "", revision, add);
 }
 
-// Bisects the local writes for the last one that the member has had, and the first that it has not.
+// Asks whether the member has had this write. It is unknown if that revision is compacted.
+Result<Fact> AskAboutWrite(EtcdClient& client, const std::string& endpoint, std::string_view key,
+                           const etcd::KeyVersion& write, etcd::KeyIndex& index) {
+  const auto then = client.GetKey(endpoint, key, write.modified);
+  if (!then && EtcdSaid(then.error(), "compacted")) return Fact::Unknown();
+  if (!then) return Fail(then.error());
+  const bool has_had =
+      then->modified == write.modified && etcd::ChecksumOfValue(then->value) == write.value;
+  index.answers.push_back({write, has_had});
+  return Fact::Observed(has_had);
+}
+
+// Bisects the local writes for the last one that the member has had, and then asks about the newest
+// keys before it that the member lacks.
 Status AskAboutPast(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
                     etcd::KeyIndex& index) {
   std::vector<const etcd::KeyVersion*> writes;
@@ -35,20 +49,24 @@ Status AskAboutPast(EtcdClient& client, const std::string& endpoint, const etcd:
   }
   std::ranges::sort(writes, {},
                     [](const etcd::KeyVersion* it) -> std::uint64_t { return it->modified; });
-  for (std::size_t low = 0, high = writes.size(); low < high;) {
+  const auto ask = [&](std::size_t at) {
+    return AskAboutWrite(client, endpoint, local.NameOf(writes[at]->key), *writes[at], index);
+  };
+  std::size_t low = 0;
+  for (std::size_t high = writes.size(); low < high;) {
     // A member that only lags takes one request.
     const std::size_t middle = high == writes.size() ? high - 1 : low + (high - low) / 2;
-    const etcd::KeyVersion& write = *writes[middle];
-    const auto then = client.GetKey(endpoint, local.NameOf(write.key), write.modified);
-    if (!then && !EtcdSaid(then.error(), "compacted")) return Fail(then.error());
-    const bool has_had = then && then->modified == write.modified &&
-                         etcd::ChecksumOfValue(then->value) == write.value;
-    if (then) index.answers.push_back({write, has_had});
-    if (then && !has_had) {
+    ASSIGN_OR_RETURN(const Fact has_had, ask(middle));
+    if (has_had.is_no()) {
       high = middle;
     } else {
       low = middle + 1;
     }
+  }
+  for (; low > 1 && index.answers.size() < kMaxQuestions; --low) {
+    if (index.Find(writes[low - 2]->key) != nullptr) continue;
+    ASSIGN_OR_RETURN(const Fact has_had, ask(low - 2));
+    if (has_had.is_unknown()) break;
   }
   return {};
 }
