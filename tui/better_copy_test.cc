@@ -75,11 +75,11 @@ TEST_CASE("WhereBothSidesHaveWritesTheOperatorSeesBothLossesAndChooses") {
   Story story({"older-rescued-and-used", "newer", "third"});
   ToSituation(story);
   REQUIRE(story.model.assessment.verdict == Verdict::kEachLoses);
-  CHECK(FocusedChoice(story.model).contains("3 writes that only control-plane000000"));
+  CHECK(FocusedChoice(story.model).contains("3 objects that only control-plane000000"));
   SECTION("the majority") {
     story.Press("enter");
     CHECK(story.model.assessment.verdict == Verdict::kStartMajority);
-    CHECK(Says(story.model, "3 writes that only control-plane000000"));
+    CHECK(Says(story.model, "3 objects that only control-plane000000"));
   }
   SECTION("the rescued member") {
     story.Choose("Keeping control-plane000000");
@@ -113,7 +113,7 @@ TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseBothChoicesAreShown") {
   story.Choose("Keeping control-plane000000");
   INFO(TextOf(Show(story.model)));
   story.Press("enter");
-  CHECK(Says(story.model, "80 writes that only control-plane000001"));
+  CHECK(Says(story.model, "80 objects that only control-plane000001"));
   CHECK(WordToType(story) == "accept");
 }
 

@@ -109,7 +109,7 @@ TEST_CASE("ChoosingTheOlderDiskStatesTheLossAndNeedsAnotherWord") {
   story.Choose("Other repairs");
   story.Choose("Work on /dev/vdb");
   story.Press("enter");
-  CHECK(Says(story.model, "80 writes that only control-plane000001 on /dev/vdc has"));
+  CHECK(Says(story.model, "80 objects that only control-plane000001 on /dev/vdc has"));
   const int started = story.started;
   story.Type("rescue");
   story.Press("enter");

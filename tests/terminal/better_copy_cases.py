@@ -128,7 +128,7 @@ rescue accepted run --job "$WORK/accepted.json" --secret - --json <"$SECRET"
     check("/dev/ubdb" not in steps["named"].expect(0).out, "--disk has opened a disk that was not named")
     steps["newer"].expect(0, "RESULT exit=0 rescued")
     lost = steps["accepted"].expect(0).json()["plan"]["lost"]
-    check("80 writes that only" in lost[0], "the accepted loss is not stated: %s" % lost)
+    check("80 objects that only" in lost[0], "the accepted loss is not stated: %s" % lost)
     check(sha256(foreign) == before, "the other cluster's disk was changed")
     return lost[0]
 

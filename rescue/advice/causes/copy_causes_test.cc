@@ -122,9 +122,13 @@ TEST_CASE("UndoComesBeforeTheStartIfARemovedMemberHasNewerWrites") {
        {WorldWith(JustRescued(), newer), WorldWith(JustRescued(), newer, newer)}) {
     const Cause cause = AnswerIn(world);
     CHECK(cause.code == "removed-member-returned");
-    CHECK(cause.evidence == "keeping this disk loses 6 keys. Keeping m1 loses nothing");
     CHECK(cause.Does(Action::kUndo));
   }
+  CHECK(AnswerIn(WorldWith(JustRescued(), newer, newer)).evidence ==
+        "keeping this disk loses 6 keys. Keeping m1 loses nothing");
+  // A member without a leader does not show its keys.
+  CHECK(AnswerIn(WorldWith(JustRescued(), newer)).evidence ==
+        "this disk has 6 writes, and m1 has 12 writes");
   CHECK(AnswerIn(WorldWith(JustRescued(), {.disk = MemberWith(12)})).Does(Action::kCompare));
   CHECK(AnswerIn(WorldWith(JustRescued(), {.runs = true, .disk = MemberWith(3)}))
             .Does(Action::kStart));

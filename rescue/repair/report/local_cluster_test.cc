@@ -4,6 +4,7 @@
 
 #include "rescue/advice/causes/world_testing.h"
 #include "rescue/advice/procedures/local_steps.h"
+#include "rescue/rescue/etcd/inspect/branch_testing.h"
 
 namespace rescue::report {
 namespace {
@@ -106,8 +107,12 @@ TEST_CASE("AMemberWhoseContainerIsGoneIsNoProblemOfDns") {
 
 TEST_CASE("EachChoiceBetweenHistoriesHasItsSteps") {
   SharedMachine machine({State::kStopped, State::kStopped, State::kEmptied});
-  machine.diagnosed[0].summary->samples = {{16, 1}};
-  machine.diagnosed[1].summary->samples = {{16, 2}};
+  for (const std::size_t i : {0U, 1U}) {
+    etcd::Copy& copy = *machine.diagnosed[i].summary;
+    const int writes = static_cast<int>(copy.revision) - 1;
+    copy.keys = etcd::testing::Branch().PutMany(fmt::format("/m{}/", i), writes).OnDisk("").keys;
+    copy.entry_samples.clear();
+  }
   const auto local = PlanLocalCluster(machine.members(), machine.cluster);
   REQUIRE(local);
   const std::string said =

@@ -38,7 +38,7 @@ TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
   CHECK(error.kind == ErrorKind::kRefused);
   CHECK(error.code == "better-copy");
   CHECK(error.retry == std::vector<CommandOption>{{"--accept-loss"}});
-  CHECK(error.message.contains("80 writes that only"));
+  CHECK(error.message.contains("80 objects that only"));
   CHECK(error.message.contains("on older has 250 writes"));
   CHECK(error.message.contains("on newer has 330 writes"));
   CHECK_FALSE(error.message.contains("full"));

@@ -128,10 +128,12 @@ TEST_CASE("ABackupOfAnotherClusterLosesAllThatTheSurvivorHolds") {
   Scene scene;
   const Unpacked old("3530-learner");
   REQUIRE(scene.Do(kPlan, old.data()));
-  CHECK(scene.outcome.plan->lost.front().text().starts_with("all data of this member"));
+  CHECK(scene.outcome.plan->lost.back().text().starts_with("the backup is from another cluster"));
+  CHECK(scene.outcome.plan->loss.keys > 0);
   CHECK(scene.outcome.plan->loss.unknown);
   REQUIRE(scene.Do(kPlan, scene.source.data()));
-  CHECK(scene.outcome.plan->lost.front().text().starts_with("up to "));
+  CHECK(scene.outcome.plan->lost.back().text().starts_with("this member is newer than the backup"));
+  CHECK_FALSE(scene.outcome.plan->loss.unknown);
 }
 
 TEST_CASE("WithoutABackendEverythingSinceTheBackupComesFromTheLog") {

@@ -144,7 +144,7 @@ TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
   REQUIRE(copies.Do(Command::kPlan));
   CHECK(copies.outcome.plan->carried_entries == 0);
   CHECK(copies.outcome.plan->loss.unknown);
-  CHECK(copies.outcome.plan->lost.front().text().starts_with("all data of this member"));
+  CHECK(copies.outcome.plan->lost.back().text().starts_with("all data of this member"));
 }
 
 TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {

@@ -241,28 +241,14 @@ commands:
   - compare: [m1, m2, m3/2]
     advice: {keep: m3, next: [compare, stop, stop, apply, diagnose]}
     prints: |
-      m3 has the best copy, and has to be recovered.
-      because   m3: its Raft log ends at term 3, index 70
-                m1: since they parted, it has 14 to 16 writes, and m3 has 59 to 61
-                writes
-                m2: since they parted, it has 14 to 16 writes, and m3 has 59 to 61
-                writes
+      Only one of these histories can be kept, and you have to choose.
+      because   each history may have data that you want
+                m1: its history has forked from that of m3
+                m2: its history has forked from that of m3
       diverged  m1 and m3 have committed different entries from index 12 on
                 m2 and m3 have committed different entries from index 12 on
       choice    keeping m3 loses 14 to 16 writes that only m1 and m2 have
                 keeping m1 loses 59 to 61 writes that only m3 has
-      lost      14 to 16 writes that only m1 and m2 have
-      override  1. stop the other members, and wait until etcd has exited:
-                on m1: systemctl stop etcd
-                on m2: systemctl stop etcd
-                2. make it a single-member cluster, and follow the steps that apply
-                prints:
-                on m3: etcd-rescue apply /var/lib/etcd --accept-loss
-                3. check the result on any node:
-                etcd-rescue diagnose
-      later     bring the other members back, one at a time:
-                on m1: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.3:2379
-                on m2: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.3:2379
   - diagnose: m3/3
     like: m3
     observed:

@@ -307,22 +307,12 @@ commands:
   - compare: [m1, m2, m3/2]
     advice: {keep: m3, next: [compare, apply, diagnose]}
     prints: |
-      m3 has the best copy, and has to be recovered.
-      because   m3: its Raft log ends at term 2, index 95
-                m1: since they parted, it has 11 to 17 writes, and m3 has 79 to 85
-                writes
+      Only one of these histories can be kept, and you have to choose.
+      because   each history may have data that you want
+                m1: its history has forked from that of m3
       diverged  m1 and m3 have different data at revision 8
       choice    keeping m3 loses 11 to 17 writes that only m1 has
                 keeping m1 loses 79 to 85 writes that only m3 has
-      lost      11 to 17 writes that only m1 has
-      override  1. make it a single-member cluster, and follow the steps that apply
-                prints:
-                on m3: etcd-rescue apply /var/lib/etcd --accept-loss
-                2. check the result on any node:
-                etcd-rescue diagnose
-      later     bring the other members back, one at a time:
-                on m1: etcd-rescue rejoin /var/lib/etcd --endpoints=https://10.77.0.3:2379
-                on m2: etcd-rescue rejoin /var/lib/etcd --endpoints=https://10.77.0.3:2379
   - diagnose: m3/3
     like: m3
     observed:

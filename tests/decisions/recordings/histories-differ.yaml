@@ -270,7 +270,7 @@ commands:
     prints: |
       etcd on m1 has a cluster of its own, with the same cluster ID as m2 and m3.
       evidence  m2 lists m2, m1 and m3
-                this disk has 46 writes, and m2 has 46 writes
+                keeping this disk loses nothing. Keeping m2 loses nothing
       cluster   m2 and m3 run as a separate cluster
       note      this data must not be started: it can make the other members exit
       next      etcd-rescue rejoin /srv/m1/etcd --endpoints=http://127.0.0.2:2379

@@ -125,19 +125,19 @@ commands:
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, other members,
                 reads, "etcd's log"]
-    advice: {cause: better-copy, next: [], if_yes: [stop, diagnose]}
+    advice: {cause: better-copy, if_yes: [stop, diagnose]}
     apply: in-use
     prints: |
-      m1 has better data in a directory that was set aside.
-      evidence  since they parted, /var/lib/etcd/member.bak has 72 to 78 writes, and
-                the current data has 11 to 17 writes
-      cluster   m1 is the only member
-      note      to keep the current data instead, move that copy to another place
-      next      put it back, which loses 11 to 17 writes of the current data:
+      m1 has other data in a directory that was set aside, and only one can be kept.
+      evidence  /var/lib/etcd/member.bak has 78 writes, and the current data has 17 writes
+      data      term 2, index 21
+      question  do you want the data in /var/lib/etcd/member.bak instead of the current data?
+      if yes    put it back, which loses 11 to 17 writes:
                 stop etcd: mv /etc/kubernetes/manifests/etcd.yaml /root/
                 mv /var/lib/etcd/member /var/lib/etcd/member.replaced
                 mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
                 etcd-rescue diagnose /var/lib/etcd
+      next      to keep the current data, move that copy to another place
   - diagnose: m1/2
     like: m1
     observed:
@@ -223,6 +223,7 @@ commands:
       data      term 2, index 88; a repair would lose nothing on this disk
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, etcd's log
+      note      /var/lib/etcd/member.replaced is not in use. It holds 11 to 17 writes
       next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/
   - diagnose: m2
     like: m1

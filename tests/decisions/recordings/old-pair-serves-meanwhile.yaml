@@ -299,23 +299,12 @@ commands:
   - compare: [m3/2, m1, m2/2]
     advice: {keep: m1, next: [compare, stop, wait, wait, rejoin, diagnose]}
     prints: |
-      No rescue is needed: m1 and m2 are intact, and have quorum.
-      because   m1: its Raft log ends at term 3, index 176
+      Only one of these histories can be kept, and you have to choose.
+      because   each history may have data that you want
                 m2: it is equally good
-                m3: since they parted, it has 11 to 17 writes, and m1 has 69 to 75
-                writes
+                m3: its history has forked from that of m1
       diverged  m3 and m1 have committed different entries from index 99 on
                 m3 and m2 have committed different entries from index 99 on
-      choice    keeping m1 loses 11 to 17 writes that only m3 has
-                keeping m3 loses 69 to 75 writes that only m1 and m2 have
-      lost      11 to 17 writes that only m3 has
-      next      1. stop the members with other data, and wait until etcd has exited:
-                on m3: mv /etc/kubernetes/manifests/etcd.yaml /root/
-                2. start the intact members:
-                on m1: wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)
-                on m2: wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)
-                3. replace the members that cannot follow, one at a time:
-                on m3: etcd-rescue rejoin /var/lib/etcd --endpoints=https://10.77.0.1:2379
-                4. check the result on any node:
-                etcd-rescue diagnose
+      choice    keeping m1 loses 11 to 18 writes that only m3 has
+                keeping m3 loses 69 to 76 writes that only m1 and m2 have
     depends_on_timing: true

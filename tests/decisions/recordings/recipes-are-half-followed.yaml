@@ -96,7 +96,8 @@ commands:
     apply: better-copy
     prints: |
       m1 has better data in a directory that was set aside.
-      evidence  /srv/m1/etcd/member.bak has 40 writes, and the current data has none
+      evidence  /srv/m1/etcd/member.bak has 40 writes, and the current data has no
+                writes
       cluster   m1 is the only member
       next      stop etcd: systemctl stop etcd
                 mv /srv/m1/etcd/member /srv/m1/etcd/member.replaced

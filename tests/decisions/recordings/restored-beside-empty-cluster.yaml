@@ -313,24 +313,13 @@ commands:
   - compare: [m2, m1/2, m3/2]
     advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
     prints: |
-      No rescue is needed: m1 is intact, and has quorum.
+      Only one of these histories can be kept, and you have to choose.
       because   the survivors belong to different clusters (00fb2a1dda88565b,
                 6315452a6f1edd47), so you must choose the cluster to recover
-                m2: since they parted, it has 2 to 16 writes, and m1 has 49 to 63
-                writes
-                m3: since they parted, it has 2 to 16 writes, and m1 has 49 to 63
-                writes
+                m2: its history has forked from that of m1
+                m3: its history has forked from that of m1
       choice    keeping m1 loses 2 to 16 writes that only m2 and m3 have
                 keeping m2 loses 49 to 63 writes that only m1 has
-      lost      2 to 16 writes that only m2 and m3 have
-      next      1. stop the members with other data, and wait until etcd has exited:
-                on m2: systemctl stop etcd
-                on m3: systemctl stop etcd
-                2. replace the members that cannot follow, one at a time:
-                on m2: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.1:2379
-                on m3: etcd-rescue rejoin /var/lib/etcd --endpoints=http://10.77.0.1:2379
-                3. check the result on any node:
-                etcd-rescue diagnose
   - diagnose: m3/3
     like: m1/2
     observed:

@@ -302,7 +302,8 @@ commands:
     apply: allowed
     prints: |
       m1 has better data in a directory that was set aside.
-      evidence  /srv/m1/etcd-old/member has 40 writes, and the current data has none
+      evidence  /srv/m1/etcd-old/member has 40 writes, and the current data has no
+                writes
       also      etcd on m1 has no data.
       next      stop etcd: systemctl stop etcd
                 mv -T /srv/m1/etcd-old /srv/m1/etcd
