@@ -51,10 +51,13 @@ bool Loss::is_preferred() const {
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
   const bool has_own_writes =
       parting.first.writes.at_least > 0 || LosesKeys(*this) || parting.second.total_writes == 0;
-  return (has_own_writes || parting.first.is_restore) && etcd::IsFirstPreferred(parting);
+  const bool is_readable_restore = parting.first.is_restore && parting.first.keys;
+  return (has_own_writes || is_readable_restore) && etcd::IsFirstPreferred(parting);
 }
 
-bool Loss::needs_consent() const { return LosesKeys(*this) || gap_may_hide_loss || is_preferred(); }
+bool Loss::needs_consent() const {
+  return LosesKeys(*this) || gap_may_hide_loss || parting.first.is_restore || is_preferred();
+}
 
 bool Loss::is_proven_none() const {
   return !needs_consent() && gap.empty() && unproven() == 0 && keys().heartbeats == 0 &&

@@ -84,6 +84,15 @@ TEST_CASE("WhatCannotBeReadIsNeverProven") {
   CHECK(WeighLoss(member, CommonPast().Serving("cluster"), false).needs_consent());
 }
 
+TEST_CASE("AnUnreadableRestoreNeedsConsentButDoesNotOutrankTheCluster") {
+  Loss loss;
+  loss.parting.first = {.writes = etcd::WriteCount::Unknown(), .is_restore = true};
+  loss.parting.second.total_writes = 6000;
+  CHECK((loss.needs_consent() && !loss.is_preferred()));
+  loss.parting.first.keys.emplace();
+  CHECK(loss.is_preferred());
+}
+
 TEST_CASE("AConsentCoversOnlyTheStatedLoss") {
   const Loss stated = LossAt(3, 30);
   const Branch cluster = CommonPast().PutMany("other", 30);
