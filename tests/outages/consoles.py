@@ -42,6 +42,7 @@ class Dialogue:
     status: int = 0
     output: str = ""  # after the prompt
     word: str = ""  # with which the operator confirmed
+    states_loss: bool = False  # in the prompt that the operator confirmed
     decision: object = None  # the state of the disks at the confirmation
     was_abandoned: bool = False  # by a dropped connection, a power cut or the answer "no"
 
@@ -99,6 +100,7 @@ class Consoles:
                 self._is_step_outdated = False  # The command has to look again before it writes.
                 if not terminal.was_interrupted:
                     dialogue.word = prompt["word"]
+                    dialogue.states_loss = "\nThis loses " in text
                     dialogue.decision = self.meanwhile.look(verb, machine)
             terminal.type(dialogue.word or "no")
             text = ""

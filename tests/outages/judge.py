@@ -67,6 +67,7 @@ def read_served(rack, expects_leader):
 class Disk:
     traces: set  # of the acknowledged changes whose bytes are in the database or the WAL
     has_database: bool  # with at least one of those changes
+    is_restore: bool = False  # by the fault `restored`
 
 
 @dataclasses.dataclass
@@ -87,12 +88,13 @@ def traces_in(files, clients):
     return found & {change.trace for change in clients.acknowledged}
 
 
-def record_arrival(rack, clients, backup):
+def record_arrival(rack, clients, backup, restored):
     disks = {}
     for machine in rack.machines:
         in_database = traces_in(machine.data.glob("member/snap/*db"), clients)
         in_wal = traces_in(machine.data.glob("member/wal/*.wal"), clients)
-        disks[machine.name] = Disk(in_database | in_wal, bool(in_database))
+        disks[machine.name] = Disk(in_database | in_wal, bool(in_database),
+                                   bool(in_database) and machine.name in restored)
     return Arrival(disks, traces_in([backup] if backup else [], clients), clients.serial,
                    bool(rack.leaders()))
 
@@ -129,6 +131,9 @@ def _better_disks(arrival, record, earlier, kept):
         return any(len(other.traces) >= len(disk.traces) and not disk.traces <= other.traces
                    for other in arrival.disks.values())
 
+    lost = {change.trace for change in earlier - kept}
+    if any(disk.is_restore and not disk.traces & lost for disk in arrival.disks.values()):
+        return []  # A restore stands, however much the old data has.
     if record.restored:
         return [name for name, disk in arrival.disks.items() if has_more(disk) and is_usable(disk)]
     return [name for name, disk in arrival.disks.items()

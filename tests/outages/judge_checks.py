@@ -18,6 +18,7 @@ CHANGES = [
 BACKUP = {"1", "2"}
 
 COMPLETE, STALE, EMPTY = Disk(set("1234"), True), Disk(set("12"), True), Disk(set(), False)
+A_RESTORE = Disk(set("12"), True, is_restore=True)
 ONLY_THE_WAL_TAIL = Disk(set("34"), False)
 
 ALL_KEYS, OLD_KEYS = {"a": "1", "c": "3"}, {"a": "1", "b": "2"}
@@ -37,6 +38,9 @@ RESCUES = [
     (STALE, EMPTY, APPLIED, OLD_KEYS, "none"),
     (STALE, COMPLETE, ACCEPTED, OLD_KEYS, "needless"),
     (STALE, COMPLETE, ACCEPTED_AT_REJOIN, OLD_KEYS, "stated too late"),
+    (STALE, COMPLETE, Record(consents=[("rejoin", "m2")]), OLD_KEYS, "needless"),
+    (A_RESTORE, COMPLETE, Record(consents=[("rejoin", "m2")]), OLD_KEYS, "consented"),
+    (A_RESTORE, COMPLETE, Record(), OLD_KEYS, "unstated"),
     (EMPTY, EMPTY, RESTORED, OLD_KEYS, "none"),
     (EMPTY, EMPTY, RESTORED, {"b": "2"}, "unstated"),
     (EMPTY, EMPTY, Record(), {}, "unstated"),  # An empty cluster was started, despite the backup.

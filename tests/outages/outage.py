@@ -67,7 +67,7 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     outage, = plan.outages
     faults = Faults(rack, clients, chance)
     struck = _inject_events(plan, faults, rack, clients)
-    arrival = judge.record_arrival(rack, clients, backup)
+    arrival = judge.record_arrival(rack, clients, backup, plan.members_with("restored"))
     counts = {name: len(disk.traces) for name, disk in arrival.disks.items()}
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
           f"the disks have {counts}, and the backup has {len(arrival.backup)}")

@@ -266,6 +266,8 @@ class Steps:
             consoles.free_space(machine)
         elif re.match(r"remove .*force-new-cluster", text):
             consoles.remove_force_flag(machine)
+            if text.endswith("and restart etcd"):
+                consoles.restart_etcd([machine])
         elif text.startswith("wait"):
             consoles.wait(machine)
         else:
@@ -363,7 +365,8 @@ class Steps:
             return
         # Another member's database is also given with --from, as the base for this member's WAL.
         restores = BACKUP in command
-        accepts_loss = bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
+        accepts_loss = (bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
+                        or dialogue.states_loss)
         if accepts_loss:
             record.consents.append((verb, machine.name))
         if dialogue.decision:
