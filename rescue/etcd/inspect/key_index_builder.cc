@@ -1,5 +1,6 @@
 #include "rescue/etcd/inspect/key_index_builder.h"
 
+#include <bit>
 #include <numeric>
 
 #include "rescue/etcd/kubernetes/key.h"
@@ -16,6 +17,10 @@ constexpr std::size_t kMaxDirectoryLength = 200;
 // Beyond the first number, a new group has at most two directories. Beyond the second there is none.
 constexpr std::size_t kMaxDeepGroups = 10'000;
 constexpr std::size_t kMaxGroups = 20'000;
+// A shard that has outgrown the first size gets the second one at once. Its unused pages take no
+// memory, whereas growing in steps leaves holes in the heap.
+constexpr std::size_t kSmallShard = 512;
+constexpr std::size_t kLargeShard = 16384;
 // etcd counts all keys of a range for every page, so the key space is read in ranges of this size.
 constexpr std::uint64_t kBytesInRange = 2 * kMiB;
 constexpr std::uint64_t kBytesAroundKey = 64;
@@ -33,6 +38,27 @@ std::string_view FirstTwoDirectories(std::string_view directory) {
   const std::size_t second =
       first == std::string_view::npos ? first : directory.find('/', first + 1);
   return second == std::string_view::npos ? directory : directory.substr(0, second + 1);
+}
+
+// A stable sort. The hashes are spread evenly, so their leading bits do most of the work.
+void SortWrites(std::span<KeyVersion> writes, std::vector<KeyVersion>& scratch) {
+  constexpr int kShardBits = std::countr_zero(KeyIndex::kShards);
+  if (writes.size() < 2) return;
+  const int bits = std::countr_zero(std::bit_ceil(writes.size())) + 1;
+  const auto bucket_of = [&](const KeyVersion& it) { return it.key << kShardBits >> (64 - bits); };
+  std::vector<std::uint32_t> next(std::size_t{1} << bits);
+  for (const KeyVersion& write : writes) ++next[bucket_of(write)];
+  std::uint32_t total = 0;
+  for (std::uint32_t& count : next) total += std::exchange(count, total);
+  scratch.assign(writes.begin(), writes.end());
+  for (const KeyVersion& write : scratch) writes[next[bucket_of(write)]++] = write;
+  std::uint32_t begin = 0;
+  for (const std::uint32_t end : next) {
+    const std::span bucket = writes.subspan(begin, end - begin);
+    if (bucket.size() == 2 && ComesBefore(bucket[1], bucket[0])) std::swap(bucket[0], bucket[1]);
+    if (bucket.size() > 2) std::ranges::stable_sort(bucket, ComesBefore);
+    begin = end;
+  }
 }
 
 }  // namespace
@@ -61,7 +87,10 @@ std::uint16_t KeyIndexBuilder::GroupOf(std::string_view key) {
 
 void KeyIndexBuilder::KeepName(std::uint64_t hash, std::string_view key) {
   if (index_.names[0].bytes() >= kMaxNameBytes) {
-    index_.names[1] = std::exchange(index_.names[0], {});
+    // Copying an empty table keeps the buffers.
+    const KeyNames empty;
+    std::swap(index_.names[0], index_.names[1]);
+    index_.names[0] = empty;
     std::ranges::fill(named_, 0);
   }
   if (std::exchange(named_[hash % named_.size()], hash) != hash) index_.names[0].Add(hash, key);
@@ -80,11 +109,11 @@ void KeyIndexBuilder::Add(std::string_view key, std::uint64_t revision, const Ke
     bytes_in_range_ = 0;
     index_.range_starts.emplace(key);
   }
-  std::vector<KeyVersion>& shard = index_.shards[KeyIndex::ShardOf(hash)];
-  if (shard.size() == shard.capacity() && shard.size() >= 2 * kSupersededInShard) {
-    Settle(KeyIndex::ShardOf(hash));
-    shard.reserve(shard.size() + std::max(shard.size() / 4, kSupersededInShard));
-  }
+  const std::size_t number = KeyIndex::ShardOf(hash);
+  std::vector<KeyVersion>& shard = index_.shards[number];
+  if (state.version != 1 && ++rewrites_[number] > std::max(shard.size() / 8, kSupersededInShard))
+    Settle(number);
+  if (shard.size() == kSmallShard) shard.reserve(kLargeShard);
   shard.push_back({.key = hash,
                    .modified = revision & kMaxIndexedRevision,
                    .is_heartbeat = state.lease != 0 || kubernetes::IsBookkeepingKey(key),
@@ -100,7 +129,8 @@ void KeyIndexBuilder::Settle(std::size_t number) {
   std::vector<KeyVersion>& shard = index_.shards[number];
   const auto order = [](const KeyVersion& a, const KeyVersion& b) { return ComesBefore(a, b); };
   const auto unsorted = shard.begin() + static_cast<std::ptrdiff_t>(sorted_[number]);
-  std::stable_sort(unsorted, shard.end(), order);
+  SortWrites({unsorted, shard.end()}, scratch_);
+  rewrites_[number] = 0;
   std::inplace_merge(shard.begin(), unsorted, shard.end(), order);
 
   std::vector<std::uint64_t> superseded;
@@ -154,10 +184,7 @@ void KeyIndexBuilder::DescribeGroups() {
 }
 
 KeyIndex KeyIndexBuilder::Finish(std::uint64_t revision, std::uint64_t compacted) && {
-  for (std::size_t shard = 0; shard < KeyIndex::kShards; ++shard) {
-    Settle(shard);
-    index_.shards[shard].shrink_to_fit();
-  }
+  for (std::size_t shard = 0; shard < KeyIndex::kShards; ++shard) Settle(shard);
   for (KeyNames& names : index_.names) names.Sort();
   DescribeGroups();
   gaps_.Add(revision);

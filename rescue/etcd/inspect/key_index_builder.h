@@ -25,6 +25,9 @@ class KeyIndexBuilder {
   KeyIndex index_;
   std::array<std::size_t, KeyIndex::kShards> sorted_{};  // the length of each shard's sorted part
   std::array<std::size_t, KeyIndex::kShards> superseded_{};  // in that part
+  // The writes after that part that may supersede another one.
+  std::array<std::size_t, KeyIndex::kShards> rewrites_{};
+  std::vector<KeyVersion> scratch_;
   GapFinder gaps_;
   std::vector<std::string> directories_ = {""};                     // of each group
   std::unordered_map<std::uint64_t, std::uint16_t> group_numbers_;  // by the directory's hash

@@ -5,6 +5,7 @@
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/observe/repair.h"
+#include "rescue/rescue/common/base/side_by_side.h"
 
 namespace rescue::session {
 namespace {
@@ -35,11 +36,15 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
     }
   }
   // This comes after the hashes, so that the memory of the two does not add up.
-  for (std::size_t i = 0; i < open.size(); ++i) {
-    const auto read = [&](const FileView& data) -> Result<std::shared_ptr<const etcd::KeyIndex>> {
+  using Keys = Result<std::shared_ptr<const etcd::KeyIndex>>;
+  std::vector<Keys> keys(open.size());
+  SideBySide(open.size(), [&](std::size_t i) {
+    keys[i] = ReadAll(*open[i].target->data, [&](const FileView& data) -> Keys {
       return etcd::ReadKeys(data, *open[i].findings);
-    };
-    ASSIGN_OR_RETURN(summaries[i].keys, ReadAll(*open[i].target->data, read));
+    });
+  });
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    ASSIGN_OR_RETURN(summaries[i].keys, std::move(keys[i]));
   }
   return etcd::Compare(std::move(summaries));
 }
