@@ -200,7 +200,7 @@ constexpr Option kOptions[] = {
      "an acknowledged write is removed and remains only in the undo journal"},
     {"accept-loss", "accept-loss", "", kOfPlan, "accept the data loss that the plan reports",
      [](Request& request) -> Slot { return &request.change.options.accept_loss; }, "",
-     "all keys on corrupt pages and all writes that exist only in the WAL are lost"},
+     "all keys and writes that the plan reports as lost are gone from this member"},
     {"no-take-over", "", "", kExpertsPlan,
      "fail if etcd is running; by default, an etcd with no connected peer is killed with SIGKILL "
      "before the data is changed",
