@@ -1,11 +1,11 @@
 #include "rescue/repair/session/survivors.h"
 
+#include "rescue/common/base/side_by_side.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/observe/repair.h"
-#include "rescue/rescue/common/base/side_by_side.h"
 
 namespace rescue::session {
 namespace {
