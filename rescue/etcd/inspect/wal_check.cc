@@ -14,6 +14,7 @@ constexpr std::uint64_t kMaxLookupBytes = 32 * kMiB;
 
 // The database that some revisions come from.
 struct RevisionContext {
+  const raftlog::Log& log;
   std::uint64_t compacted = 0;
   std::uint64_t rescued_at = 0;  // the last WAL entry before the newest rescue, or 0
   bool may_reject = false;       // an alarm is set, or authentication is enabled
@@ -102,7 +103,10 @@ class MismatchFinder {
     }
     const bool is_between_anchors =
         i > 0 && revisions_[i - 1].is_anchor && !older.empty() && older.front().is_anchor;
-    if (is_between_anchors && window_[end].entry.index > context_.rescued_at) {
+    if (!is_between_anchors || window_[end].entry.index <= context_.rescued_at) return;
+    // --force-new-cluster may have replaced the writer with a membership change.
+    const raftlog::EntryRef* const next = context_.log.Find(window_[end].entry.index + 1);
+    if (next == nullptr || next->type != raftlog::EntryType::kConfChange) {
       found_.push_back({1, fmt::format("no WAL entry has written revision {}", revision.main)});
     }
   }
@@ -313,7 +317,7 @@ Result<std::vector<Mismatch>> CheckAgainstWal(const raftlog::Log& log,
   // etcd 3.4 also stores alarms and users without advancing the consistent index.
   const bool has_alarm =
       !backend.alarms.empty() || std::ranges::any_of(alignment.unapplied, ChangesRules);
-  const RevisionContext context{backend.compacted, LastEntryBeforeRescue(log),
+  const RevisionContext context{log, backend.compacted, LastEntryBeforeRescue(log),
                                 is_ahead || has_alarm || backend.users.are_in_force};
   std::vector<Mismatch> mismatches =
       MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run();
