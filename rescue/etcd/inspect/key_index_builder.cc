@@ -28,9 +28,9 @@ constexpr std::uint64_t kBytesAroundKey = 64;
 // A key without a slash counts up to its first colon or digit.
 std::string_view DirectoryOfKey(std::string_view key) {
   key = key.substr(0, kMaxDirectoryLength);
-  const std::size_t slash = key.rfind('/');
-  return key.substr(0,
-                    slash != std::string_view::npos ? slash + 1 : key.find_first_of(":0123456789"));
+  const auto* const slash = static_cast<const char*>(::memrchr(key.data(), '/', key.size()));
+  if (slash != nullptr) return {key.data(), slash + 1};
+  return key.substr(0, key.find_first_of(":0123456789"));
 }
 
 std::string_view FirstTwoDirectories(std::string_view directory) {
@@ -93,7 +93,8 @@ void KeyIndexBuilder::KeepName(std::uint64_t hash, std::string_view key) {
     index_.names[0] = empty;
     std::ranges::fill(named_, 0);
   }
-  if (std::exchange(named_[hash % named_.size()], hash) != hash) index_.names[0].Add(hash, key);
+  if (std::exchange(named_[hash & (named_.size() - 1)], hash) != hash)
+    index_.names[0].Add(hash, key);
 }
 
 void KeyIndexBuilder::Add(std::string_view key, std::uint64_t revision, const KeyState& state,

@@ -16,36 +16,45 @@ struct OpenSurvivor {
   etcd::Copy summary;
 };
 
+Status AddHashToCopy(const OpenSurvivor& open, const etcd::CommonRevision& common,
+                     etcd::Copy& copy) {
+  if (!copy.has_backend) return {};
+  const auto hash =
+      HashAt(*open.target, open.findings->backend_path, open.findings->amends, common);
+  if (!hash && IsReadError(hash.error())) return Fail(hash.error());
+  if (hash) {
+    copy.hash = *hash;
+  } else {
+    copy.damage.push_back(hash.error().message);
+  }
+  return {};
+}
+
+Status AddKeysToCopy(const OpenSurvivor& open, etcd::Copy& copy) {
+  const auto read = [&](const FileView& data) -> Result<std::shared_ptr<const etcd::KeyIndex>> {
+    return etcd::ReadKeys(data, *open.findings);
+  };
+  ASSIGN_OR_RETURN(copy.keys, ReadAll(*open.target->data, read));
+  return {};
+}
+
 // All are open at this moment.
 Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
   std::vector<etcd::Copy> summaries;
   summaries.reserve(open.size());
   for (auto& survivor : open) summaries.push_back(std::move(survivor.summary));
-  if (const auto common = etcd::FindCommonRevision(summaries)) {
-    for (std::size_t i = 0; i < open.size(); ++i) {
-      if (!summaries[i].has_backend) continue;
-      auto hash = HashAt(*open[i].target, open[i].findings->backend_path, open[i].findings->amends,
-                         *common);
-      if (hash) {
-        summaries[i].hash = *hash;
-      } else if (IsReadError(hash.error())) {
-        return Fail(hash.error());
-      } else {
-        summaries[i].damage.push_back(hash.error().message);
-      }
-    }
+  const auto common = etcd::FindCommonRevision(summaries);
+  // The hash of a compacted database needs a table of its keys, so these are made one at a time.
+  const bool hashes_first = common && common->compact_revision != 0;
+  for (std::size_t i = 0; hashes_first && i < open.size(); ++i) {
+    RETURN_IF_ERROR(AddHashToCopy(open[i], *common, summaries[i]));
   }
-  // This comes after the hashes, so that the memory of the two does not add up.
-  using Keys = Result<std::shared_ptr<const etcd::KeyIndex>>;
-  std::vector<Keys> keys(open.size());
+  std::vector<Status> read(open.size());
   SideBySide(open.size(), [&](std::size_t i) {
-    keys[i] = ReadAll(*open[i].target->data, [&](const FileView& data) -> Keys {
-      return etcd::ReadKeys(data, *open[i].findings);
-    });
+    if (common && !hashes_first) read[i] = AddHashToCopy(open[i], *common, summaries[i]);
+    if (read[i]) read[i] = AddKeysToCopy(open[i], summaries[i]);
   });
-  for (std::size_t i = 0; i < open.size(); ++i) {
-    ASSIGN_OR_RETURN(summaries[i].keys, std::move(keys[i]));
-  }
+  for (Status& status : read) RETURN_IF_ERROR(std::move(status));
   return etcd::Compare(std::move(summaries));
 }
 
