@@ -29,7 +29,7 @@ constexpr std::uint64_t kBytesAroundKey = 64;
 std::string_view DirectoryOfKey(std::string_view key) {
   key = key.substr(0, kMaxDirectoryLength);
   const auto* const slash = static_cast<const char*>(::memrchr(key.data(), '/', key.size()));
-  if (slash != nullptr) return {key.data(), slash + 1};
+  if (slash != nullptr) return key.substr(0, static_cast<std::size_t>(slash - key.data()) + 1);
   return key.substr(0, key.find_first_of(":0123456789"));
 }
 

@@ -90,7 +90,7 @@ std::string DescribeLoss(const Loss& loss) {
     return "any writes that only this member has: " + loss.gap;
   }
   const etcd::OwnPart& member = loss.parting.first;
-  const std::string text = etcd::DescribeLoss(member, "the cluster");
+  std::string text = etcd::DescribeLoss(member, "the cluster");
   if (!member.is_restore) return text;
   return fmt::format("the restore of this member{}{}", member.matters() ? ", and " + text : "",
                      etcd::DescribeDeleted(member, "the cluster"));
