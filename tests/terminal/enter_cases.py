@@ -83,7 +83,8 @@ def play(bench, data, title, scene):
     cluster = wizard_scenes.MEMBERS[scene.started[0]][0]
     sources = [name for name in paths if wizard_scenes.MEMBERS[name][0] == cluster]
     missing = wizard_scenes.count_missing(data, sources, {name: paths[name] for name in scene.started})
-    stated = re.search(r"Lost (?:up to |\d+ to )?(?:(\d+)|any newer|an unknown number of) writes", walk.text())
+    stated = re.search(r"Lost (?:up to |at least |\d+ to )?(?:(\d+)|any newer|an unknown number of) "
+                       r"(?:writes|objects|keys)", walk.text())
     check(bool(stated) == scene.loses, "the stated loss is wrong with " + seen)
     check(not missing or stated and missing <= int(stated[1] or missing), "%d writes were lost with %s" % (missing, seen))
     shutil.rmtree(bench.path("scene"))
