@@ -171,7 +171,7 @@ class Nodes(Cluster):
     member_class = Node
     name_prefix = "cp-"
 
-    def __init__(self, bench, version, data, flags, is_aged):
+    def __init__(self, bench, version, data, flags=(), is_aged=True):
         super().__init__(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS, is_aged)
         self.flags.update(flags)
         self.bench, self.data = bench, data
