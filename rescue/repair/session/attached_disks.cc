@@ -192,7 +192,6 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::strin
   for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, warnings);
   const bool is_compared = plans && !copies_.others.empty();
   if (is_compared) {
-    request_.reads_keys = RestoresBackup(request_);
     Request inspection = request_;
     inspection.disk->may_be_emptied = RestoresBackup(request_);
     // If the disk itself cannot be read, the run goes on to report why.

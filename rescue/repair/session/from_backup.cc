@@ -8,6 +8,7 @@
 
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/command.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/backup_keys.h"
@@ -190,7 +191,10 @@ void FromElsewhere::ReadBackupKeys(const Request& request, const datadir::Target
   if (moment.at == compared_.at && moment.revision == compared_.revision)
     moment.keys = compared_.keys;
   const bool has_own_keys = old != nullptr && old->backend && !backup::NeedsBase(old);
-  if (!moment.keys && (request.reads_keys || has_own_keys || observe::MayHaveOtherCopies(target))) {
+  const bool may_have_other_disks =
+      request.disk && request.disk->compares_attached.value_or(host::IsAppliance());
+  if (!moment.keys && (request.reads_keys || has_own_keys || may_have_other_disks ||
+                       observe::MayHaveOtherCopies(target))) {
     moment.keys = backup::ReadKeys(source_);
   }
   compared_ = moment;
