@@ -72,8 +72,11 @@ def revisions_case(bench, version):
     apply_and_start(bench, survivor, plan(bench, "--from", bench.path("right-after.db"), *member), seen)
     seen = write_and_stop(survivor)
 
+    loss = json.loads(plan(bench, "--from", bench.path("old.db"), *member, "--json"))["plan"]["loss"]
+    # The compactions have left no proof that the member has had the backup's only write.
+    check(loss["writes"] in (3, 4) and not loss["unknown"], "the loss is not the three writes: %s" % loss)
     announced = plan(bench, "--from", bench.path("old.db"), *member)
-    check("up to 3 writes" in " ".join(announced.split()), "the loss is not the three writes: " + announced)
+    check("another cluster" not in announced, "the member's own backup is called foreign: " + announced)
     apply_and_start(bench, survivor, announced, seen)
     revision = revision_and_term(survivor)[0]
     check(revision % model.RAISED_BY == 2, "the bumps are not multiples of 10^9: %d" % revision)

@@ -153,8 +153,8 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
         "all writes after the backup; this member does not have those writes either");
     return {};
   }
-  plan.loss.unknown =
-      !lost.writes.at_most || !lost.keys || (restore.is_other_past && !parting.has_common_past);
+  plan.loss.unknown = !lost.writes.at_most || !lost.keys ||
+                      (restore.is_other_past && parting.differs && !parting.has_common_past);
   plan.loss.revisions = plan.loss.writes =
       plan.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
   ListKeys(lost, plan);
@@ -165,10 +165,10 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   }
   plan.lost.push_back(Offer("{}[{}]", etcd::DescribeLoss(lost, "the backup"),
                             plan.affected_keys.names.empty() ? "" : " (-v lists them)"));
+  // A revision bump is a fork too, but does not make the backup another history's.
   const char* const reason =
-      parting.is_one_history() ? "this member is newer than the backup"
-      : parting.relation == etcd::Relation::kUnknown
-          ? "it is unknown whether the backup continues this member's history"
+      parting.is_one_history() || parting.second.none() ? "this member is newer than the backup"
+      : !parting.differs        ? "it is unknown whether the backup is from this member's history"
       : parting.has_common_past ? "the backup is from a diverged history"
                                 : "the backup is from another cluster or a diverged history";
   plan.lost.push_back(
