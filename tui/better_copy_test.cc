@@ -75,11 +75,11 @@ TEST_CASE("WhereBothSidesHaveWritesTheOperatorSeesBothLossesAndChooses") {
   Story story({"older-rescued-and-used", "newer", "third"});
   ToSituation(story);
   REQUIRE(story.model.assessment.verdict == Verdict::kEachLoses);
-  CHECK(FocusedChoice(story.model).contains("3 objects that only control-plane000000"));
+  CHECK(FocusedChoice(story.model).contains("loses 3 keys under after-the-rescue-"));
   SECTION("the majority") {
     story.Press("enter");
     CHECK(story.model.assessment.verdict == Verdict::kStartMajority);
-    CHECK(Says(story.model, "3 objects that only control-plane000000"));
+    CHECK(Says(story.model, "3 keys under"));
   }
   SECTION("the rescued member") {
     story.Choose("Keeping control-plane000000");
@@ -123,9 +123,9 @@ TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {
   ToSituation(story);
   INFO(TextOf(Show(story.model)));
   CHECK(FocusedChoice(story.model).starts_with("Power off"));
-  CHECK(Says(story.model, "80 writes"));
-  story.Choose(is_inside ? "Go on anyway" : "Keep this data anyway");
-  if (!is_inside) story.Work();
+  CHECK(Says(story.model, "80 objects"));
+  story.Choose("Keep this data anyway");
+  story.Work();
   CHECK(WordToType(story) == "accept");
 }
 

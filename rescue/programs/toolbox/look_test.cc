@@ -154,7 +154,8 @@ TEST_CASE("SurvivorsOnOtherMachinesAreComparedByWhatInspectPrinted") {
   const rescue::testing::TemporaryDirectory away;
   const auto inspect = [&](const std::string& data, const char* name, const std::string& at) {
     std::vector<std::string> words = {"inspect", data, "--json"};
-    if (!at.empty()) words.insert(words.end(), {"--hash-at", at});
+    // Only a report without keys needs a hash.
+    words.push_back(at.empty() ? "--quick" : "--hash-at=" + at);
     const auto ran = RunProgram(words);
     REQUIRE(ran.status == 0);
     rescue::testing::WriteFileBytes(away.path() / name, AsBytes(ran.output));

@@ -24,6 +24,7 @@ COMMANDS = [
     ["compare", "etcd"], ["snapshot", "save", "--out", "snapshot.db"], ["backups", "--from", "snapshot.db"],
     ["apply"], ["apply", "--yes"], ["inspect"], ["report"], ["next"], ["undo", "--yes"], ["undo", "--yes"], ["apply", "--yes", "--strategy", "restore"],
     ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
+    ["undo", "--yes"], ["apply", "--yes", "--accept-loss", "--from", "other/etcd/member/snap/db"],
 ]
 # They take a disk, an etcd that runs, or a node with two etcds (tests/symptoms).
 NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others", "directory", "other_etcds",
@@ -44,6 +45,8 @@ def documents(program):
     for survivor in sample.take(["3516-leader", "3614-learner", "371-leader-snap"], 1):
         with tempfile.TemporaryDirectory() as work:
             subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/{survivor}.tar.xz", "-C", work], check=True)
+            subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/3530-learner.tar.xz", "--one-top-level=other"],
+                           cwd=work, check=True)
             for words in [*([*command, "etcd"] for command in COMMANDS), ["initialize", "new", "--from", "snapshot.db", *NEW],
                           ["initialize", "new", "--from", "snapshot.db", *NEW, "--yes"], ["disks"], ["run", "--job", "nowhere"],
                           *([command, "snapshot.db"] for command in ("keys", "hash", "status"))]:
