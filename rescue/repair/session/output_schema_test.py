@@ -45,7 +45,8 @@ def documents(program):
     for survivor in sample.take(["3516-leader", "3614-learner", "371-leader-snap"], 1):
         with tempfile.TemporaryDirectory() as work:
             subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/{survivor}.tar.xz", "-C", work], check=True)
-            subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/3530-learner.tar.xz", "--one-top-level=other"],
+            other = "3516-leader" if "learner" in survivor else "3530-learner"  # It has other keys.
+            subprocess.run(["tar", "-xf", f"{REPOSITORY}/tests/fixtures/survivors/{other}.tar.xz", "--one-top-level=other"],
                            cwd=work, check=True)
             for words in [*([*command, "etcd"] for command in COMMANDS), ["initialize", "new", "--from", "snapshot.db", *NEW],
                           ["initialize", "new", "--from", "snapshot.db", *NEW, "--yes"], ["disks"], ["run", "--job", "nowhere"],
