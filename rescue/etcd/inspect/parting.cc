@@ -1,5 +1,6 @@
 #include "rescue/etcd/inspect/parting.h"
 
+#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/copy_scale.h"
 #include "rescue/etcd/inspect/log_match.h"
 
@@ -263,6 +264,12 @@ class CopyPair {
     if (own.copy.keys && MayHideBumpAfter(own.copy, own.scale, maybe_shared)) {
       count.at_least = std::min(count.at_least, CountRevisionsAfter(own.keys(), maybe_shared));
     }
+    // After a compaction, two bumps look like one, and a running member may be between the two.
+    const auto spans_own = [&](const RevisionBump& bump) {
+      return bump.from < own.copy.revision && own.copy.revision < bump.to &&
+             (bump.to - bump.from) % kRevisionUnit != 0;
+    };
+    if (own.copy.is_running && std::ranges::any_of(other.copy.bumps, spans_own)) count.at_least = 0;
     count.at_least = std::min(count.at_least, count.at_most.value_or(count.at_least));
     return count;
   }
