@@ -64,7 +64,13 @@ GivenUp KeepCopy(etcd::Copy kept, std::vector<etcd::Copy> others) {
 }
 
 GivenUp KeepBackup(const backup::Moment& backup, std::vector<etcd::Copy> others) {
-  GivenUp given_up = KeepCopy(backup::CopyOf(backup), std::move(others));
+  etcd::Copy kept = backup::CopyOf(backup);
+  // A disk that was restored from the same backup is not given up.
+  std::erase_if(others, [&](const etcd::Copy& other) {
+    return kept.keys && other.origin == etcd::LogOrigin::kRestore &&
+           etcd::FindParting(kept, other).second.none();
+  });
+  GivenUp given_up = KeepCopy(std::move(kept), std::move(others));
   if (given_up.comparison.survivors.front().revision != 0) return given_up;
   given_up.lines.clear();
   for (const etcd::Copy& other : std::span(given_up.comparison.survivors).subspan(1)) {
