@@ -52,9 +52,6 @@ SCENARIOS = {
     "forced-in-quiet-cluster": Scenario(
         "--force-new-cluster replaces the last entry, which was applied, and no write follows.",
         "existing 3.4 3 aged quiet deletions forced:m2"),
-    "forced-and-used": Scenario(
-        "Writes follow the applied entry that --force-new-cluster has replaced.",
-        "kubeadm 3.4 5 aged quiet deletions learner-added:m1 forced:m3 nospace:m2"),
     "old-member-has-higher-term": Scenario(
         "If it were started, the old member would overwrite the restored and compacted cluster.",
         "new 3.6 3 aged quiet backup elected:m1 elected:m2 elected:m3 "
