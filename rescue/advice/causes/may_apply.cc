@@ -203,7 +203,7 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
     if (copy.is_given_up) continue;
     const etcd::Parting parting = etcd::FindParting(copy.data, kept);
     const etcd::OwnPart& theirs = parting.first;
-    // A restore that was set aside has been taken back already.
+    // A restore that was set aside has been undone already.
     const bool undoes_restore = theirs.is_restore && copy.is_other_member;
     if (theirs.none() && !undoes_restore) continue;
     const bool is_unknown = !copy.data.unreadable.empty();

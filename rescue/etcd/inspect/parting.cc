@@ -203,7 +203,7 @@ class CopyPair {
            own.copy.serves && !other.copy.serves;
   }
 
-  // etcdutl starts the indexes again, so that the log is too short to hold the common past. The
+  // etcdutl starts the indexes again, so that the WAL is too short to hold the common past. The
   // estimates include the later entries that wrote nothing, hence the margins.
   bool HasShorterLog(const PairSide& own, const PairSide& other) const {
     if (!own.was_ever_restored() || LastEntryOf(own.copy) == 0) return false;
@@ -212,7 +212,7 @@ class CopyPair {
     return other.EntryAtRevision(match_.agreed) > 2 * own.EntryAtRevision(match_.agreed) + margin;
   }
 
-  // Raft's rule: the log with the later last term wins, and then the longer one.
+  // Raft's rule: the WAL with the later last term wins, and then the longer one.
   bool IsBehind(const PairSide& own, const PairSide& other) const {
     if (own.copy.is_current() != other.copy.is_current()) return other.copy.is_current();
     if (logs_.conflict) return own.copy.last_term < other.copy.last_term;
