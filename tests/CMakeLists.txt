@@ -12,8 +12,8 @@ if(RESCUE_TESTS OR RESCUE_MODEL_CHECKS)
 endif()
 
 if(RESCUE_TESTS)
-  # Every fuzz/NAME_fuzzer.cc is a fuzz target; fuzz/README.md.
-  file(GLOB fuzzers CONFIGURE_DEPENDS fuzz/*_fuzzer.cc)
+  # Every fuzz/NAME_fuzzer.cc is a fuzz target; suites/fuzz/README.md.
+  file(GLOB fuzzers CONFIGURE_DEPENDS suites/fuzz/*_fuzzer.cc)
   add_custom_target(fuzzers)
   foreach(source IN LISTS fuzzers)
     get_filename_component(name ${source} NAME_WE)
@@ -26,12 +26,12 @@ if(RESCUE_TESTS)
   endforeach()
 endif()
 
-add_subdirectory(decisions)
+add_subdirectory(checks/decisions)
 
 # What the tiers and bench/ run beside the program itself.
-add_executable(die-everywhere crash/die_everywhere.cc)
+add_executable(die-everywhere suites/peers/crash/die_everywhere.cc)
 target_link_libraries(die-everywhere PRIVATE lib_local test_support)
-add_executable(reshape-backend peers/reshape_backend.cc)
+add_executable(reshape-backend suites/peers/reshape_backend.cc)
 target_link_libraries(reshape-backend PRIVATE lib_bolt)
 add_executable(check-speed bench/check_speed.cc)
 target_link_libraries(check-speed PRIVATE lib_bolt)

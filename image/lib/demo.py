@@ -67,7 +67,7 @@ class Demo:
 
     # 1
     def lose_quorum(self) -> None:
-        words = disaster.run([os.path.join(disaster.ROOT, "tests/peers/lose-quorum"), "--etcd", self.etcd,
+        words = disaster.run([os.path.join(disaster.ROOT, "tests/suites/peers/lose-quorum"), "--etcd", self.etcd,
                               "--out", self.path("cluster"), "--survivor", "leader", "--keys", str(self.keys)])
         self.talk.line("    " + words.strip().splitlines()[-1])
         with open(self.path("cluster/expected.json"), encoding="utf-8") as file:
@@ -177,7 +177,7 @@ class Demo:
     def check_etcd(self) -> None:
         # What came after the backup is lost, and counted.
         accept = ["--count-losses"] if self.from_backup else []
-        words = disaster.run([os.path.join(disaster.ROOT, "tests/peers/check-survivor"), "--etcd", self.etcd,
+        words = disaster.run([os.path.join(disaster.ROOT, "tests/suites/peers/check-survivor"), "--etcd", self.etcd,
                               "--etcdctl", self.etcdctl, "--join", "--json", self.path("facts.json"), *accept,
                               self.path("after/var/lib/etcd"), self.path("cluster/expected.json")])
         self.talk.line("    " + words.strip().splitlines()[-1])

@@ -1,4 +1,4 @@
-"""The pieces of the disaster that image/demo and tests/boot play: a killed cluster's survivor on a state disk in
+"""The pieces of the disaster that image/demo and tests/suites/boot play: a killed cluster's survivor on a state disk in
 Constellation's format, the job and the secret, and what to look for afterwards."""
 import base64
 import hashlib
@@ -63,7 +63,7 @@ class Failure(Exception):
 
 
 class Expected(TypedDict):
-    """What tests/peers/lose-quorum says of the cluster that it leaves behind."""
+    """What tests/suites/peers/lose-quorum says of the cluster that it leaves behind."""
     etcd: str               # version
     old_flags: list[str]    # of the survivor's etcd
     survivor: dict[str, Any]

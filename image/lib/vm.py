@@ -1,6 +1,6 @@
 """A virtual machine that boots the appliance: QEMU, its firmware, a software TPM, and the guest's console.
 
-Used by image/boot (people), image/demo and tests/boot. Secrets reach the guest as systemd credentials through
+Used by image/boot (people), image/demo and tests/suites/boot. Secrets reach the guest as systemd credentials through
 files in a private directory on tmpfs, never through an argument list. Every process that is started here is
 ended here, by its own handle.
 """

@@ -1,4 +1,4 @@
-// The decisions that tests/symptoms cannot set up cheaply: combinations of causes and of members.
+// The decisions that tests/suites/symptoms cannot set up cheaply: combinations of causes and of members.
 #include "rescue/advice/causes/diagnosis.h"
 
 #include <catch2/catch_test_macros.hpp>

@@ -1,4 +1,4 @@
-// Real survivors with pages that never reached the disk. tests/lives/torn.py has real etcd judge more of them.
+// Real survivors with pages that never reached the disk. tests/suites/lives/torn.py has real etcd judge more of them.
 #include "rescue/etcd/inspect/recovery.h"
 
 #include <catch2/catch_test_macros.hpp>

@@ -1,5 +1,5 @@
 // Messages as Kubernetes writes them, by its published numbers. That all kinds come out as the API
-// shows them is held against a real API server in tests/kubernetes.
+// shows them is held against a real API server in tests/suites/kubernetes.
 #include "rescue/etcd/kubernetes/object.h"
 
 #include <catch2/catch_test_macros.hpp>

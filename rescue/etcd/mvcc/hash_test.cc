@@ -1,5 +1,5 @@
 // The key space's hash against a literal model of etcd's rule, on histories made by hand and at
-// random. That real servers and etcdutl give these numbers, tests/peers/databases.py shows.
+// random. That real servers and etcdutl give these numbers, tests/suites/peers/databases.py shows.
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 #include <random>

@@ -1,5 +1,5 @@
 // The numbers of `etcdutl snapshot status`. Expected ones come from etcdutl itself, where a file of
-// a real etcd is used; see also tests/peers/databases.py.
+// a real etcd is used; see also tests/suites/peers/databases.py.
 #include <catch2/catch_test_macros.hpp>
 #include <nlohmann/json.hpp>
 

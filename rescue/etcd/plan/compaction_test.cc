@@ -1,4 +1,4 @@
-// Option `compact` on real survivors. tests/lives/compacted.py has the comparison with real etcd.
+// Option `compact` on real survivors. tests/suites/lives/compacted.py has the comparison with real etcd.
 #include "rescue/etcd/plan/compaction.h"
 
 #include <catch2/catch_test_macros.hpp>

@@ -103,7 +103,7 @@ TEST_CASE("AFileThatEndsAtTheTailGrows") {
 }
 
 TEST_CASE("TooFewBytesForALengthWordBehindTheNewEndAreNoTornRecord") {
-  // Found by tests/fuzz: a torn record in a file that ends 4 bytes after what was appended.
+  // Found by tests/suites/fuzz: a torn record in a file that ends 4 bytes after what was appended.
   Bytes segment = SegmentOf("e3530-start");
   segment.resize(EndOf(SplitRecords(segment)));
   const std::size_t end = segment.size();
@@ -192,7 +192,7 @@ TEST_CASE("ALostSegmentHeadIsWrittenAgain") {
 }
 
 TEST_CASE("ALostSegmentHeadIsWrittenAgainWithTheSameBytes") {
-  // Found by tests/fuzz: metadata with a field that we do not know. etcd compares the bytes.
+  // Found by tests/suites/fuzz: metadata with a field that we do not know. etcd compares the bytes.
   RecordWriter writer(0);
   writer.WriteCrc();
   Bytes metadata = EncodeMetadata({1, 2});

@@ -22,11 +22,11 @@ endif()
 if(RESCUE_TESTS)
   add_labeled_test("toolbox: every command is in the manual page" unit ${make_documents})
   add_labeled_test("toolbox: what README, manual and guides name is there" unit
-                   ${python} ${PROJECT_SOURCE_DIR}/tests/docs/pages_test.py ${program})
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/checks/docs/pages_test.py ${program})
   add_labeled_test("toolbox: the build enforces the rules of the groups" unit
-                   ${python} ${PROJECT_SOURCE_DIR}/tests/structure/rules_test.py ${program} ${CMAKE_READELF})
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/checks/structure/rules_test.py ${program} ${CMAKE_READELF})
   add_labeled_test("toolbox: the README's installation steps work" unit
-                   ${python} ${PROJECT_SOURCE_DIR}/tests/release/install_test.py)
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/suites/release/install_test.py)
   set(job_schema "toolbox: the job's schema and run --check say the same")
   add_labeled_test(${job_schema} unit ${python} ${PROJECT_SOURCE_DIR}/rescue/repair/unattended/job_schema_test.py
                    ${program} $<TARGET_FILE:check-jobs>)

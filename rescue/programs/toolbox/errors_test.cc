@@ -1,5 +1,5 @@
 // The last two sections of the manual's page of error codes are generated from the tables that the
-// errors come from. tests/docs/pages_test.py compares the whole page with the source.
+// errors come from. tests/checks/docs/pages_test.py compares the whole page with the source.
 #include <catch2/catch_test_macros.hpp>
 #include <cctype>
 #include <cstdlib>

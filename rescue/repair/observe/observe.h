@@ -39,7 +39,7 @@ Observed Observe(const datadir::Target& target, const Options& options, LiveSour
 Observed ObserveUnreadable(const datadir::Target& target, const Error& error,
                            const Options& options, LiveSource& live);
 
-// For recording test cases (tests/decisions): `listener` receives the observations from which each
+// For recording test cases (tests/checks/decisions): `listener` receives the observations from which each
 // later diagnosis is made. Call it before any thread starts.
 using Listener = void (*)(const causes::Observations&);
 void SetListener(Listener listener);

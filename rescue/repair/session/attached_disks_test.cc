@@ -1,4 +1,4 @@
-// The decisions about other attached disks. tests/disk opens real ones.
+// The decisions about other attached disks. tests/suites/disk opens real ones.
 #include "rescue/repair/session/attached_disks.h"
 
 #include <catch2/catch_test_macros.hpp>

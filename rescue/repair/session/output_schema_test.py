@@ -26,7 +26,7 @@ COMMANDS = [
     ["undo", "--yes"], ["apply", "--yes", "--from", "snapshot.db"], ["initialize"], ["plan", "nowhere"], ["rejoin", "--dry-run"],
     ["undo", "--yes"], ["apply", "--yes", "--accept-loss", "--from", "other/etcd/member/snap/db"],
 ]
-# They take a disk, an etcd that runs, or a node with two etcds (tests/symptoms).
+# They take a disk, an etcd that runs, or a node with two etcds (tests/suites/symptoms).
 NOT_HERE = {"blob", "disk", "disks", "node", "sealed", "log", "taken_over", "others", "directory", "other_etcds",
             "cluster_plan"}
 

@@ -1,6 +1,6 @@
 """Records what etcd-rescue observes in a real scene, or checks the scene against its recording.
 
-tests/decisions/README.md describes the recordings, and how to make one.
+tests/checks/decisions/README.md describes the recordings, and how to make one.
 """
 
 import json
@@ -11,7 +11,7 @@ import subprocess
 from . import check
 from .tier import REPOSITORY
 
-DIRECTORY = os.path.join(REPOSITORY, "tests", "decisions", "recordings")
+DIRECTORY = os.path.join(REPOSITORY, "tests", "checks", "decisions", "recordings")
 VARIABLE = "ETCD_RESCUE_OBSERVATIONS"  # names the file to which the recorder writes
 
 

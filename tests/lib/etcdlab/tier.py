@@ -181,7 +181,7 @@ def _options(description, losses):
     parser.add_argument("--list", action="store_true", help="draw the cases of a run, print their names and end")
     parser.add_argument("--case", metavar="NAME", help="run this case only, in the foreground")
     parser.add_argument("--record", action="store_true",
-                        help="with --case: write the scene's file in tests/decisions/recordings")
+                        help="with --case: write the scene's file in tests/checks/decisions/recordings")
     parser.add_argument("--keep", action="store_true", help="keep the data of every case, in --work")
     parser.add_argument("--parallel", type=int, default=os.cpu_count() + 1, metavar="N",
                         help="cases at a time (one more than processors: they wait now and then)")
